@@ -1,4 +1,5 @@
 /** Stores the findings that a command has seen outside of a campaign. Its name stands in for that of the campaign. */
+
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -12,10 +13,11 @@ import { readFindings, record } from '../../results/findings/store.ts'
 import { shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import { visible } from '../../results/format/html.ts'
 import { outcomes } from '../../results/store/outcome.ts'
+import { rateEvents } from '../investigate/ledger/rates.ts'
 import { exampleFrom, exampleOf, type Found } from '../investigate/shrink/example.ts'
 import { keepingOthers, type Trials } from '../investigate/try-plans.ts'
 import { hasMoved, refutingTry } from '../investigate/verify/next.ts'
-import { isOutdated, measuredIn } from '../investigate/verify/other-failures.ts'
+import { hasRepeated, isOutdated, sharedWith } from '../investigate/verify/other-failures.ts'
 import { idOf, type Reproducer, reproducerOfFinding } from '../investigate/verify/reproducer.ts'
 import { provedIn, type Verification } from '../investigate/verify/verify.ts'
 import { definitionElsewhere } from '../planning/inputs/labels.ts'
@@ -65,7 +67,11 @@ export function storeExample(
   const { signature } = known ?? failure
   const runs = [{ ...run, group: asWord(plan.workload.name), failures: [failure] }]
   const failed: FindingEvent = { type: 'failed', campaign: { name: campaign, isFromCommand: true, runs, finished: 1 } }
-  const stored = record(root, ...(known ? [] : [failed]), { type: 'reproduced', signature, example })
+  const stored = record(root, ...(known ? rateEvents(root, [known]) : [failed]), {
+    type: 'reproduced',
+    signature,
+    example,
+  })
   return findingNamed(stored, signature)?.example ?? example
 }
 
@@ -158,8 +164,8 @@ export async function storeRemaining(verification: Verification, afterwards: Aft
     const finding = seen.find((each) => isSame(other.failure, each))
     if (finding === undefined) continue
     const { example: known, signature } = finding
-    const measured = measuredIn(verification, other)
-    const isWanted = known.run === undefined || (!failsOften(known) && measured?.rate?.hits)
+    const measured = sharedWith(verification, other)
+    const isWanted = known.run === undefined || (!failsOften(known) && measured && hasRepeated(verification, other))
     found.push(signature)
     // Storing a simulated run repeats it. After Ctrl-C, its plan is enough to repeat it later.
     if (mode === 'sim' && signal.aborted) {

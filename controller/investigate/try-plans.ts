@@ -1,17 +1,19 @@
 /** Runs plans until enough of them have failed as expected: to shrink a plan, to measure a rate, or to catch a known bug. */
+
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { diskHarmOf } from '../../nemesis/registry.ts'
 import { kindsOf, type RunFailure } from '../../results/findings/failures.ts'
+import type { CampaignRun } from '../../results/findings/finding.ts'
 import type { Layer } from '../../results/findings/relation.ts'
 import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import type { FailedTry } from '../../results/store/experiments.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
 import { doRunsHere, type RunsOptions } from '../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
-import { type Hurry, isStall, withoutHasteFailures } from './stalls.ts'
+import { type Hurry, isStall, waitIn, withoutHasteFailures } from './stalls.ts'
 
 /** Where and how plans are tried. */
 export interface Trials extends Pick<RunsOptions, 'mode' | 'root' | 'signal' | 'jobs'> {
@@ -188,13 +190,24 @@ export function isCutShort({ mainMs, outcome }: FinishedRun): boolean {
   return mainMs !== undefined || outcome.isInterrupted === true
 }
 
+export function lastSeedOf({ seed, world }: Plan): string {
+  return world?.branches?.at(-1)?.seed ?? seed
+}
+
 /** What a rate keeps of a try. */
-export function failedTryOf(finished: FinishedRun, isHit: boolean): FailedTry {
+export interface MeasuredTry extends FailedTry, Pick<CampaignRun, 'codeFingerprint' | 'outcome' | 'seconds'> {}
+
+export function measuredTryOf(finished: FinishedRun, wanted: Wanted): MeasuredTry {
+  const { codeFingerprint, failures, outcome, seconds } = finished.run
+  const shown = failures.find((failure) => shows(failure, wanted))
   return {
-    seed: finished.plan.seed,
-    failures: kindsOf(finished.run.failures).map(({ layer: _layer, ...kind }) => kind),
-    ...(isHit && { isHit }),
+    seed: lastSeedOf(finished.plan),
+    failures: kindsOf(failures),
+    ...(shown && { isHit: true, form: shown.signature, ...waitIn(wanted, finished) }),
     ...(isCutShort(finished) && { isCutShort: true }),
+    ...(codeFingerprint && { codeFingerprint }),
+    outcome,
+    seconds: Math.round(seconds * 10) / 10,
   }
 }
 

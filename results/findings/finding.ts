@@ -160,8 +160,10 @@ export interface Example extends Pick<StoredHeadline, 'details' | 'problemName'>
   readonly isShrunk?: boolean
   /** Number of operations that contradict each other; absent if the failure is not an anomaly. */
   readonly operations?: number
-  /** How often the plan fails in this way, if its timings are drawn anew. The search has not chosen it by these tries. */
+  /** How often the plan fails in this way. Derived from the ledger of tries, like the rate of the branch. */
   readonly rate?: Rate
+  /** These tries were real, and all had the seed of the plan. */
+  readonly keepsSeed?: boolean
   /** Present if the plan rarely fails with new seeds, but often from a branch. */
   readonly branch?: BranchFacts
   /** The time of these tries, divided by their failures. Simulated time for a simulated run. */

@@ -14,13 +14,14 @@
  * 7. If its old reproducer still passes, it is another bug, and new. The fixed finding moves to `NAME/fixed-1`.
  * 8. An event for a finding that was deleted or joined meanwhile changes nothing.
  */
+
 import { causeOf, findingNamed } from './causes.ts'
 import type { Confirmation, Example, Finding, Sighting } from './finding.ts'
 import { type CampaignRuns, isProvisional, seenFindings, withoutHits, withSighting } from './findings.ts'
 import { joinedCauses } from './grouping.ts'
 import { knownIssue } from './known-issues.ts'
 import { isSame } from './relation.ts'
-import { isBetter } from './reproducers.ts'
+import { isBetter, secondsAt } from './reproducers.ts'
 import { fixedSignature } from './signatures.ts'
 
 export type FindingEvent =
@@ -43,6 +44,12 @@ type Change =
   /** A stored run shows another kind of failure of its runs. */
   | { readonly type: 'illustrated'; readonly kind: string; readonly run: string }
   | { readonly type: 'reproduced'; readonly example: Example }
+  /** The ledger has further tries of the reproducer with this run. */
+  | {
+      readonly type: 'measured'
+      readonly run: string | undefined
+      readonly rates: Pick<Example, 'branch' | 'keepsSeed' | 'rate'>
+    }
   /** The reproducer passes with code that still has the failure, which this run shows. */
   | { readonly type: 'outdated'; readonly example: Example }
   | { readonly type: 'confirmed'; readonly confirmation: Confirmation }
@@ -115,6 +122,13 @@ function changed(finding: Finding, event: Change & { readonly signature: string 
     case 'reproduced': {
       const isRenamed = event.signature !== finding.signature
       return !isRenamed && isBetter(event.example, finding.example) ? { ...finding, example: event.example } : finding
+    }
+    case 'measured': {
+      const { isShrunk = false, rate, secondsPerFailure, ...example } = finding.example
+      const seconds = secondsAt(event.rates.rate, { rate, secondsPerFailure })
+      return example.run === event.run
+        ? { ...finding, example: { ...example, isShrunk, ...event.rates, ...seconds } }
+        : finding
     }
     case 'outdated': {
       // The user may undo the edit, so each proof still repeats the old run.

@@ -74,6 +74,16 @@ function costOf({ experiments, rate, secondsPerFailure }: Example): number | und
   return secondsPerFailure * margin * penalty
 }
 
+/** The time per failure at another rate, if a try takes as long as before. */
+export function secondsAt(
+  now: Rate | undefined,
+  { rate, secondsPerFailure }: { readonly rate: Rate | undefined; readonly secondsPerFailure: number | undefined },
+): Pick<Example, 'secondsPerFailure'> {
+  if (secondsPerFailure === undefined || !rate?.hits || !now?.hits) return {}
+  const secondsPerTry = (secondsPerFailure * rate.hits) / rate.tries
+  return { secondsPerFailure: Math.round((10 * secondsPerTry * now.tries) / now.hits) / 10 }
+}
+
 /** The names of the stored runs that findings need: reproducers, confirmations, and the runs of their other failures. */
 export function runsOf(findings: readonly Finding[]): string[] {
   return findings.flatMap(({ example, confirmation, otherRuns = {} }) =>

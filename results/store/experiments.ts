@@ -16,7 +16,7 @@ export type Experiment = Variation & {
   readonly keptIn?: string
 }
 
-/** What a search has measured with the plan of a run, which is then a reproducer. */
+/** What was known about the plan of a run when it became a reproducer. Its finding has the current rates. */
 export interface ReproducerFacts {
   /** Of new tries of the plan. */
   readonly hits: number
@@ -39,6 +39,8 @@ export interface FailedTry {
   readonly failures: readonly { readonly signature: string; readonly isSymptom?: true }[]
   /** It counts among the hits. */
   readonly isHit?: true
+  /** The signature under which that hit has shown the bug. Absent in older runs. */
+  readonly form?: string
   /** Its main phase ended early, so it may lack later failures. */
   readonly isCutShort?: true
   /** How long a real try of a stall has waited in vain. */

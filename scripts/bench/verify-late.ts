@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict'
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { triesFile } from '../../controller/investigate/ledger/ledger.ts'
 import { type Reproducer, reproducerGiven } from '../../controller/investigate/verify/reproducer.ts'
-import { triesFile } from '../../controller/investigate/verify/tries.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { defaultRoot as root } from '../../results/store/run.ts'
 import {

@@ -4,8 +4,8 @@ import { appendFileSync, cpSync, existsSync, readFileSync, realpathSync, rmSync,
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { type Bug, definition, writeProject } from '../../calibration/false-fixes/project.ts'
+import { readLedger } from '../../controller/investigate/ledger/ledger.ts'
 import { nearbyPlansIn } from '../../controller/investigate/verify/nearby/nearby.ts'
-import { triesFile } from '../../controller/investigate/verify/tries.ts'
 import { defaultRoot } from '../../results/store/run.ts'
 import { cpuSecondsOfTree } from './cpu-time.ts'
 
@@ -87,9 +87,8 @@ export async function verifiedAfter(
     const { exitCode, output, ...cost } = await faultline(words, copy, { ...user, endsAt: afterFailure })
     const answer = afterFailure.test(output) ? 'still failing' : answerOf({ exitCode, output })
     assert(answer, `verify gave no answer; see ${copy}.log`)
-    const file = join(copy, defaultRoot, triesFile)
-    const tries = (existsSync(file) ? readFileSync(file, 'utf8') : '').split('\n').slice(0, -1)
-    return { answer, nearbyPlans: nearbyPlansIn(tries.map((line) => JSON.parse(line))), ...cost }
+    const tries = readLedger(join(copy, defaultRoot)).filter((entry) => entry.type === 'try')
+    return { answer, nearbyPlans: nearbyPlansIn(tries), ...cost }
   } finally {
     rmSync(copy, { recursive: true })
   }

@@ -8,7 +8,7 @@ import { focusedPlans } from '../../controller/investigate/shrink/focus.ts'
 import { asIfReal } from '../../controller/investigate/trials.fixture.ts'
 import {
   endingAtViolation,
-  failedTryOf,
+  measuredTryOf,
   showing,
   type Tried,
   tryPlans,
@@ -167,7 +167,11 @@ async function reproducerOf(plans: readonly Plan[], { sought, whole, run }: Foun
 
 async function withRate(reproducer: Reproducer, name: string): Promise<Reproducer> {
   const { hits, tries } = await tried(reproducer, `rate ${name}`, { tries: rateTries, hits: rateTries })
-  return { ...reproducer, rate: { hits: hits.length, tries }, failedTries: hits.map((hit) => failedTryOf(hit, true)) }
+  return {
+    ...reproducer,
+    rate: { hits: hits.length, tries },
+    failedTries: hits.map((hit) => measuredTryOf(hit, reproducer.finding)),
+  }
 }
 
 function tried(reproducer: Reproducer, name: string, most: Rate): Promise<Tried> {

@@ -2,6 +2,7 @@
  * The work of a campaign on its findings. The queue is not stored: the findings say which tasks are due, so a later
  * campaign takes up what this one had no time for. A campaign does each task at most once for each finding.
  */
+
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
@@ -9,6 +10,7 @@ import { isSeen } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { hasName } from '../../../results/findings/relation.ts'
 import { StoreError } from '../../../results/store/disk.ts'
+import { rateEvents } from '../../investigate/ledger/rates.ts'
 import { keepingOthers, type Trials } from '../../investigate/try-plans.ts'
 import type { CampaignSettings } from '../../investigate/verify/options.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
@@ -96,6 +98,15 @@ export class WorkQueue {
       return by?.status === 'not seen' && example.mode === budget.mode ? [{ type: 'missed', signature, by }] : []
     })
     this.#host.findings.record(...missed)
+    this.#deriveRates(this.#host.findings.all)
+  }
+
+  #deriveRates(findings: readonly Finding[]): void {
+    try {
+      this.#host.findings.record(...rateEvents(this.#options.root, findings))
+    } catch (error) {
+      this.#tolerate(error)
+    }
   }
 
   #due(part: Part): Item[] {
@@ -145,6 +156,8 @@ export class WorkQueue {
         },
       })
       .finally(progress.stop)
+    // A new reproducer competes with the rate that the stored one has now.
+    this.#deriveRates([finding])
     this.#record(events)
   }
 

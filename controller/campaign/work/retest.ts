@@ -12,7 +12,7 @@ import { visible } from '../../../results/format/html.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
 import { isFailure, outcomes } from '../../../results/store/outcome.ts'
 import { hurryFor } from '../../investigate/stalls.ts'
-import { keepingOnlyMisses, nowOf, showing, type Tried, tryPlans } from '../../investigate/try-plans.ts'
+import { keepingOnlyMisses, lastSeedOf, nowOf, showing, type Tried, tryPlans } from '../../investigate/try-plans.ts'
 import { stateOf } from '../../investigate/verify/next.ts'
 import {
   type Assignments,
@@ -21,7 +21,6 @@ import {
   currentSystem,
   runnablePlan,
 } from '../../investigate/verify/options.ts'
-import { lastSeedOf } from '../../investigate/verify/plans.ts'
 import { type Reproducer, reproducerOfFinding } from '../../investigate/verify/reproducer.ts'
 import { passesText } from '../../investigate/verify/text.ts'
 import { provedIn, type Verification, type VerifyOptions, verify } from '../../investigate/verify/verify.ts'

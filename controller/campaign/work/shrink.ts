@@ -1,4 +1,5 @@
 /** Gives a finding a small reproducer and a rate while the code still has the bug. After the fix, it is too late for both. */
+
 import { existsSync } from 'node:fs'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
@@ -9,9 +10,19 @@ import { isNamedAfter } from '../../../results/findings/grouping.ts'
 import { hasFirmRate, isPoor } from '../../../results/findings/reproducers.ts'
 import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
+import { newSeedPrefix, storeMeasurement } from '../../investigate/ledger/rates.ts'
 import { realExample, simulatedExample } from '../../investigate/shrink/example.ts'
 import { progressText, type ShrinkSearch } from '../../investigate/shrink/shrink.ts'
-import { keepingOnlyMisses, showing, tryPlans, withSeed, withTimeLimit } from '../../investigate/try-plans.ts'
+import {
+  keepingOnlyMisses,
+  type MeasuredTry,
+  measuredTryOf,
+  showing,
+  tryPlans,
+  withSeed,
+  withTimeLimit,
+} from '../../investigate/try-plans.ts'
+import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import type { FailedRun } from './failed-runs.ts'
 import type { Part, Task, Turn } from './task.ts'
 
@@ -50,11 +61,15 @@ export const measure: Task = {
     const failed = failedRuns.shortestSimulatedOf(finding)
     // The definition of an earlier campaign may have been moved.
     if (plan === undefined || failed?.plan.system.name !== plan.system.name) return []
-    const plans = Array.from({ length: measuringTries }, (_none, at) => withSeed(plan, `rate-${at + 1}`))
-    const isHit = showing(soughtFor(failed.failure, finding, turn).finding)
-    const { hits, tries } = await tryPlans(plans, keepingOnlyMisses(trials, isHit), { forMs, isHit })
-    const rate = { hits: hits.length, tries }
-    return tries === 0 ? [] : [{ type: 'reproduced', signature, example: { ...example, rate } }]
+    const prefix = newSeedPrefix(trials.root, signature, 'rate')
+    const plans = Array.from({ length: measuringTries }, (_none, at) => withSeed(plan, `${prefix}-${at + 1}`))
+    const wanted = soughtFor(failed.failure, finding, turn).finding
+    const isHit = showing(wanted)
+    const tries: MeasuredTry[] = []
+    const onTry = (finished: FinishedRun): number => tries.push(measuredTryOf(finished, wanted))
+    await tryPlans(plans, keepingOnlyMisses(trials, isHit), { forMs, isHit, onTry })
+    storeMeasurement(trials.root, { finding, mode: 'sim', plan }, { tries })
+    return []
   },
 }
 

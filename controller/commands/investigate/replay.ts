@@ -33,8 +33,9 @@ import {
 import type { LoadedRun, RunWithoutHistory } from '../../../results/store/run.ts'
 import { defaultRoot, files, readRun, readWithoutHistory } from '../../../results/store/store.ts'
 import { exitCodeOfRuns } from '../../campaign/vacuous-runs.ts'
-import { soughtIn } from '../../investigate/shrink/example.ts'
+import { storeRates } from '../../investigate/ledger/rates.ts'
 import { focusedTries } from '../../investigate/shrink/focus.ts'
+import { soughtIn } from '../../investigate/shrink/sought.ts'
 import { showing, type Trials, type TryOptions, tryPlans } from '../../investigate/try-plans.ts'
 import { Experiments } from '../../investigate/verify/experiments.ts'
 import { type Assignments, changesOf, runnablePlan } from '../../investigate/verify/options.ts'
@@ -261,11 +262,13 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
   )
   if (sought && hits.length === 0 && !isCutShort) {
     // A reproducer that the search has seen fail is focused already.
-    const plans = experiments?.given.rate?.hits ? [] : focusedTries({ ...run, plan }, sought)
+    const plans =
+      experiments?.given.isSearched && experiments.given.rate?.hits ? [] : focusedTries({ ...run, plan }, sought)
     await tryFocused(plans.slice(0, times), trials, { isHit: isSame, onTry })
     if (!seen.some((name) => outcomes[name].exitCode === 1)) printVerifyHint(run, changes, root)
   }
   await others?.store(`replay ${run.name}`)
+  if (experiments) storeRates(root)
   // Of a focused plan, only a failure of the system counts.
   const counted = seen.filter((name, at) => at < times || outcomes[name].exitCode === 1)
   return exitCodeOf(isCutShort ? [...counted, 'vacuous'] : counted)

@@ -1,4 +1,5 @@
 /** `faultline save FINDING|RUN FILE`: writes a reproducer as a regression test, or as a script for `git bisect run`. */
+
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { Command } from 'commander'
@@ -13,11 +14,10 @@ import { plural } from '../../../results/format/figures.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
 import { wrapStoreError } from '../../../results/store/disk.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
-import { passesOfGoodCommit, withoutOtherForms } from '../../investigate/bisect/judge-commit.ts'
+import { passesOfGoodCommit } from '../../investigate/bisect/judge-commit.ts'
+import { shownForm, standingIn } from '../../investigate/ledger/rates.ts'
 import { savedPassesNeeded } from '../../investigate/shrink/chance.ts'
-import { compare, standingOf } from '../../investigate/verify/comparison.ts'
-import { Experiments } from '../../investigate/verify/experiments.ts'
-import { type Assignments, runnablePlan } from '../../investigate/verify/options.ts'
+import { type Assignments, changesOf, runnablePlan } from '../../investigate/verify/options.ts'
 import { distinct, type Reproducer, reproducerGiven } from '../../investigate/verify/reproducer.ts'
 import { isReproducerText, reproducerText } from '../../investigate/verify/reproducer-file.ts'
 import { knownBetter } from '../../investigate/verify/search.ts'
@@ -89,6 +89,10 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, text)
   })
+  if (reproducer.finding.signature !== named.finding.signature)
+    console.log(
+      `The reproducer shows this bug as ${reproducer.finding.signature}, so the script looks for that failure.`,
+    )
   if (isScript) {
     console.log(`wrote ${file}; a good commit must pass ${plural(passesOfGoodCommit(rate, reproducer.mode), 'try', 'tries')}
   git bisect start BAD GOOD
@@ -103,13 +107,12 @@ If the start command does not build your store, append the command that does, su
            expect(answer, text).toBe('fixed')`)
 }
 
-/** Adds up the stored rate of a reproducer and the tries of `verify`. */
+/** A step of a bisection looks for one failure, so the other forms of the bug are no hits. */
 function measured(reproducer: Reproducer, { isScript, root, set }: SaveOptions & { isScript: boolean }): Measured {
-  const { changes, evidence } = new Experiments(reproducer, {
-    trials: { root, signal: AbortSignal.abort() },
-    set: storedOptions(set),
-  })
-  const tries = isScript ? withoutOtherForms(evidence.tries) : evidence.tries
-  const { rate } = standingOf(compare({ ...evidence, tries }), evidence.candidates[0].id)
-  return { changes, rate, reproducer }
+  const { finding, mode, plan } = reproducer
+  const changes = changesOf(plan, mode, storedOptions(set))
+  const standing = standingIn(root, reproducer, changes)
+  const form = isScript ? shownForm(standing, finding.signature) : undefined
+  if (form === undefined) return { changes, rate: standing.rate, reproducer }
+  return { changes, rate: form.rate, reproducer: { ...reproducer, finding: { ...finding, signature: form.signature } } }
 }

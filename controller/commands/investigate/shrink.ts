@@ -22,9 +22,11 @@ import { type RunWithoutHistory, versionText } from '../../../results/store/run.
 import { defaultRoot, files, readWithoutHistory } from '../../../results/store/store.ts'
 import { experimentSentences } from '../../../results/text/run/experiments.ts'
 import { findingMs } from '../../campaign/work/budget.ts'
-import { exampleOf, realExample, simulatedExample, soughtIn } from '../../investigate/shrink/example.ts'
+import { storeRates } from '../../investigate/ledger/rates.ts'
+import { exampleOf, realExample, simulatedExample } from '../../investigate/shrink/example.ts'
 import { originalOf } from '../../investigate/shrink/original.ts'
 import { progressText, type ShrinkSearch } from '../../investigate/shrink/shrink.ts'
+import { soughtIn } from '../../investigate/shrink/sought.ts'
 import { type Trials, withTimeLimit } from '../../investigate/try-plans.ts'
 import { runnablePlan } from '../../investigate/verify/options.ts'
 import { noteShrunk } from '../../investigate/verify/reproducer.ts'
@@ -113,6 +115,7 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const kept = storeExample({ finished, failure: sought.failure }, example, { root, campaign, owner })
   noteShrunk(run.dir, sought.finding, example)
   await others.store(campaign)
+  storeRates(root)
   if (trials.signal.aborted) console.log('Interrupted. This is the best plan so far.')
   console.log(resultText(sought, example, { root, run, before: sizeOf(plan, outcome) }))
   if (kept.run !== undefined && kept.run !== example.run)
@@ -192,7 +195,7 @@ function resultText(
 export function otherForms(signature: string, failedTries: readonly FailedTry[] = []): string[] {
   const hits = failedTries.filter(({ isHit }) => isHit)
   const others = hits.filter(({ failures }) => !failures.some((each) => isSame(each.signature, signature)))
-  const names = new Set(others.flatMap(({ failures }) => failures.slice(0, 1).map((each) => each.signature)))
+  const names = new Set(others.flatMap(({ failures, form = failures[0]?.signature }) => form ?? []))
   return others.length === 0
     ? []
     : [`${others.length} of these had only a failure that may be the same bug: ${[...names].join(', ')}`]

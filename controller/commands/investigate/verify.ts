@@ -1,4 +1,5 @@
 /** `faultline verify FINDING|RUN|FILE`: repeats a reproducer until it can say whether the bug is fixed. */
+
 import { basename, join } from 'node:path'
 import { Command, Option } from 'commander'
 import pc from 'picocolors'
@@ -7,6 +8,7 @@ import { runOrFinding } from '../../../results/findings/resolve.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { defaultRoot, olderCodeFile } from '../../../results/store/run.ts'
+import { storeRates } from '../../investigate/ledger/rates.ts'
 import { progressText } from '../../investigate/shrink/shrink.ts'
 import { nearbyPlansIn } from '../../investigate/verify/nearby/nearby.ts'
 import { stateOf } from '../../investigate/verify/next.ts'
@@ -139,6 +141,7 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   const remaining = isFromFile ? [] : await storeRemaining(verification, afterwards)
   await searched?.store(campaign)
   if (!isFromFile) removeUncited(root, verification)
+  if (!isFromFile) storeRates(root)
   const { command, purpose } = stepAfter(verification, { reproducer, given, root, remaining })
   console.log(`${wrapped(visible(`${purpose}:`))}\n  ${visible(command)}`)
   return exitCode

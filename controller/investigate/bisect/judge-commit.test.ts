@@ -1,11 +1,9 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../cluster/base/random.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import { compare, standingOf } from '../verify/comparison.ts'
 import { type FakeOutcome, fakeSystem } from '../verify/fake-system.fixture.ts'
-import { idOf, type Reproducer, triesOfRate } from '../verify/reproducer.ts'
-import { storedTries } from '../verify/tries.ts'
-import { judgeCommit, passesOfGoodCommit, withoutOtherForms } from './judge-commit.ts'
+import type { Reproducer } from '../verify/reproducer.ts'
+import { judgeCommit, passesOfGoodCommit } from './judge-commit.ts'
 
 const saved: Reproducer = {
   finding: { signature: 'raft-kv/stuck', isBySymptom: true, sightings: [] },
@@ -32,18 +30,6 @@ test.each<[string, FakeOutcome[], string, number]>([
   const { plans, ...system } = fakeSystem(() => outcomes[at++ % outcomes.length] ?? {})
   const { mark } = await judgeCommit(saved, { root: '', signal: new AbortController().signal, ...system })
   expect([mark, plans.length]).toEqual([expected, tries])
-})
-
-test.each([
-  ['the named failure', 6, 'raft-kv/stuck'],
-  ['another form of the bug', 2, 'raft-kv/invariant/election-safety'],
-  ['failures that were not stored', 6, undefined],
-])('if four of six hits had %s, a bisection counts %i', (_title, hits, signature) => {
-  const named = saved.finding.signature
-  const failedTries = [...triesOfRate({ hits: 2, tries: 2 }, named), ...triesOfRate({ hits: 4, tries: 4 }, signature)]
-  const tries = withoutOtherForms(storedTries({ ...saved, failedTries }))
-  const comparison = compare({ named, mode: 'real', runsPerFailure: 1, call: 'now', tries })
-  expect(standingOf(comparison, idOf(saved)).rate).toEqual({ hits, tries: 6 })
 })
 
 test.each([2, 4, 6])(

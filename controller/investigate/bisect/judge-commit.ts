@@ -14,7 +14,6 @@ import { runningToEnd, type Trials, tryPlans } from '../try-plans.ts'
 import { judged } from '../verify/judged.ts'
 import { planOfTry, randomSeed } from '../verify/plans.ts'
 import type { Reproducer } from '../verify/reproducer.ts'
-import type { Try } from '../verify/tries.ts'
 
 export interface JudgedCommit {
   readonly mark: 'good' | 'bad' | 'skip'
@@ -30,17 +29,6 @@ const mostUseless = 5
  */
 export function passesOfGoodCommit(rate: Rate, mode: Reproducer['mode']): number {
   return Math.max(passesNeeded(rate, 2), savedPassesNeeded(rate, mode))
-}
-
-/**
- * The tries for the rate of a bisection. Another form of the bug, such as a stale read for a lost write, marks no commit as
- * bad, so it is no hit. A hit whose failures were not stored remains one.
- */
-export function withoutOtherForms(tries: readonly Try[]): Try[] {
-  return tries.map((each) => {
-    const { isRelated: _isRelated, ...unrelated } = each
-    return each.failures.length > 0 ? unrelated : each
-  })
 }
 
 /** Throws a `UsageError` if the plan cannot run with the definition of this commit. */

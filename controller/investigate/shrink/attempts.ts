@@ -5,18 +5,18 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf } from '../../../results/findings/causes.ts'
 import { hasName } from '../../../results/findings/relation.ts'
 import { reproduces, type Sought, shows } from '../../../results/findings/wanted.ts'
-import type { FailedTry } from '../../../results/store/experiments.ts'
 import { isFailure } from '../../../results/store/outcome.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { keepBusy } from '../../run/parallel/keep-busy.ts'
 import { clustersAtOnce } from '../../run/parallel/real-runs.ts'
 import { withBranch } from '../../run/simulate/branches.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
-import { type Hurry, waitIn } from '../stalls.ts'
+import type { Hurry } from '../stalls.ts'
 import {
   endingAt,
-  failedTryOf,
   hurriedFor,
+  type MeasuredTry,
+  measuredTryOf,
   nowOf,
   overheadOf,
   reproducing,
@@ -42,7 +42,7 @@ export interface Tally {
   readonly earlyHits: number
   /** The time of the plan at which each hit showed. */
   readonly hitsMs: readonly number[]
-  readonly failedTries: readonly FailedTry[]
+  readonly all: readonly MeasuredTry[]
   readonly passes: number
   /** The time of all tries, and that of their main phases. */
   readonly seconds: number
@@ -58,7 +58,7 @@ export const untried: Tally = {
   deepHits: 0,
   earlyHits: 0,
   hitsMs: [],
-  failedTries: [],
+  all: [],
   passes: 0,
   seconds: 0,
   mainMs: 0,
@@ -205,7 +205,7 @@ export class Attempts {
         hurry: this.#hurry,
         onTry: (finished, isHit) => {
           this.hits += Number(isHit)
-          counting.tally = this.#counted(counting.tally, finished, isHit)
+          counting.tally = this.#counted(counting.tally, finished)
         },
       },
     )
@@ -252,10 +252,11 @@ export class Attempts {
     return endingAt(this.sought.failure, plan)
   }
 
-  #counted(tally: Tally, finished: FinishedRun, isHit: boolean): Tally {
+  #counted(tally: Tally, finished: FinishedRun): Tally {
     const { plan, run, mainMs = plan.durationMs } = finished
+    const isHit = showing(this.sought.finding)(finished)
     const isReproduction = reproducing(this.sought)(finished)
-    const { failure } = this.sought
+    const { failure, finding } = this.sought
     const isDeep = run.failures.some((each) =>
       reproduces(each, { ...this.sought, failure: { ...failure, outcome: each.outcome } }),
     )
@@ -266,14 +267,13 @@ export class Attempts {
     const isEarly = mainMs < plan.durationMs
     if (isEarly && !this.#isSettled) this.#masked += isDeep ? -1 : 1
     this.#overheadMs = overheadOf(finished) ?? this.#overheadMs
-    const failed = { ...failedTryOf(finished, isHit), ...(isHit && waitIn(this.#sought.finding, finished)) }
     return {
       tries: tally.tries + 1,
       hits: tally.hits + Number(isHit),
       deepHits: tally.deepHits + Number(isDeep),
       earlyHits: tally.earlyHits + Number(isHit && isEarly),
       hitsMs: isHit ? [...tally.hitsMs, firstPlanMs(finished, this.sought)] : tally.hitsMs,
-      failedTries: isFailure(run.outcome) ? [...tally.failedTries, failed] : tally.failedTries,
+      all: [...tally.all, measuredTryOf(finished, finding)],
       passes: tally.passes + Number(run.outcome === 'valid'),
       seconds: tally.seconds + run.seconds,
       mainMs: tally.mainMs + mainMs,

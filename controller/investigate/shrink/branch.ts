@@ -4,8 +4,10 @@
  * Such a rate holds only for code that runs in the same way up to the branch, which `verify` checks by a fingerprint. A
  * fix changes the run at the damage or earlier, so the best branch is the earliest one that still fails often.
  */
+
 import type { BranchFacts } from '../../../results/store/experiments.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import type { MeasuredTry } from '../try-plans.ts'
 import { type Attempts, type Counting, untried } from './attempts.ts'
 import { shownMs } from './focus.ts'
 import type { FailedRun } from './plays.ts'
@@ -14,6 +16,7 @@ export interface Branched {
   /** A failed run whose plan has the branch. */
   readonly hit: FinishedRun
   readonly facts: BranchFacts
+  readonly tries: readonly MeasuredTry[]
 }
 
 /** The candidates for the time between the branch and the first sign of the failure. */
@@ -35,7 +38,7 @@ export async function branchOf(run: FailedRun, attempts: Attempts): Promise<Bran
   )
   const { hits, tries, best: hit = chosen.tally.best } = measured.tally
   if (hits === 0 || hit?.branchFingerprint === undefined) return undefined
-  return { hit, facts: { rate: { hits, tries }, fingerprint: hit.branchFingerprint } }
+  return { hit, facts: { rate: { hits, tries }, fingerprint: hit.branchFingerprint }, tries: measured.tally.all }
 }
 
 /** Bisects the leads, because a later branch keeps more of what the failure needs. */

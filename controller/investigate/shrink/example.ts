@@ -4,12 +4,11 @@ import { basename } from 'node:path'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { failuresOf, focusedOn, type RunFailure } from '../../../results/findings/failures.ts'
 import type { Example } from '../../../results/findings/finding.ts'
-import { hasName, isSame } from '../../../results/findings/relation.ts'
-import { hasRecurred } from '../../../results/findings/reproducers.ts'
+import { isSame } from '../../../results/findings/relation.ts'
+import { hasRecurred, secondsAt } from '../../../results/findings/reproducers.ts'
 import { sizeOf } from '../../../results/findings/rows.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
-import { readFindings } from '../../../results/findings/store.ts'
-import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../../results/findings/wanted.ts'
+import { reproduces, type Sought, shows, soughtOf } from '../../../results/findings/wanted.ts'
 import { storedHeadlineOf } from '../../../results/headline/headline.ts'
 import { writeReport } from '../../../results/html/write-report.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
@@ -22,6 +21,7 @@ import { needsStacks } from '../../run/simulate/isolated.ts'
 import type { OldCode } from '../../run/simulate/old-code.ts'
 import { Interrupted, runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
+import { type Measurement, newSeedPrefix, type Rates, storeMeasurement } from '../ledger/rates.ts'
 import { isStall } from '../stalls.ts'
 import { endingAt, nowOf } from '../try-plans.ts'
 import { originalOf, writeOriginal } from './original.ts'
@@ -47,22 +47,8 @@ export interface FailedPlan {
   readonly recorded?: SimulatedRun | undefined
   /** The records of its stored run. They guide the search, so the plan is repeated only up to its failure. */
   readonly records?: FailedRun | undefined
-  /** The failure rate that earlier tries have measured. It is stored if there is no time for a search. */
-  readonly measured?: Shrunk | undefined
-}
-
-/**
- * The failure of a stored run that belongs to `named`, or else that in its headline, with its finding in this directory of
- * runs; `undefined` if it has none.
- */
-export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wanted): Sought | undefined {
-  const failures = failuresOf(labelOf(plan), outcome)
-  const failure =
-    (named && failures.find((each) => hasName(each, named))) ??
-    (named && failures.find((each) => isSame(each, named))) ??
-    (named && failures.find(({ explains }) => explains.some((each) => isSame(each, named.signature)))) ??
-    failures[0]
-  return failure && soughtOf(failure, readFindings(root))
+  /** Earlier tries of the plan. They give its rate if there is no time for a search. */
+  readonly measured?: Measurement | undefined
 }
 
 /**
@@ -73,7 +59,7 @@ export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wan
  * still stores its best plan.
  */
 export async function simulatedExample(
-  { plan: given, original = given, repeat, oldCode, recorded, records, measured = { experiments: [] } }: FailedPlan,
+  { plan: given, original = given, repeat, oldCode, recorded, records, measured }: FailedPlan,
   sought: Sought,
   { signal, ...search }: ShrinkSearch & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
@@ -92,7 +78,9 @@ export async function simulatedExample(
   // The cut run has started a process and taken its stacks, which is most of the work of storing.
   const forMs = search.forMs - spentMs - (cut ? cutMs : storingRuns * (spentMs - cutMs))
   const shrunk: Shrunk =
-    forMs > 0 ? await shrink({ ...(cut ? records : first), plan }, sought, { ...search, forMs }) : measured
+    forMs > 0
+      ? await shrinkAgain({ ...(cut ? records : first), plan }, sought, { ...search, forMs })
+      : unshrunk(measured)
   if (search.isForProof && !hasRecurred(shrunk)) return undefined
   // Hits that cannot be the reproducer may have needed the whole plan.
   const fallback = shrunk.hit || hasRecurred(shrunk) ? undefined : cut
@@ -109,8 +97,10 @@ export async function simulatedExample(
   const run = search.forMs > 0 || oldCode ? await runSimulated(smallest, again).catch(orFallback) : first
   if (!hasFailure(smallest, run.outcome, sought)) return undefined
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
-  const outcome = withFacts(run.outcome, shrunk, 'sim')
   const stored = oldCode?.withOwnName(smallest) ?? smallest
+  const subject = { finding: sought.finding, mode: 'sim', plan: stored, isOldCode: oldCode !== undefined } as const
+  const facts = factsOf(shrunk, storeMeasurement(trials.root, subject, shrunk.measurement))
+  const outcome = withFacts(run.outcome, facts, 'sim')
   const { dir } = await storeSimulated(
     stored,
     { ...run, outcome },
@@ -119,7 +109,7 @@ export async function simulatedExample(
   for (const [file, { plan: tried }] of shrunk.kept ?? [])
     writeAtomically(dir, file, `${JSON.stringify(oldCode?.withOwnName(tried) ?? tried, undefined, 2)}\n`)
   if (smallest !== plan || original !== given) writeOriginal(dir, original)
-  const example = exampleOf({ mode: 'sim', plan: stored, outcome, dir, ...own }, sought, shrunk)
+  const example = exampleOf({ mode: 'sim', plan: stored, outcome, dir, ...own }, sought, facts)
   return search.isForProof ? { ...example, isShrunk: false } : example
 }
 
@@ -133,17 +123,39 @@ export async function realExample(
   search: ShrinkSearch,
 ): Promise<Example> {
   const forMs = search.forMs - reportMs
-  const shrunk = forMs > 0 ? await shrink(run, sought, { ...search, forMs }) : (run.measured ?? { experiments: [] })
-  const { hit } = shrunk
+  const shrunk = forMs > 0 ? await shrinkAgain(run, sought, { ...search, forMs }) : unshrunk(run.measured)
+  const { hit, measurement } = shrunk
   const dir = hit?.run.dir
-  if (run.measured && run.outcome) writeOutcome(run.dir, withFacts(run.outcome, shrunk, 'real'))
+  // The user may have fixed the bug since the run. The passes of that code are no part of its rate.
+  const isEdited = measurement.tries?.some(({ codeFingerprint }) => codeFingerprint !== run.environment.codeFingerprint)
+  const hasBug = hit !== undefined || hasRecurred(shrunk) || !isEdited
+  const subject = { finding: sought.finding, mode: 'real', plan: hit && dir ? hit.plan : run.plan } as const
+  const facts = factsOf(shrunk, hasBug ? storeMeasurement(search.trials.root, subject, measurement) : {})
+  if (run.measured && run.outcome) writeOutcome(run.dir, withFacts(run.outcome, facts, 'real'))
   if (hit === undefined || dir === undefined)
-    return exampleOf({ ...run, mode: 'real', repeat: run.environment.repeat }, sought, shrunk)
-  writeOutcome(dir, withFacts(hit.outcome, shrunk, 'real'))
+    return exampleOf({ ...run, mode: 'real', repeat: run.environment.repeat }, sought, facts)
+  writeOutcome(dir, withFacts(hit.outcome, facts, 'real'))
   writeOriginal(dir, originalOf(run) ?? run.plan)
   writeReport(dir, undefined, sought.finding)
   linkLatest(search.trials.root, basename(dir)) // It points to the last try, which is removed.
-  return exampleOf({ ...hit, mode: 'real', dir }, sought, shrunk)
+  return exampleOf({ ...hit, mode: 'real', dir }, sought, facts)
+}
+
+/** Searches with seeds that no earlier measurement of the finding has had. */
+function shrinkAgain(run: FailedRun, sought: Sought, search: ShrinkSearch): Promise<Shrunk> {
+  const seedPrefix = newSeedPrefix(search.trials.root, sought.finding.signature, search.seedPrefix)
+  return shrink(run, sought, { ...search, seedPrefix })
+}
+
+function unshrunk(measurement: Measurement = {}): Shrunk {
+  return { experiments: [], measurement }
+}
+
+/** The result of a search, with the rates of all tries of its plan instead of its own. */
+interface Facts extends Rates, Pick<Shrunk, 'experiments' | 'hit' | 'secondsPerFailure' | 'signatures'> {}
+
+function factsOf({ branch: _branch, rate, secondsPerFailure, ...shrunk }: Shrunk, rates: Rates): Facts {
+  return { ...shrunk, ...rates, ...secondsAt(rates.rate, { rate, secondsPerFailure }) }
 }
 
 /** Simulates a plan up to its first violation. Returns `undefined` if that does not show the sought failure. */
@@ -163,8 +175,8 @@ function hasFailure(plan: Plan, outcome: Outcome, sought: Sought): boolean {
   return failuresOf(labelOf(plan), outcome).some((failure) => shows(failure, sought.finding))
 }
 
-function withFacts(outcome: Outcome, shrunk: Shrunk, mode: Example['mode']): Outcome {
-  const { branch, experiments, failedTries, rate, signatures } = shrunk
+function withFacts(outcome: Outcome, facts: Facts, mode: Example['mode']): Outcome {
+  const { branch, experiments, failedTries, keepsSeed, rate, signatures } = facts
   if (rate === undefined && branch === undefined) return outcome
   const failedSeeds = (failedTries ?? []).flatMap(({ isHit, seed }) => (isHit && mode === 'sim' ? seed : []))
   const reproducer = {
@@ -173,7 +185,7 @@ function withFacts(outcome: Outcome, shrunk: Shrunk, mode: Example['mode']): Out
     ...rate,
     ...(failedSeeds.length > 0 && { failedSeeds }),
     ...(failedTries && { failedTries }),
-    ...(shrunk.keepsSeed && { keepsSeed: true }),
+    ...(keepsSeed && { keepsSeed }),
     experiments,
     ...(branch && { branch }),
     ...signatures,
@@ -191,8 +203,8 @@ interface Failed {
 }
 
 /** A stored run as the reproducer of a finding. */
-export function exampleOf(failed: Failed, sought: Sought, shrunk: Shrunk = { experiments: [] }): Example {
-  const { branch, experiments, hit, rate, secondsPerFailure } = shrunk
+export function exampleOf(failed: Failed, sought: Sought, facts: Facts = { experiments: [] }): Example {
+  const { branch, experiments, hit, keepsSeed, rate, secondsPerFailure } = facts
   const { mode, plan, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) } = failed
   // A search that aims at a broken rule may end with a milder outcome.
   const isSought = (failure: RunFailure): boolean =>
@@ -208,6 +220,7 @@ export function exampleOf(failed: Failed, sought: Sought, shrunk: Shrunk = { exp
     ...(outcome?.anomaly && { operations: outcome.anomaly.core.length }),
     isShrunk: hit !== undefined,
     ...(rate && { rate }),
+    ...(keepsSeed && { keepsSeed }),
     ...(branch && { branch }),
     ...(secondsPerFailure !== undefined && { secondsPerFailure }),
     ...(experiments.length > 0 && { experiments }),
@@ -227,7 +240,7 @@ const recordings = new WeakMap<FinishedRun, SimulatedRun>()
 export async function exampleFrom(
   root: string,
   { finished, failure }: Found,
-  measured?: Shrunk,
+  measured?: Measurement,
 ): Promise<Example | undefined> {
   const { plan, run } = finished
   const asItIs = { trials: { mode: run.mode ?? 'real', root, signal: new AbortController().signal }, forMs: 0 }

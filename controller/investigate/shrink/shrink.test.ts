@@ -99,7 +99,7 @@ test('a search for a proof removes nothing from a loop that fails, and ends when
     experiments: [],
     hit: { plan: { clients: plan.clients } },
   })
-  expect(found.failedTries?.map(({ seed }) => seed)).toEqual(['try-4', 'try-5', 'try-6', 'try-7', 'try-8'])
+  expect(found.measurement.tries?.map(({ seed }) => seed)).toEqual(['try-4', 'try-5', 'try-6', 'try-7', 'try-8'])
 })
 
 test('a search for a proof confirms a loop that has never passed, also after its time for a better one', async () => {
@@ -155,9 +155,9 @@ test('the first phase is reported before its first try, which may take long', as
 
 test('without time left, or after a Ctrl-C, nothing is tried', async () => {
   const trials = stuckIf(() => expect.fail('there is no time'))
-  expect(await shrink({ plan }, stuck, { forMs: 0, trials })).toEqual({ experiments: [] })
+  expect(await shrink({ plan }, stuck, { forMs: 0, trials })).toEqual({ experiments: [], measurement: {} })
   const interrupted = { ...trials, signal: AbortSignal.abort() }
-  expect(await shrink({ plan }, stuck, { forMs, trials: interrupted })).toEqual({ experiments: [] })
+  expect(await shrink({ plan }, stuck, { forMs, trials: interrupted })).toEqual({ experiments: [], measurement: {} })
 })
 
 /** Real tries of a run with evidence. A pass takes its main phase and 5 s, and a failure `failureMs`. */
@@ -207,8 +207,8 @@ test.each<[string, (tried: Plan) => boolean]>([
 test('a short search counts the later tries of the only loop that failed, but not the hit that chose it', async () => {
   const seeds: string[] = []
   const isStuck = ({ durationMs, seed }: Plan) => durationMs === 15_000 && seeds.push(seed) > 0
-  const { rate, failedTries } = await inTime(480, isStuck, 60_000)
-  expect(failedTries?.map(({ seed }) => seed)).toEqual(seeds.slice(1, 6))
+  const { rate, measurement } = await inTime(480, isStuck, 60_000)
+  expect(measurement.tries?.map(({ seed }) => seed)).toEqual(seeds.slice(1, 6))
   expect(rate).toEqual({ hits: 5, tries: 5 })
 })
 
@@ -220,9 +220,9 @@ test.each([
   expect(fitted({ loop: { plan, roundMs: 1_000 }, tally }, 'real').plan.durationMs).toBe(durationMs)
 })
 
-test('if the time ends with the first hit, the tries of the other loops count against its rate', async () => {
-  const { hit, rate, failedTries } = await inTime(62, ({ seed }) => seed === 'try-3')
-  expect([hit?.plan.seed, rate, failedTries?.length]).toEqual(['try-3', { hits: 1, tries: 3 }, 1])
+test('if the time ends with the first hit, the plan that it has chosen has no rate', async () => {
+  const { hit, rate, measurement } = await inTime(62, ({ seed }) => seed === 'try-3')
+  expect([hit?.plan.seed, rate, measurement]).toEqual(['try-3', undefined, {}])
 })
 
 test.each<[string, (plan: Plan) => OutcomeName, object[]]>([

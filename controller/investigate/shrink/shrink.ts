@@ -15,8 +15,9 @@ import { isRare } from '../../../results/findings/reproducers.ts'
 import type { Sought } from '../../../results/findings/wanted.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { amountsOf } from '../../../results/store/counts.ts'
-import type { BranchFacts, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
+import type { BranchFacts, ReproducerFacts } from '../../../results/store/experiments.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import type { Measurement } from '../ledger/rates.ts'
 import { hurryFor } from '../stalls.ts'
 import type { Trials } from '../try-plans.ts'
 import { Attempts, type Counting, fitted, type Measured, rateTries, untried } from './attempts.ts'
@@ -59,11 +60,11 @@ export interface Shrunk extends Experiments {
   readonly hit?: FinishedRun
   /** That of the plan of `hit`, or else of the original plan. Absent if no try of that plan has ended in time. */
   readonly rate?: Rate
-  readonly failedTries?: readonly FailedTry[]
   readonly secondsPerFailure?: number
   readonly branch?: BranchFacts
   readonly signatures?: Pick<ReproducerFacts, 'counted' | 'others'>
-  readonly keepsSeed?: boolean
+  /** The tries of both rates, for the ledger. */
+  readonly measurement: Measurement
 }
 
 const phases = {
@@ -135,7 +136,6 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
     const anyShare = attempts.passMs(smallest.loop) < (1 - any) * forMs ? any : 1
     const limits = { betterUntilMs: startMs + betterShare * forMs, untilMs: startMs + anyShare * forMs, isForProof }
     const located = await locate(run, attempts, limits)
-    const searched = located && pooled(located, attempts.count)
     const countable = located && countableTries(located, attempts)
     smallest = located ?? smallest
 
@@ -158,7 +158,7 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
     const isKnown = isForProof ? isKnownForProof : isKnownRate[mode]
     const carried = located && smallest.tally === located.tally && isShortOfTime(located, attempts) && countable
     const { counting, branched }: Begun = carried
-      ? { counting: carried }
+      ? { counting: { ...carried } }
       : await branchIfRare(smallest, { run, attempts, enter, isForProof, isKnown })
     await measureRate(counting, attempts, { isKnown })
     hit = branched?.hit ?? counting.tally.best ?? smallest.tally.best
@@ -166,21 +166,22 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
     const isOverstated = counting.tally.hits > 0 && (hit?.plan ?? run.plan).durationMs < counting.loop.plan.durationMs
     const isMeasured = counting.tally.tries > 0 && !isOverstated
     const keepsSmaller = trials.signal.aborted && smallest.tally !== located?.tally
-    const earlier = isMeasured || branched || keepsSmaller ? undefined : searched
+    const earlier = isMeasured || branched || keepsSmaller ? undefined : countable
     hit = earlier?.tally.best ?? hit
+    const measurement = { ...(branched && { branch: { ...branched.facts, tries: branched.tries } }) }
     const found = {
       ...(hit && { hit }),
       ...(branched && { branch: branched.facts }),
       ...(attempts.count > 0 && { signatures: { counted: [...attempts.counted], others: [...attempts.others] } }),
     }
-    if (!isMeasured && earlier === undefined) return { ...found, experiments: [] }
+    if (!isMeasured && earlier === undefined) return { ...found, measurement, experiments: [] }
     const { loop, tally } = earlier ?? counting
     const rate = { hits: tally.hits, tries: tally.tries }
 
     enter('experiments')
     if (!isForProof) tested = await experimentsOn(loop, rate, attempts)
     const speed = rate.hits > 0 && { secondsPerFailure: Math.round((10 * tally.seconds) / rate.hits) / 10 }
-    return { ...found, rate, failedTries: tally.failedTries, ...speed, ...tested }
+    return { ...found, rate, measurement: { ...measurement, tries: tally.all }, ...speed, ...tested }
   } finally {
     attempts.finish([hit, ...(tested.kept?.values() ?? [])])
   }
@@ -197,14 +198,6 @@ function aimOf(run: FailedRun, sought: Sought): Sought {
   return { ...sought, failure: { ...sought.failure, outcome }, isAmbiguous: isAmbiguous(run, sought) }
 }
 
-/**
- * The rate of a loop for which no time is left. Its own tries would overstate it, because it was chosen for its hits. So the
- * tries of all other loops count as its misses.
- */
-function pooled({ loop, tally }: Measured, tries: number): Measured {
-  return { loop, tally: { ...tally, tries } }
-}
-
 /** Whether the time is too short for a new rate on real processes. */
 function isShortOfTime(located: Measured, attempts: Attempts): boolean {
   const neededMs = attempts.rateMs(located) + attempts.passMs(located.loop)
@@ -219,10 +212,10 @@ function countableTries({ loop, tally }: Measured, attempts: Attempts): Counting
   if (tally.hits < attempts.hits) return undefined
   if (tally.tries === attempts.count) return { loop, tally }
   if (tally.hits === 1) return undefined
-  const first = tally.failedTries.findIndex(({ isHit }) => isHit)
-  const failedTries = tally.failedTries.toSpliced(first, 1)
+  const first = tally.all.findIndex(({ isHit }) => isHit)
+  const all = tally.all.toSpliced(first, 1)
   const seconds = tally.seconds * (1 - 1 / tally.tries)
-  return { loop, tally: { ...tally, hits: tally.hits - 1, tries: tally.tries - 1, failedTries, seconds } }
+  return { loop, tally: { ...tally, hits: tally.hits - 1, tries: tally.tries - 1, all, seconds } }
 }
 
 /** The share of the time that the rate and a few passes of experiments will take. */

@@ -10,7 +10,7 @@
  *    call. A try that is left out only makes the count longer, and a seed that has failed before is at least as likely to
  *    fail as a new one.
  * 3. Each count is another chance of a lucky streak. The nth one gets the risk 5 % / (n (n + 1)), and these sum to 5 %.
- * 4. A call or a campaign that saw the failure ran unfixed code. It ends the count, and its tries belong to the rate.
+ * 4. A call, search or campaign that saw the failure ran unfixed code. It ends the count, and its tries belong to the rate.
  * 5. The rate includes the other forms of the bug, until one of them occurs again. From then on it has only the named
  *    failure. That is a second test of the same passes, so it gets the risk of the next count.
  * 6. A failure that is new since the edit may be the same bug in another form, such as a failed assertion. Leaving out
@@ -43,8 +43,8 @@ import type { Rate } from '../../../results/findings/finding.ts'
 import { wilson } from '../../../results/findings/findings.ts'
 import { explains, isSame, isStaleRead, isVague, type Layer } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
+import type { TriedKind, Try } from '../ledger/try.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
-import type { TriedKind, Try } from './tries.ts'
 
 export interface Question {
   /** The signature of the failure that may be fixed. */
@@ -81,6 +81,9 @@ export interface Comparison extends Question {
 export interface Standing {
   /** How often it failed before. Without a hit, `needed` rests on `assumedRate`. */
   readonly rate: Rate
+  /** The tries of that rate, and its hits. */
+  readonly rated: readonly Try[]
+  readonly hits: readonly Try[]
   /** The tries in a row that have passed, also in earlier calls, and how many must. */
   readonly passes: number
   readonly needed: number
@@ -104,7 +107,7 @@ export function compare(question: Question): Comparison {
   const calls = [...Map.groupBy(current.toReversed(), (each) => each.call).values()].reverse()
   let [count, attempt]: [Try[], number] = [[], 1]
   for (const own of calls.filter(([first]) => first?.call !== call).map((each) => each.reverse())) {
-    const [hasFailed, isCounted] = [own.some(isFailed), own[0]?.purpose === 'test' || count.length > 0]
+    const [hasFailed, isCounted] = [own.some(hadBug), own[0]?.purpose === 'test' || count.length > 0]
     count.push(...own)
     if (hasFailed || own.some(isUnfinished) || newerIn(own, before, question).length > 0) {
       attempt += isCounted ? 1 + Number(count.some(({ isRelated }) => isRelated)) : 0
@@ -145,7 +148,8 @@ export function standingOf(comparison: Comparison, reproducer: string): Standing
     rateOf(drawn, isHit, (each) => !isLatest(each)),
   )
   const isMeasured = latest.hits >= measured.hits || latest.tries >= measured.tries
-  const rate = isLowered && isMeasured ? latest : rateOf(drawn, isHit)
+  const rated = isLowered && isMeasured ? drawn.filter(isLatest) : drawn
+  const rate = rateOf(rated, isHit)
   const isSecondTest = isNarrowed && drawn.some(({ isRelated }) => isRelated)
   const earlier = rate.hits > 0 ? rate : assumedRate(comparison.runsPerFailure, rate.tries)
   const passesFor = (known: Rate): number =>
@@ -156,6 +160,8 @@ export function standingOf(comparison: Comparison, reproducer: string): Standing
   const inCount = Math.max(passesFor(earlier), isLowered ? Math.min(passesFor(latest), mostAfterFewTries) : 0)
   return {
     rate,
+    rated,
+    hits: rated.filter(isHit),
     partialFix: isLowered ? latest : undefined,
     passes:
       now.some(isFailed) || now.some(isUnfinished)
@@ -212,7 +218,7 @@ function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }
   const forms = kindsIn(tries, ({ isOtherForm }) => isOtherForm === true).map(({ signature }) => signature)
   const others = kindsIn(tries, ({ isAside, isSymptom, signature }) => !isAside && !isSymptom && signature !== named)
   if (others.length === 0 || forms.length > 0) return forms
-  const unfixed = new Set(before.filter((each) => each.code === 'old' && isFailed(each)).map(({ call }) => call))
+  const unfixed = new Set(before.filter((each) => each.code === 'old' && hadBug(each)).map(({ call }) => call))
   const known = before.filter(({ call, code }) => code === 'current' || unfixed.has(call))
   const older = kindsIn(known).map(({ signature }) => signature)
   const isOld = ({ alias = named, signature }: Kind): boolean =>
@@ -289,6 +295,11 @@ export function rateOf(tries: readonly Try[], isHit: (each: Try) => boolean, cou
 
 export function isFailed({ result }: Try): boolean {
   return result === 'failed'
+}
+
+/** Whether the code of a try is known to have had the bug. */
+function hadBug(tried: Try): boolean {
+  return isFailed(tried) || tried.purpose === 'rate'
 }
 
 /** Whether a nearby plan had a failure that may be the named one. See `judgedNearby`. */

@@ -7,10 +7,10 @@ import { readWithoutHistory } from '../../../results/store/store.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { doRunsHere } from '../../run/parallel/do-runs.ts'
 import { simulate } from '../../run/parallel/finished-run.ts'
+import type { Try } from '../ledger/try.ts'
 import { simulatedExample } from '../shrink/example.ts'
 import type { Trials } from '../try-plans.ts'
 import { type Reproducer, reproducerOfRun } from './reproducer.ts'
-import type { Try } from './tries.ts'
 import { type Verification, verify } from './verify.ts'
 
 /** The settings at the head of `journal.mjs`. */

@@ -1,5 +1,3 @@
-/** Runs the experiments that `next` chooses, and keeps their tries. It decides nothing. */
-import { randomUUID } from 'node:crypto'
 import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
@@ -10,10 +8,14 @@ import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.ts'
 import { hasOldCode, type OldCode, type OldCodeOptions, oldCodeOf } from '../../run/simulate/old-code.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
+import { newCall } from '../ledger/rates.ts'
+import { enter, type NewTry, readTries, storeTries } from '../ledger/tries.ts'
+import type { Try } from '../ledger/try.ts'
 import { focusedPlans } from '../shrink/focus.ts'
 import { withoutLivenessChecks } from '../shrink/loop.ts'
 import { hurryFor, isStall, mayHaveStalled } from '../stalls.ts'
 import {
+  lastSeedOf,
   longestTimerMs,
   overheadOf,
   runningToEnd,
@@ -36,10 +38,9 @@ import {
   type VerifyExperiment,
 } from './next.ts'
 import { type Assignments, changesOf, currentSystem } from './options.ts'
-import { candidateOf, delayed, lastSeedOf, nearbyPlanOf, planOfTry, randomSeed } from './plans.ts'
-import { distinct, idOf, needsOf, type Reproducer, runOf, triesOfRate } from './reproducer.ts'
+import { candidateOf, delayed, nearbyPlanOf, planOfTry, randomSeed } from './plans.ts'
+import { branchOf, distinct, idOf, needsOf, type Reproducer, runOf } from './reproducer.ts'
 import { type BetterSearch, betterThan, knownBetter } from './search.ts'
-import { readTries, storedTries, storeTry, type Try } from './tries.ts'
 
 export interface ExperimentOptions {
   readonly trials: Omit<Trials, 'mode'>
@@ -74,6 +75,8 @@ export class Experiments {
   evidence: Evidence
   readonly #options: ExperimentOptions
   readonly #reproducers = new Map<string, Reproducer>()
+  /** The ids of those that the ledger is known to have. */
+  readonly #entered = new Set<string>()
   #keptCode: OldCode | undefined
   #overheadMs = usualOverheadMs
 
@@ -93,7 +96,7 @@ export class Experiments {
       faults: [],
     }))
     const others = [...(search ? knownBetter(given, trials.root) : []), ...(mode === 'sim' ? repeated : [])]
-    const all = [given, ...others].flatMap((each) => [each, ...branchOf(each)])
+    this.#reproducers.set(idOf(given), given)
     const run = keptCode && runOf(given)
     const seen = finding.sightings.filter(({ hits }) => hits > 0)
     const sum = (field: 'hits' | 'runs'): number => seen.reduce((total, each) => total + each[field], 0)
@@ -103,17 +106,16 @@ export class Experiments {
       mode,
       isFromFile,
       runsPerFailure: sum('runs') / Math.max(1, sum('hits')),
-      call: randomUUID().slice(0, 13),
+      call: newCall(),
       candidates: [candidateOf(given)],
       failedCode: Object.keys(this.changes).length === 0 ? given.codeFingerprint : undefined,
-      tries: [...storedTries(given), ...readTries(trials.root, { given, reproducers: all, changes: this.changes })],
+      tries: this.#storedTries(),
       old: run && hasOldCode(run, keptCode) ? 'kept code' : this.#oldOptions(),
       searches: search && [],
       // The files of releases up to 0.5.0 keep their tries.
       refutation: refutes && (!isFromFile || given.otherPlans) ? refutationOf(given) : undefined,
       isHidden: hidingFields(given).length > 0,
     }
-    this.#reproducers.set(idOf(given), given)
     for (const other of others) if (!this.#reproducers.has(idOf(other))) this.#offer(other)
   }
 
@@ -216,10 +218,20 @@ export class Experiments {
   }
 
   /** The old options run today's code, so their failure also ends a count of calls without `--set`. */
-  #store(tried: Parameters<typeof storeTry>[1]): void {
+  #store(tried: Try & NewTry): void {
     const code = tried.code === 'old' && this.#keptCode ? 'old' : 'current'
     const changes = tried.code === 'old' ? {} : this.changes
-    storeTry(this.#options.trials.root, { ...tried, code }, this.reproducer(tried.reproducer), changes)
+    const [{ root }, reproducer] = [this.#options.trials, this.reproducer(tried.reproducer)]
+    if (!this.#entered.has(tried.reproducer)) enter(root, reproducer)
+    this.#entered.add(tried.reproducer)
+    storeTries(root, [{ ...tried, code }], reproducer, changes)
+  }
+
+  #storedTries(): Try[] {
+    const { changes, given } = this
+    const all = [...this.#reproducers.values()].flatMap((each) => [each, ...branchOf(each)])
+    const reproducers = [...new Map(all.map((each) => [idOf(each), each])).values()]
+    return readTries(this.#options.trials.root, { given, reproducers, changes })
   }
 
   async #repeat(runs: Runs, { forMs, isOver }: { forMs: number; isOver: () => boolean }): Promise<boolean> {
@@ -367,7 +379,7 @@ export class Experiments {
 
   /** A reproducer with the plan of an earlier one only adds its tries. */
   #offer(reproducer: Reproducer, { repeatsRun = true } = {}): void {
-    const { candidates, tries } = this.evidence
+    const { call, candidates, tries } = this.evidence
     const { finding, layer, otherPlans = [], plan } = this.given
     const own = { ...reproducer, finding, layer, otherPlans: distinct([...otherPlans, plan], reproducer.plan) }
     const { storedSeed, ...drawn } = candidateOf(own)
@@ -382,7 +394,10 @@ export class Experiments {
     this.evidence = {
       ...this.evidence,
       candidates: isKnown ? candidates : [...candidates, candidate],
-      tries: [...storedTries(own), ...tries],
+      tries: [
+        ...this.#storedTries().filter((each) => each.call !== call),
+        ...tries.filter((each) => each.call === call),
+      ],
     }
   }
 
@@ -430,10 +445,4 @@ function refutationOf(given: Reproducer): Refutation {
     (candidateOf(given).passMs * (longestMs + usualOverheadMs)) / (plan.durationMs + usualOverheadMs)
   // A real try begins only if it fits into the time that is left.
   return { otherPlans: otherPlans.length, reserveMs: mode === 'real' ? 0 : 2 * longestPassMs }
-}
-
-function branchOf({ branch, ...reproducer }: Reproducer): Reproducer[] {
-  if (branch === undefined || reproducer.mode === 'real') return []
-  const { failedTries = triesOfRate(branch.rate, reproducer.finding.signature), fingerprint, rate } = branch
-  return [{ ...reproducer, rate, failedTries, keptFingerprint: fingerprint }]
 }

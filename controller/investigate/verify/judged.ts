@@ -8,12 +8,12 @@ import { headlineOf, warningText } from '../../../results/headline/headline.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { fewOks } from '../../run/judge/reasons.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import type { Judgement, TriedKind } from '../ledger/try.ts'
 import { waitIn } from '../stalls.ts'
 import { isCutShort } from '../try-plans.ts'
 import { changedFields } from './changes.ts'
 import { standsFor } from './comparison.ts'
 import { ignoredError, layerOf, type Reproducer } from './reproducer.ts'
-import type { Judgement, TriedKind } from './tries.ts'
 
 /** `beside` has the signatures of the failures that have occurred in one run with the named one. */
 export function judged(reproducer: Reproducer, finished: FinishedRun, beside: readonly string[] = []): Judgement {
@@ -32,7 +32,7 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   const seen = { failures, ...waitIn(finding, finished), ...(isCutShort(finished) && { isCutShort: true as const }) }
   if (failures.some(({ signature }) => signature === finding.signature) || (isFromFile && isOfSystem(outcome)))
     return { ...seen, result: 'failed' }
-  const isRelated = found.some((each) => shows(each, finding))
+  const form = found.find((each) => shows(each, finding))?.signature
   const hiding = found.find(
     (each) => displaces(each, reproducer, finished) || cutsOff(reproducer, finished, isSame(each.signature, ...beside)),
   )
@@ -42,7 +42,7 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   const reason = hidden ?? whyUntested(reproducer, finished)
   return {
     ...seen,
-    ...(isRelated && { isRelated }),
+    ...(form && { isRelated: true, form }),
     ...(reason ? { result: 'neither', reason } : { result: 'passed' }),
   }
 }
@@ -67,10 +67,11 @@ export interface Beside {
 export function judgedNearby(reproducer: Reproducer, finished: FinishedRun, beside: Beside): Judgement {
   const { operations: _operations, shownMs: _shownMs, keptFingerprint: _fingerprint, ...general } = reproducer
   const { finding, isFromFile, older = [] } = reproducer
-  const { isRelated: _isRelated, ...judgement } = judged(
-    { ...general, plan: finished.plan, faults: [], isFromFile: false },
-    finished,
-  )
+  const {
+    isRelated: _isRelated,
+    form: _form,
+    ...judgement
+  } = judged({ ...general, plan: finished.plan, faults: [], isFromFile: false }, finished)
   const otherCauses = (finding.otherCauses ?? []).filter((cause) => older.some((each) => isSame(each, cause)))
   const isOtherForm = (failure: RunFailure): boolean => {
     const isAlike =

@@ -1,8 +1,8 @@
 /** Feeds `next` with coin flips, in place of runs. */
 import { expect, test } from 'vitest'
 import { type Random, seededRandom } from '../../../cluster/base/random.ts'
+import type { Try } from '../ledger/try.ts'
 import { type Answer, type Candidate, type Evidence, next, type VerifyExperiment } from './next.ts'
-import type { Try } from './tries.ts'
 
 const named = 'kv/illegal/missing-write'
 const [related, other, crash] = ['kv/illegal/stale-read', 'kv/illegal/double-apply', 'kv/node-crash/assertion']

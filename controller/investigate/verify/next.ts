@@ -6,6 +6,7 @@ import type { Rate } from '../../../results/findings/finding.ts'
 import { wilson } from '../../../results/findings/findings.ts'
 import { isRare } from '../../../results/findings/reproducers.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
+import type { Try } from '../ledger/try.ts'
 import { mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from '../shrink/chance.ts'
 import {
   assumedRate,
@@ -25,7 +26,6 @@ import {
   standingOf,
 } from './comparison.ts'
 import { isNearby, nearbyPlansIn, redrawnSeeds } from './nearby/nearby.ts'
-import type { Try } from './tries.ts'
 
 export type Answer = 'fixed' | 'still failing' | 'undecided'
 

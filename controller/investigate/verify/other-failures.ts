@@ -1,32 +1,31 @@
 /** What a verification shows about the other failures of its tries: their rates, and whether their reproducers still fail. */
+
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
+import type { Measurement } from '../ledger/rates.ts'
+import { idWith } from '../ledger/tries.ts'
 import { passesNeeded } from '../shrink/chance.ts'
-import type { Shrunk } from '../shrink/shrink.ts'
-import { failedTryOf, type Trials, tryPlans } from '../try-plans.ts'
+import { lastSeedOf, type Trials, tryPlans } from '../try-plans.ts'
 import { drawnFrom, hasKind } from './comparison.ts'
-import type { Made } from './experiments.ts'
 import { judged } from './judged.ts'
-import { lastSeedOf, planOfTry, randomSeed } from './plans.ts'
+import { planOfTry, randomSeed } from './plans.ts'
 import { idOf, reproducerOfFinding } from './reproducer.ts'
 import type { OtherFailure, Verification } from './verify.ts'
 
 /** The most passes after which a reproducer counts as outdated. A rare one may only have been lucky. */
 const mostRechecks = 8
 
-/** The rate of another failure. Its own try was chosen because it failed, so it is no part of the rate. */
-export function measuredIn({ now, plan, used }: Verification, { failure, made }: OtherFailure): Shrunk | undefined {
-  const drawn = now.filter(({ isExact, reproducer }) => reproducer === plan.id && !isExact)
+/** The tries that measure another failure too. Returns `undefined` if its own try had no siblings with the same plan. */
+export function sharedWith(verification: Verification, { made }: OtherFailure): Measurement | undefined {
+  const { call, changes, now, plan, used } = verification
+  const drawn = drawnFrom(now, plan.id)
   if (!drawn.includes(made) || drawn.length === 1 || plan.isBranch) return undefined
-  const tries = drawn.filter((each) => each !== made)
-  const isHit = (each: Made): boolean => hasKind(each, failure.signature)
-  const failedTries = tries.flatMap((each) => (each.failures.length > 0 ? failedTryOf(each.finished, isHit(each)) : []))
-  return {
-    rate: { hits: tries.filter(isHit).length, tries: tries.length },
-    failedTries,
-    experiments: [],
-    keepsSeed: used.keepsSeed,
-  }
+  return { shared: { call, reproducer: idWith(used, changes) }, keepsSeed: used.keepsSeed }
+}
+
+/** Whether another failure has occurred in more than one try of the reproducer. */
+export function hasRepeated({ now, plan }: Verification, { failure }: OtherFailure): boolean {
+  return drawnFrom(now, plan.id).filter((each) => hasKind(each, failure.signature)).length > 1
 }
 
 /**

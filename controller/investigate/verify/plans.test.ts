@@ -39,7 +39,7 @@ test('a reproducer whose rate was measured with its own seed keeps that seed', (
 
 test('a try ends at its first violation, unless a search has chosen its end', () => {
   const rate = { hits: 4, tries: 5 }
-  const plans = [tried({}), tried({ rate }), tried({ rate, isFromFile: true })]
+  const plans = [tried({}), tried({ rate, isSearched: true }), tried({ rate, isFromFile: true })]
   expect(plans.map(({ endsAtViolation }) => endsAtViolation)).toEqual([true, undefined, true])
 })
 

@@ -7,7 +7,7 @@ import { labelOf } from '../../../results/findings/signatures.ts'
 import { withLabel } from '../../planning/inputs/labels.ts'
 import { withBranch } from '../../run/simulate/branches.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
-import { endingAtViolation, hurriedFor, usualOverheadMs, withSeed } from '../try-plans.ts'
+import { endingAtViolation, hurriedFor, lastSeedOf, usualOverheadMs, withSeed } from '../try-plans.ts'
 import { isNearby, nearbyPlan } from './nearby/nearby.ts'
 import type { Candidate } from './next.ts'
 import { runnablePlan } from './options.ts'
@@ -22,20 +22,15 @@ export function randomSeed(): string {
   return `try ${randomUUID().slice(0, 13)}`
 }
 
-export function lastSeedOf({ seed, world }: Plan): string {
-  return world?.branches?.at(-1)?.seed ?? seed
-}
-
 /** The plan for today's definition. Its own seed repeats the stored run. Throws a `UsageError` if it cannot run. */
 export function planOfTry(reproducer: Reproducer, changes: Options, seed: string): Plan {
-  const { plan, mode, rate, branch, isFromFile, planFile, aimsAtRule, keepsSeed, keptFingerprint } = reproducer
+  const { plan, mode, isSearched, planFile, aimsAtRule, keepsSeed, keptFingerprint } = reproducer
   if (isNearby({ seed })) {
     const nearby = runnablePlan(nearbyPlanOf(reproducer, seed), mode, changes, planFile)
     return hurriedFor(reproducer.finding.layer, nearby)
   }
   const runnable = runnablePlan(plan, mode, changes, planFile)
   // The search lets a plan run to its end if another failure would hide this one.
-  const isSearched = (rate ?? branch) !== undefined && !isFromFile
   const own = isSearched ? runnable : endingAtViolation({ ...runnable, ...(aimsAtRule && { endsAtBrokenRule: true }) })
   const last = keptFingerprint === undefined ? undefined : own.world?.branches?.at(-1)
   if (keepsSeed) return own

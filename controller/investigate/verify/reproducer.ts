@@ -1,4 +1,5 @@
 /** A reproducer as `verify` needs it: the plan, what counts as its failure and as a pass, and how often it failed. */
+
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
@@ -9,7 +10,7 @@ import { historyTimeUs, planTimeUs } from '../../../nemesis/plan/liveness-check.
 import { effectiveKinds, type Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf, findingNamed } from '../../../results/findings/causes.ts'
 import { crashSignature, failuresOf, focusedOn, kindsOf, withProblemNamed } from '../../../results/findings/failures.ts'
-import type { Example, Finding, Rate, Sighting } from '../../../results/findings/finding.ts'
+import type { Example, Finding, Sighting } from '../../../results/findings/finding.ts'
 import { isSame, isStaleRead, type Layer, namesOf } from '../../../results/findings/relation.ts'
 import { hasRecurred } from '../../../results/findings/reproducers.ts'
 import { findingGiven, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
@@ -18,7 +19,7 @@ import { readFindings } from '../../../results/findings/store.ts'
 import { type Sought, shows, type Wanted, wantedNamed } from '../../../results/findings/wanted.ts'
 import { headlineOf } from '../../../results/headline/headline.ts'
 import { StoreError } from '../../../results/store/disk.ts'
-import type { BranchFacts, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
+import type { ReproducerFacts } from '../../../results/store/experiments.ts'
 import type { Fields } from '../../../results/store/fields.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import { files, type RunWithoutHistory } from '../../../results/store/run.ts'
@@ -26,12 +27,14 @@ import { readWithoutHistory, writeAtomically } from '../../../results/store/stor
 import type { FieldHashes } from '../../planning/inputs/field-hashes.ts'
 import { requireObjects } from '../../planning/inputs/parts.ts'
 import { relocated } from '../../planning/inputs/relocate.ts'
-import { soughtIn } from '../shrink/example.ts'
+import { type StoredTotals, totalsOf } from '../ledger/totals.ts'
 import { aimsAtRule, shownMs } from '../shrink/focus.ts'
 import { originalOf } from '../shrink/original.ts'
+import { soughtIn } from '../shrink/sought.ts'
 import { usualOverheadMs } from '../try-plans.ts'
 
-export interface Reproducer extends Needs {
+/** Its totals are those that were stored with it. `standingIn` has its rate. */
+export interface Reproducer extends Needs, StoredTotals {
   readonly finding: Wanted
   /** That of the failure in its run. The finding has a layer only if the failure needs faults. See `layerOf`. */
   readonly layer?: Layer | undefined
@@ -42,11 +45,8 @@ export interface Reproducer extends Needs {
   readonly planFile?: string
   /** Whether its tries keep the seed of the plan. They must be drawn in the same way as those of its rate. */
   readonly keepsSeed: boolean
-  /** What the search has measured, and those of its tries that had a failure. Default: its hits had only the named one. */
-  readonly rate?: Rate
-  readonly failedTries?: readonly FailedTry[]
-  /** The same for tries from the last branch of its plan. */
-  readonly branch?: BranchFacts & Pick<Reproducer, 'failedTries'>
+  /** A search has chosen how its plan ends. */
+  readonly isSearched?: boolean
   /** Present if its tries vary only what follows that branch: the fingerprint that they must have before it. */
   readonly keptFingerprint?: string
   /** Whether a try ends at the first broken rule, even if its plan does not say so. */
@@ -154,7 +154,8 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
     mode,
     plan,
     ...(run && sought ? factsOf(run, sought) : { faults: [] }),
-    ...measuredAs({ ...finding.example, finding }, run?.outcome?.reproducer),
+    ...drawnAs(finding.example, run?.outcome?.reproducer),
+    ...totalsOf(finding.example, run?.outcome?.reproducer ?? {}, finding.signature),
     older: olderThan(finding, run, root, seenAt),
     seenAt,
     definition: finding.definition ?? run?.environment.definition,
@@ -203,10 +204,12 @@ export function reproducerOfRun(root: string, stored: RunWithoutHistory, named?:
   // The run of a search may have had the old code.
   const seenAt = outcome.reproducer ? undefined : environment.startedAt
   const { branch, hits = 0, tries = 0 } = outcome.reproducer ?? {}
+  const totals = { rate: { hits, tries }, ...(branch && { branch }) }
   return {
     ...own,
     ...factsOf(run, sought),
-    ...measuredAs({ ...own, rate: { hits, tries }, ...(branch && { branch }) }, outcome.reproducer),
+    ...drawnAs({ ...own, ...totals }, outcome.reproducer),
+    ...totalsOf(totals, outcome.reproducer ?? {}, finding.signature),
     older: olderThan({ ...finding, sightings: sought.finding.sightings }, run, root, seenAt),
     seenAt,
     definition: tracked?.definition ?? environment.definition,
@@ -286,29 +289,21 @@ export function runOf({ planFile }: Reproducer): RunWithoutHistory | undefined {
 }
 
 /** The search measures with new seeds. Otherwise a real run keeps the operations that are known to show the bug. */
-function measuredAs(
-  {
-    branch,
-    finding: { signature },
-    mode,
-    rate,
-  }: Pick<Example, 'branch' | 'mode' | 'rate'> & Pick<Reproducer, 'finding'>,
-  { counted, failedSeeds, failedTries, hits, keepsSeed = false, tries }: Partial<ReproducerFacts> = {},
-): Pick<Reproducer, 'branch' | 'failedTries' | 'keepsSeed' | 'rate'> {
-  // Releases up to 0.4.0 did not store which hit had which name.
-  const name = counted?.every((each) => isSame(each, signature)) ? signature : undefined
-  const branched = branch && { branch: { ...branch, failedTries: triesOfRate(branch.rate, name) } }
-  if (!rate?.tries) return { keepsSeed: mode === 'real', ...branched }
-  // A campaign can measure a finding again. The tries that its run lists then belong to the earlier rate.
-  if (hits !== rate.hits || tries !== rate.tries)
-    return { keepsSeed, rate, failedTries: triesOfRate(rate), ...branched }
-  return { keepsSeed, rate, failedTries: failedTries ?? triesOfRate(rate, name, failedSeeds), ...branched }
+function drawnAs(
+  { isShrunk = false, keepsSeed, mode, rate }: Pick<Example, 'isShrunk' | 'keepsSeed' | 'mode' | 'rate'>,
+  facts: ReproducerFacts | undefined,
+): Pick<Reproducer, 'isSearched' | 'keepsSeed'> {
+  return {
+    isSearched: isShrunk || facts !== undefined,
+    keepsSeed: rate?.tries ? (keepsSeed ?? facts?.keepsSeed ?? false) : mode === 'real',
+  }
 }
 
-/** The hits of a rate of which only the figures are stored. Without a signature, they may have had any form of the bug. */
-export function triesOfRate({ hits }: Rate, signature?: string, seeds: readonly string[] = []): FailedTry[] {
-  const hit = { failures: signature === undefined ? [] : [{ signature }], isHit: true, isCutShort: true } as const
-  return Array.from({ length: hits }, (_none, at) => ({ ...hit, seed: seeds[at] ?? '' }))
+/** The reproducer whose tries vary only what follows the last branch of its plan, if that was measured. */
+export function branchOf({ branch, failedTries: _tries, ...reproducer }: Reproducer): Reproducer[] {
+  if (branch === undefined || reproducer.mode === 'real') return []
+  const { fingerprint, ...totals } = branch
+  return [{ ...reproducer, ...totals, keptFingerprint: fingerprint }]
 }
 
 /** Faults that began after the failure had shown cannot have caused it. */

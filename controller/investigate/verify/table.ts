@@ -3,6 +3,7 @@ import type { Rate } from '../../../results/findings/finding.ts'
 import { isSame, isStaleRead } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { count, shortened } from '../../../results/format/figures.ts'
+import type { Try } from '../ledger/try.ts'
 import { isUnedited } from './code-text.ts'
 import {
   drawnFrom,
@@ -17,7 +18,6 @@ import {
 } from './comparison.ts'
 import { fewestInTable, type State, triesBefore } from './next.ts'
 import { ignoredError } from './reproducer.ts'
-import type { Try } from './tries.ts'
 
 const longestLabel = 36
 

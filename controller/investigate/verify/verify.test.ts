@@ -5,9 +5,10 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { wantedNamed } from '../../../results/findings/wanted.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { hitsOf } from '../ledger/totals.ts'
 import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
 import { campaignOptions, changesOf } from './options.ts'
-import { type Reproducer, triesOfRate } from './reproducer.ts'
+import type { Reproducer } from './reproducer.ts'
 import { verificationText } from './text.ts'
 import { verify } from './verify.ts'
 
@@ -80,7 +81,7 @@ const branched: Reproducer = {
   mode: 'sim',
   plan: { ...plan, world: { branches: [{ atMs: 1_000, seed: 'branch' }] } },
   rate: { hits: 2, tries: 60 },
-  failedTries: triesOfRate({ hits: 2, tries: 60 }, 'raft-kv/stuck', ['try-9', 'try-4']),
+  failedTries: hitsOf({ hits: 2, tries: 60 }, 'raft-kv/stuck', ['try-9', 'try-4']),
   branch: { rate: { hits: 6, tries: 6 }, fingerprint: 'same' },
 }
 
@@ -206,7 +207,7 @@ test('it does give passes if the named failure has occurred beside it', async ()
 
 test('a rate whose hits had several names proves nothing while one of them remains', async () => {
   const finding = { ...measured.finding, symptomSignatures: ['raft-kv/node-crash'] }
-  const reproducer = { ...besideCrash, finding, failedTries: triesOfRate({ hits: 4, tries: 5 }) }
+  const reproducer = { ...besideCrash, finding, failedTries: hitsOf({ hits: 4, tries: 5 }) }
   expect(await verified(inTurn({}, crash), { reproducer })).toMatchObject({ answer: 'undecided', rate: { hits: 0 } })
 })
 

@@ -5,9 +5,11 @@ import { seededRandom } from '../../../cluster/base/random.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
-import { compare, standingOf } from './comparison.ts'
-import { idOf, type Reproducer } from './reproducer.ts'
-import { readTries, storeTry, type Try, triesFile } from './tries.ts'
+import { compare, standingOf } from '../verify/comparison.ts'
+import { idOf, type Reproducer } from '../verify/reproducer.ts'
+import { triesFile } from './ledger.ts'
+import { readTries, storeTries } from './tries.ts'
+import type { Try } from './try.ts'
 
 const named = 'raft-kv/stuck'
 
@@ -162,7 +164,7 @@ function withRoot(): string {
 
 test('the count starts again if a campaign sees the finding', () => {
   const root = withRoot()
-  for (const tried of triesOf('pp')) storeTry(root, tried, reproducerSeenIn('monday'), {})
+  storeTries(root, triesOf('pp'), reproducerSeenIn('monday'), {})
   expect([
     tallyIn(root, reproducerSeenIn('monday')),
     tallyIn(root, reproducerSeenIn('monday', 'tuesday')),
@@ -175,7 +177,7 @@ test('the count starts again if a campaign sees the finding', () => {
 test('the half line of a killed process loses no other try', () => {
   const [root, given] = [withRoot(), reproducerSeenIn()]
   for (const tried of triesOf('pF p')) {
-    storeTry(root, tried, given, {})
+    storeTries(root, [tried], given, {})
     appendFileSync(join(root, triesFile), '{"reproducer":"abc","call')
   }
   expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 1, attempt: 2 })
@@ -193,10 +195,10 @@ test('the tries of 0.4.0 keep their rate and their other failures, but their pas
 
 test('the failure ends the count even if it occurs in a try of another finding', () => {
   const [root, given] = [withRoot(), reproducerSeenIn()]
-  for (const tried of triesOf('pp')) storeTry(root, tried, given, {})
+  storeTries(root, triesOf('pp'), given, {})
   const [beside] = triesOf('p', { call: 'other' })
   const other = { ...given, finding: { signature: 'raft-kv/node-crash', sightings: [] } }
-  storeTry(root, { ...beside!, failures: [{ signature: named }] }, other, {})
+  storeTries(root, [{ ...beside!, failures: [{ signature: named }] }], other, {})
   expect(tallyIn(root, given)).toMatchObject({ passes: 0, attempt: 2 })
 })
 
@@ -205,7 +207,7 @@ test('the failures of all tries from before the bug was last seen are older than
   const failures = [{ signature: 'raft-kv/node-crash' }]
   const [passed] = triesOf('p', { call: 'now' })
   const other = { ...given, finding: { signature: 'raft-kv/illegal/stale-read', sightings: [] } }
-  storeTry(root, { ...passed!, call: 'other', failures }, other, {})
+  storeTries(root, [{ ...passed!, call: 'other', failures }], other, {})
   const newerIf = (seenAt: string) => {
     const earlier = readTries(root, { given: { ...given, seenAt }, reproducers: [given], changes: {} })
     return compare({

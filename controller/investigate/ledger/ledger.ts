@@ -1,0 +1,139 @@
+/**
+ * The file of the ledger, `tries.jsonl`. Its lines are only appended, and no other module reads or writes it.
+ * `tries.ts` selects the tries of one finding from it, and `rates.ts` derives the rates that findings and runs store.
+ */
+import { appendFileSync, mkdirSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import * as v from 'valibot'
+import { fileLines } from '../../../cluster/base/file-pieces.ts'
+import type { Options } from '../../../cluster/base/settings.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import type { Rate } from '../../../results/findings/finding.ts'
+import { quoted } from '../../../results/format/shell.ts'
+import { endsWithinLine, wrapStoreError } from '../../../results/store/disk.ts'
+import type { FailedTry } from '../../../results/store/experiments.ts'
+import { type Fields, isFields } from '../../../results/store/fields.ts'
+import { kindSchema, type Try, trySchema } from './try.ts'
+
+export const triesFile = 'tries.jsonl'
+const marker = 'faultline-tries'
+const version = 1
+
+export type Entry = ReproducerEntry | TryEntry | SharingEntry
+
+/** Precedes the first try of a reproducer. Its stored totals are derived from then on, and are not read again. */
+export interface ReproducerEntry {
+  readonly type: 'reproducer'
+  readonly reproducer: string
+  /** The plan of its tries, apart from their seeds. It documents them after the run of the reproducer is removed. */
+  readonly plan: unknown
+  /** The totals that it had from an older release or another machine. */
+  readonly rate?: Rate
+  readonly failedTries?: readonly FailedTry[]
+}
+
+export interface TryEntry extends Try {
+  readonly type: 'try'
+  /** The signature of the named failure. */
+  readonly finding: string
+  /** The options that differ from those of the reproducer. */
+  readonly set?: Options
+  /** The last campaign that had seen the finding. */
+  readonly lastSeenIn?: string
+  readonly endedAt: string
+  readonly outcome?: string
+  readonly seconds?: number
+}
+
+/** A try of one finding has become the reproducer of another. The other tries of its call measure both. */
+export interface SharingEntry {
+  readonly type: 'sharing'
+  readonly reproducer: string
+  readonly from: Pick<Try, 'call' | 'reproducer'>
+}
+
+const count = v.pipe(v.number(), v.integer(), v.minValue(0))
+
+const entrySchema: v.GenericSchema<unknown, Entry> = v.variant('type', [
+  v.object({
+    type: v.literal('reproducer'),
+    reproducer: v.string(),
+    plan: v.unknown(),
+    rate: v.exactOptional(v.object({ hits: count, tries: count })),
+    failedTries: v.exactOptional(v.array(v.looseObject({ seed: v.string(), failures: v.array(kindSchema) }))),
+  }),
+  v.object({
+    ...trySchema.entries,
+    type: v.literal('try'),
+    finding: v.string(),
+    set: v.exactOptional(v.record(v.string(), v.union([v.string(), v.number(), v.boolean()]))),
+    lastSeenIn: v.exactOptional(v.string()),
+    endedAt: v.string(),
+    outcome: v.exactOptional(v.string()),
+    seconds: v.exactOptional(v.number()),
+  }),
+  v.object({
+    type: v.literal('sharing'),
+    reproducer: v.string(),
+    from: v.pick(trySchema, ['call', 'reproducer']),
+  }),
+])
+
+/** Throws a `StoreError`. Several processes may append at once, as each call makes a single write. */
+export function append(root: string, entries: readonly Entry[]): void {
+  const file = join(root, triesFile)
+  const lines = entries.map((entry) => `${JSON.stringify({ [marker]: version, ...entry })}\n`)
+  wrapStoreError(file, () => {
+    mkdirSync(root, { recursive: true })
+    appendFileSync(file, `${endsWithinLine(file) ? '\n' : ''}${lines.join('')}`)
+  })
+}
+
+/** A campaign derives the rates of all its findings from one reading. */
+let lastRead: { readonly key: string; readonly entries: readonly Entry[] } | undefined
+
+/**
+ * Skips the half line of a killed process. Throws a `UsageError` for a whole line that it does not understand, because that
+ * may be the failure which refutes a fix.
+ */
+export function readLedger(root: string): readonly Entry[] {
+  const file = join(root, triesFile)
+  const stats = statSync(file, { throwIfNoEntry: false })
+  if (stats === undefined) return []
+  const key = `${resolve(file)} ${stats.size} ${stats.ctimeMs}`
+  if (lastRead?.key !== key)
+    lastRead = { key, entries: [...fileLines(file)].flatMap((line, at) => entryIn(line, file, at + 1) ?? []) }
+  return lastRead.entries
+}
+
+function entryIn(line: string, file: string, lineNumber: number): Entry | undefined {
+  const refusal = (problem: string): UsageError =>
+    new UsageError({
+      given: `line ${lineNumber} of ${file}, ${problem}`,
+      expected: `tries in version ${version} or older. Without the file, findings keep their rates, and passes count from zero`,
+      type: `mv ${quoted(file)} ${quoted(`${file}.old`)}`,
+    })
+  let value: unknown
+  try {
+    value = JSON.parse(line.trim())
+  } catch {
+    return undefined
+  }
+  if (!isFields(value)) throw refusal('which is no object')
+  if (marker in value && value[marker] !== version) throw refusal(`which has version ${JSON.stringify(value[marker])}`)
+  const { success, output, issues } = v.safeParse(entrySchema, marker in value ? value : fromOlderRelease(value))
+  if (!success) throw refusal(`whose field ${v.getDotPath(issues[0])} is missing or wrong`)
+  return output
+}
+
+/** Releases up to 0.7.0 wrote only tries, and no version. Those up to 0.4.0 had `others` instead of `code` and `failures`. */
+function fromOlderRelease({ others = [], ...line }: Fields): Fields {
+  const signatures = [line.result === 'failed' ? line.finding : [], others].flat()
+  return {
+    type: 'try',
+    code: 'current',
+    endedAt: '',
+    failures: signatures.map((signature) => ({ signature })),
+    ...line,
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * Converts stored totals into tries. A reproducer has only totals if it comes from a saved file, from the results of
+ * another machine, or from a release up to 0.7.0.
+ */
+
+import type { Example, Rate } from '../../../results/findings/finding.ts'
+import { isSame } from '../../../results/findings/relation.ts'
+import type { BranchFacts, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
+import type { Judgement } from './try.ts'
+
+export interface Totals {
+  readonly rate?: Rate
+  /** Those of its tries that had a failure. Default: its hits had only the named one. */
+  readonly failedTries?: readonly FailedTry[]
+}
+
+export interface StoredTotals extends Totals {
+  /** The same for tries from the last branch of its plan. */
+  readonly branch?: BranchFacts & Totals
+}
+
+/** The totals of a finding or a run. The outcome of the run may list their tries. */
+export function totalsOf(
+  { branch, rate }: Pick<Example, 'branch' | 'rate'>,
+  { counted, failedSeeds, failedTries, hits, tries }: Partial<ReproducerFacts>,
+  signature: string,
+): StoredTotals {
+  // Releases up to 0.4.0 did not store which hit had which name.
+  const name = counted?.every((each) => isSame(each, signature)) ? signature : undefined
+  const branched = branch && { branch: { ...branch, failedTries: hitsOf(branch.rate, name) } }
+  if (!rate?.tries) return { ...branched }
+  // If the finding was measured again, its run lists the tries of the earlier rate.
+  const isListed = hits === rate.hits && tries === rate.tries
+  return { rate, failedTries: isListed ? (failedTries ?? hitsOf(rate, name, failedSeeds)) : hitsOf(rate), ...branched }
+}
+
+/** All tries of these totals, with the failed ones first. */
+export function triesOfTotals({ rate = { hits: 0, tries: 0 }, failedTries }: Totals, signature: string): FailedTry[] {
+  const failed = failedTries ?? hitsOf(rate, signature)
+  return [...failed, ...Array<FailedTry>(Math.max(0, rate.tries - failed.length)).fill({ seed: '', failures: [] })]
+}
+
+/** Without a signature, the hits may have had any form of the bug. */
+export function hitsOf({ hits }: Rate, signature?: string, seeds: readonly string[] = []): FailedTry[] {
+  const hit = { failures: signature === undefined ? [] : [{ signature }], isHit: true, isCutShort: true } as const
+  return Array.from({ length: hits }, (_none, at) => ({ ...hit, seed: seeds[at] ?? '' }))
+}
+
+/** What a try of unfixed code says about the named failure. Each such try is a hit or a miss. */
+export function judgedForRate<Tried extends FailedTry>(
+  { isHit, form, ...tried }: Tried,
+  signature: string,
+): Omit<Tried, 'isHit' | 'form'> & Pick<Judgement, 'result' | 'isRelated' | 'form'> {
+  if (tried.failures.some((each) => isSame(each.signature, signature))) return { ...tried, result: 'failed' }
+  const shown = form ?? tried.failures[0]?.signature
+  return { ...tried, result: 'passed', ...(isHit && { isRelated: true, ...(shown && { form: shown }) }) }
+}
