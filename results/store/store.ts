@@ -15,7 +15,7 @@ import { isLatestCopied, originalOfLatest } from './load.ts'
 import type { StoredMessage } from './messages.ts'
 import type { StoredOutcome } from './older-releases.ts'
 import type { Outcome } from './outcome.ts'
-import { type Environment, files, latest, withVersion } from './run.ts'
+import { defaultRoot, type Environment, files, latest, withVersion } from './run.ts'
 
 export { StoreError } from './disk.ts'
 export { DamagedRunError, listRuns, readRun, readWithoutHistory, resolveRun } from './load.ts'
@@ -99,6 +99,8 @@ export function createRoot(root: string): void {
   try {
     if (!existsSync(dirname(path))) createRoot(dirname(path))
     mkdirSync(path)
+    // Only a new folder is hidden from git. `results` itself and existing folders may hold the user's files.
+    if (basename(dirname(path)) === dirname(defaultRoot)) writeFileSync(join(path, '.gitignore'), '*\n')
   } catch (cause) {
     if (cause instanceof UsageError) throw cause
     // Another command may have been quicker.

@@ -10,7 +10,8 @@ const mostEntries = 30_000
 /** A folder with more names holds data. */
 const mostInFolder = 5_000
 
-const ofTools = /^(node_modules|__pycache__|\.(git|hg|svn|jj|github|idea|vscode|gradle|nyc_output|cache|\w+[_-]cache))$/
+const ofTools =
+  /^(node_modules|__pycache__|\.(git(ignore)?|hg|svn|jj|github|idea|vscode|gradle|nyc_output|cache|\w+[_-]cache))$/
 /** These files mark a cache, such as Cargo's `target`, or an environment of Python. */
 const marks = ['CACHEDIR.TAG', 'pyvenv.cfg', 'conda-meta']
 /** Both patterns also match the temporary names of these entries in a `--root`. */
