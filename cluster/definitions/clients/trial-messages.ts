@@ -43,12 +43,15 @@ export function missingValue(
   )
 }
 
-/** `reads` are of a key that was never written, at all nodes. The first one has returned a value. */
-export function unwrittenValue(reads: readonly [Call, ...Call[]]): string {
+/** `reads` are of a key that was never written, at all nodes. The first one has returned a value. Every run writes `values` there. */
+export function unwrittenValue(reads: readonly [Call, ...Call[]], values: readonly number[] = []): string {
   const [first] = reads
   const other = reads.find((read) => read.reply.type === 'ok' && isRefusal(read) !== isRefusal(first))
   const responses = other ? [first, other].map((read) => quoted(read, read.node)).join('') : quoted(first)
+  const isLeftOver = values.some((value) => String(value) === String(resultIn(first)))
+  const leftOver = 'An earlier run wrote this value, so the store keeps data outside its node. Give it {dir} in `start`'
   const remedy =
+    (isLeftOver ? leftOver : undefined) ??
     unwrittenAdvice(reads) ??
     `If this stands for an absent key, return null for it. In YAML, give operations.${first.request.f} a condition in \`absent:\``
   return (

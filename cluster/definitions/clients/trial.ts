@@ -161,7 +161,7 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
     if (failure === undefined) return attempt
     if ('unwritten' in failure) {
       const others = await readEverywhere(subject, nodes, failure.unwritten, endMs)
-      throw new DefinitionError(unwrittenValue([failure.unwritten, ...others]))
+      throw new DefinitionError(unwrittenValue([failure.unwritten, ...others], trialValues(number)))
     }
     if (failure.isMissing) missing.add(node)
     if (attempt.timeoutMs < longMs && isTimeout(failure.call)) slow.add(node)
