@@ -207,6 +207,8 @@ export interface System {
   audited?(startUs?: number): AuditResult
   /** The mistakes in the setup that the nodes have shown, such as the lookup of an unknown host. Also works after `stop`. */
   setupWarnings?(): readonly string[]
+  /** Exists if the nodes were stopped to protect the user's data. It ends the command, as further runs would do harm too. */
+  refusal?(): Error | undefined
   /** The client address of each node: `{ n1: 'http://127.0.0.1:40001' }`; empty in simulation. */
   addresses(): Readonly<Record<NodeId, string>>
   /** The log file of each node; empty if the system writes no log files. */

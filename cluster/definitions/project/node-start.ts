@@ -66,6 +66,13 @@ export function startOf(definition: Definition, node: DefinedNode, given = defin
   return { commands, files, warnings }
 }
 
+/** The variables that a command sets, with `env` or in its line for a shell. */
+export function variablesIn(words: readonly string[]): Record<string, string> {
+  const line = words[1] === '-c' ? (words[2] ?? '') : ''
+  const inShell = Array.from(line.matchAll(/(?<!\S)(\w+)=(\S*)/g), ([, name = '', value = '']) => [name, value])
+  return { ...withoutVariables(words).env, ...Object.fromEntries(inShell) }
+}
+
 interface Context {
   readonly definition: Definition
   readonly node: DefinedNode
@@ -144,9 +151,7 @@ function checkEnvFiles({ env, words }: NodeCommand, files: NodeStart['files'], c
   const paths = envFilesOf(context.definition, [words], files)
   if (paths.length === 0) return new Map()
   const guard = guardOf(context)
-  const line = words[1] === '-c' ? (words[2] ?? '') : ''
-  const inShell = Array.from(line.matchAll(/(?<!\S)(\w+)=(\S*)/g), ([, name = '', value = '']) => [name, value])
-  const variables = { ...env, ...withoutVariables(words).env, ...Object.fromEntries(inShell) }
+  const variables = { ...env, ...variablesIn(words) }
   const read = paths.map((path) => [path, readEnvFile(path, variables, guard)] as const)
   refuseEscapes(
     read.flatMap(([, { escapes }]): Escape[] => escapes),

@@ -86,7 +86,7 @@ export function isFile(path: string): boolean {
 }
 
 /** Also splits the line of a shell. */
-function wordsOf(commands: Commands): string[] {
+export function wordsOf(commands: Commands): string[] {
   return commands.flatMap((command) =>
     command.flatMap((word, at) => (command[at - 1] === '-c' ? (word.match(possiblePaths) ?? []) : word)),
   )

@@ -8,8 +8,8 @@ import { type NodeStart, startOf } from './node-start.ts'
 import { definedIn } from './project-files.ts'
 
 /** Returns a directory with these files, which is removed after the test. */
-export function projectWith(files: Readonly<Record<string, string>>): string {
-  const directory = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-project-')))
+export function projectWith(files: Readonly<Record<string, string>>, parent = tmpdir()): string {
+  const directory = realpathSync(mkdtempSync(join(parent, 'faultline-project-')))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(directory, name)), { recursive: true })

@@ -86,6 +86,7 @@ export interface NodeRunner extends Changes {
   readonly servingNodes?: readonly NodeId[]
   hasOneLeader?(): boolean
   setupWarnings?(): readonly string[]
+  refusal?(): Error | undefined
   /** Called once, when all nodes are ready for the first time. After that, the system has started. */
   prepare?(): Promise<void>
   /** The client address of each node, as a URL. */

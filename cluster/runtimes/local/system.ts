@@ -270,6 +270,10 @@ class ProcessSystem implements System {
     return this.#runner?.setupWarnings?.() ?? []
   }
 
+  refusal(): Error | undefined {
+    return this.#runner?.refusal?.()
+  }
+
   audited(startUs?: number): AuditResult {
     return this.#options.audit?.(this.#logDirectory, startUs) ?? {}
   }

@@ -29,10 +29,11 @@ export type Destination = { readonly hasEvidence: boolean } & (
 
 /** Each matches whole words of a name, as in `RAFT_DATA_DIR`. */
 const wordIn = (words: string): RegExp => new RegExp(`_(${words})S?_`)
-const storage = wordIn(
-  '(DATA|LOG|WAL|DB|WORK|STATE|RAFT|SNAP)(DIR|PATH|FILE)|DATA|DB|DATABASE|SQLITE|LEVELDB|LOG|WAL|JOURNAL|STATE|STOR(AG)?E|' +
-    'SNAPSHOT|BACKUP|PERSIST(ENCE)?|PID|OUT(PUT)?|UPLOAD|CACHE',
-)
+const durable =
+  '(DATA|WAL|DB|WORK|STATE|RAFT|SNAP)(DIR|PATH|FILE)|DATA|DB|DATABASE|SQLITE|LEVELDB|WAL|JOURNAL|STATE|STOR(AG)?E|' +
+  'SNAPSHOT|BACKUP|PERSIST(ENCE)?|UPLOAD'
+const output = 'LOG(DIR|PATH|FILE)?|PID|OUT(PUT)?|CACHE'
+const storage = wordIn(`${durable}|${output}`)
 const location = wordIn('DIR|DIRECTORY|FOLDER|FILE|FILENAME')
 const certificate = wordIn(
   'CA|CERT|CERTIFICATE|CRT|KEY(?=S?_((FILE|PATH|DIR)_)?$)|(CA|CERT|KEY)FILE|PEM|TLS|SSL|CREDENTIAL|SECRET|TOKEN|PASSWORD',
@@ -60,7 +61,7 @@ const declaresAddress = wordIn('\\w*HOST|HOSTNAME|ADDR|ADDRESS|DSN|ENDPOINT|URL|
 const explicitPath = /^(~|\.{0,2})(\/|$)/
 const dataFile = /\.(db|sqlite3?|log|wal|jsonl|ndjson|aof|rdb|dat|snap(shot)?|pid|sock)$/
 const certificateFile = /\.(pem|crt|cer|der|key|pub|p12|pfx|jks)$/
-const sourceFile = /\.(proto|ya?ml|toml|ini|conf|cfg|env|[cm]?[jt]sx?|py|sh|so|html|md)$/
+export const sourceFile = /\.(proto|ya?ml|toml|ini|conf|cfg|env|[cm]?[jt]sx?|py|sh|so|html|md)$/
 const database = /^(postgres(ql)?|mysql|mariadb|mongodb(\+srv)?|rediss?|amqps?|mssql|nats|couchdb)$/i
 const networkScheme = /^(https?|wss?|tcp|udp|tls|grpcs?|s?ftp|ssh|s3|gs)$/i
 /** A switch, a standard stream, or a number with an optional unit. */
@@ -71,13 +72,28 @@ const loopback = /^(localhost|.*\.localhost|127(\.\d+){3}|0\.0\.0\.0|\[?::1?\]?|
 /** Returns `undefined` if the setting is harmless. */
 export function destinationOf({ name, value }: Setting, surroundings: Surroundings): Destination | undefined {
   if (ofTools.test(name) || /(SEPARATOR|DELIMITER)$/i.test(name) || value === '') return undefined
-  const words = `_${name.replace(/([a-z\d])([A-Z])/g, '$1_$2').replace(/\W+/g, '_')}_`.toUpperCase()
+  const words = wordsIn(name)
   const [, path] = /^(?:jdbc:)?(?:file|sqlite3?|level(?:db)?|unix):(?:\/\/)?([^?]+)/.exec(value) ?? []
   if (path !== undefined) return placeOf(`${words}FILE_`, path, surroundings)
   const parts = mention.test(words) ? [] : value.split(/[\s,;"()]+/)
   const all = parts.map((part) => hostOf(words, part, surroundings))
   if (!value.includes('://')) all.push(placeOf(words, value, surroundings))
   return all.find((each) => each?.hasEvidence) ?? all.find(Boolean)
+}
+
+/** What the name of a variable suggests about the folder that it names. */
+export function purposeOf(name: string): 'tools' | 'data' | 'output' | 'input' | 'any folder' | undefined {
+  const words = wordsIn(name)
+  if (ofTools.test(name)) return 'tools'
+  // The log in `RAFT_LOG_DIR` is data, like `RAFTDIR`.
+  if (wordIn(durable).test(words + words.replace(/_LOGS?_/, 'DIR_'))) return 'data'
+  if (wordIn(output).test(words)) return 'output'
+  if (onlyRead.test(words) || certificate.test(words)) return 'input'
+  return location.test(words) ? 'any folder' : undefined
+}
+
+function wordsIn(name: string): string {
+  return `_${name.replace(/([a-z\d])([A-Z])/g, '$1_$2').replace(/\W+/g, '_')}_`.toUpperCase()
 }
 
 /** The last word of a name says what the value is: `NODE_IMAGE` is an image, and `SEED_NODE_2` is a node. */
@@ -189,7 +205,7 @@ function addressIn(name: string, part: string): { host: string; hasEvidence: boo
   return isHostOfService || /(HOST|_ADDR|_ADDRESS)S?_$/.test(name) ? { host, hasEvidence: isHostOfService } : undefined
 }
 
-function isWritable(path: string): boolean {
+export function isWritable(path: string): boolean {
   try {
     accessSync(path, constants.W_OK)
     return true

@@ -28,24 +28,14 @@ export interface Escape extends Setting {
 }
 
 /** The variables of the package managers describe the package. */
-const ofManager = /^(p?npm_|PNPM_|YARN_|COREPACK_|BERRY_|(NODE|INIT_CWD|PROJECT_CWD|HOME|EDITOR|NODE_OPTIONS)$)/
+export const ofManager = /^(p?npm_|PNPM_|YARN_|COREPACK_|BERRY_|(NODE|INIT_CWD|PROJECT_CWD|HOME|EDITOR|NODE_OPTIONS)$)/
 
 /**
  * Reads a file of variables, and masks its secrets from now on. `env` has the variables of the node's command. Some programs
  * let the file win over those. So if they override an escape, `path` is that of a copy without its line.
  */
 export function readEnvFile(path: string, env: Variables, guard: Guard): { path: string; escapes: Escape[] } {
-  const text = readFileSync(path, 'utf8')
-  const values = parseEnv(text.replace(/^\uFEFF/, ''))
-  maskSecretVariables(values, basename(path))
-  const known = { ...values, ...process.env, ...env }
-  const expanded = (value: string, depth = 0): string =>
-    value.replace(/\$(\w+)|\$\{(\w+)(?::?-([^}]*))?\}/g, (_found, short?: string, long = '', fallback = '') =>
-      depth > 5 ? '' : expanded(known[short ?? long] || fallback, depth + 1),
-    )
-  const inFile = Object.entries(values).flatMap(([name, value = '']) =>
-    escapeOf({ name, value: expanded(value) }, path, guard),
-  )
+  const inFile = settingsInFile(path, env).flatMap((setting) => escapeOf(setting, path, guard))
   const escapes = inFile.flatMap((each) => {
     const value = process.env[each.name]
     if (typeof env[each.name] === 'string') return []
@@ -55,7 +45,19 @@ export function readEnvFile(path: string, env: Variables, guard: Guard): { path:
   if (overridden.length === 0 || escapes.some(({ destination }) => destination.hasEvidence)) return { path, escapes }
   const names = overridden.map(({ name }) => name.replaceAll('.', '\\.')).join('|')
   const lines = new RegExp(String.raw`^\uFEFF?[ \t]*(export[ \t]+)?(${names})[ \t]*=.*$`, 'gm')
-  return { path: scratchFile(basename(path), text.replace(lines, '')), escapes }
+  return { path: scratchFile(basename(path), readFileSync(path, 'utf8').replace(lines, '')), escapes }
+}
+
+/** The variables of a file, with their references expanded. Masks its secrets from now on. */
+export function settingsInFile(path: string, env: Variables): Setting[] {
+  const values = parseEnv(readFileSync(path, 'utf8').replace(/^\uFEFF/, ''))
+  maskSecretVariables(values, basename(path))
+  const known = { ...values, ...process.env, ...env }
+  const expanded = (value: string, depth = 0): string =>
+    value.replace(/\$(\w+)|\$\{(\w+)(?::?-([^}]*))?\}/g, (_found, short?: string, long = '', fallback = '') =>
+      depth > 5 ? '' : expanded(known[short ?? long] || fallback, depth + 1),
+    )
+  return Object.entries(values).map(([name, value = '']) => ({ name, value: expanded(value) }))
 }
 
 /** The escapes among the variables that a script has set. If the definition sets one in `own`, it overrides the script. */

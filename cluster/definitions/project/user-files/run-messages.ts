@@ -1,0 +1,69 @@
+/** What a run says about changes of the user's files. */
+import { relative } from 'node:path'
+import { masked } from '../../../base/secrets.ts'
+import { UsageError } from '../../../base/usage.ts'
+import { isWithin, type NamedFolder, type UserFiles } from './named-folders.ts'
+
+const mostNamed = 10
+
+export function discardedWarning(folder: NamedFolder, files: UserFiles): string {
+  return (
+    `The nodes wrote to your folder ${shown(folder.path, files)}, which ${namedBy(folder)}. Their changes were discarded. ` +
+    `They started with your files, and disk faults do not reach that folder. Write ${remedyFor(folder)}.`
+  )
+}
+
+export function unwatchedWarning(folder: NamedFolder, files: UserFiles): string {
+  return `Your folder ${shown(folder.path, files)}, which ${namedBy(folder)}, could not be watched completely. The nodes may have changed it. Write ${remedyFor(folder)}.`
+}
+
+export function mountHint(folder: NamedFolder, files: UserFiles): string {
+  return `Hint from faultline: an overlay protects your folder ${shown(folder.path, files)}, so a node cannot remove it, or rename files into or out of it. Write ${remedyFor(folder)}.`
+}
+
+/** The time of a file does not show which program has changed it. */
+export function changedWarnings(paths: readonly string[], files: UserFiles): string[] {
+  if (paths.length === 0) return []
+  return [
+    `${listed(paths, files)} in your project changed while the nodes ran. Unless that was your own edit, give the nodes {dir} in \`start\` for their files.`,
+  ]
+}
+
+/** `paths` are the real files that simulated nodes have opened for writing, replaced or removed. */
+export function simulatedWarnings(paths: readonly string[], files: UserFiles): string[] {
+  const owned = [...files.projects, ...files.folders.map(({ path }) => path)]
+  const isIn = (path: string, folders: readonly string[]): boolean => folders.some((each) => isWithin(path, each))
+  const changed = paths.filter((path) => isIn(path, owned) && !isIn(path, files.allowed))
+  if (changed.length === 0) return []
+  return [
+    `The nodes wrote to your ${listed(changed, files)}. The simulation discards such changes, but real processes may not. Give the nodes {dir} in \`start\` for their files.`,
+  ]
+}
+
+export function unprotectedError(folder: NamedFolder, { path, why }: Record<'path' | 'why', string>): UsageError {
+  return new UsageError({
+    given: masked(`a setup in which your own ${path} changed, so the nodes were stopped. Check that file`),
+    expected: `no change in the folder that ${namedBy(folder)}. No overlay protects it, because ${why}`,
+    type: remedyFor(folder),
+  })
+}
+
+function namedBy({ source, variable }: NamedFolder): string {
+  return `${variable} in ${source} names`
+}
+
+function remedyFor({ variable }: NamedFolder): string {
+  return `\`env ${variable}={dir}\` before the command in \`start\`, or \`allowOutside: [${variable}]\` if the nodes may change the folder`
+}
+
+function listed(paths: readonly string[], files: UserFiles): string {
+  const names = [...new Set(paths.map((path) => shown(path, files)))].sort()
+  return (
+    names.slice(0, mostNamed).join(', ') + (names.length > mostNamed ? ` and ${names.length - mostNamed} more` : '')
+  )
+}
+
+function shown(path: string, { projects }: UserFiles): string {
+  const project = projects.find((each) => isWithin(path, each))
+  return project === undefined ? path : relative(project, path)
+}
