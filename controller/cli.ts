@@ -3,6 +3,7 @@ import { Command, CommanderError } from 'commander'
 import pc from 'picocolors'
 import { asOneCommand } from '../cluster/base/scratch.ts'
 import { type Usage, UsageError } from '../cluster/base/usage.ts'
+import { noteRedirections } from '../cluster/runtimes/code/output-notes.ts'
 import { reasonOf } from '../results/store/disk.ts'
 import { outcomes } from '../results/store/outcome.ts'
 import { DamagedRunError, StoreError } from '../results/store/store.ts'
@@ -80,6 +81,7 @@ for (const name of Object.hasOwn(commands, typed) ? [typed] : all) {
 }
 
 try {
+  if (typed !== 'node') noteRedirections(['.'])
   await asOneCommand(() => program.parseAsync())
 } catch (error) {
   process.exitCode = explain(error)

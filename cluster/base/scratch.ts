@@ -16,6 +16,7 @@ let ownDirectory: string | undefined
 /** Exists as long as the own directory does. */
 let remover: ChildProcess | undefined
 let activeCommands = 0
+let removals = 0
 
 /** Calls of the library that overlap count as one command, because a second build would replace the files of running nodes. */
 export async function asOneCommand<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -53,6 +54,11 @@ export function hasScratch(): boolean {
 export function scratchPath(): string {
   ownDirectory ??= resolve(tmpdir(), `faultline-scratch-${randomUUID()}`)
   return inherited ?? ownDirectory
+}
+
+/** Changes whenever the remembered values are forgotten. */
+export function commandId(): string {
+  return `${scratchPath()} ${removals}`
 }
 
 /** Returns the folder for this key, which is any JSON value. The folder exists afterwards. */
@@ -108,6 +114,7 @@ function createOwnDirectory(): void {
 /** A call of the library leaves no process behind. */
 function removeOwnDirectory(): void {
   if (remover === undefined) return
+  removals++
   rmSync(scratchPath(), { recursive: true, force: true })
   remover.kill('SIGKILL')
   remover.stdin?.destroy()

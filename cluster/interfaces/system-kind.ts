@@ -74,8 +74,8 @@ export interface SystemKind {
   isolation?(options: Options, nodes: number): PromisedIsolation | undefined
   /** The levels that `isolation` returns for any settings, if the definition lists them. */
   readonly isolationLevels?: readonly string[]
-  /** A hash of the files that its nodes run with these options. Returns `undefined` if they are unknown, which is the default. */
-  codeDigest?(options: Options): string | undefined
+  /** The files that its nodes can read with these options. Returns `undefined` if they are unknown, which is the default. */
+  code?(options: Options): StoreCode | undefined
   /** Its definition, for advice on it. */
   readonly written?: Written
   /** Warnings about its definition, such as an unknown field. Each run stores them. */
@@ -136,4 +136,14 @@ export function promisedProgress({
 /** Whether a fault can wait for an election. */
 export function reportsLeaders({ reports }: SystemKind): boolean {
   return reports.includes('leader-elected')
+}
+
+export interface StoreCode {
+  /** A hash of the names and contents of `files`. */
+  readonly digest: string
+  readonly files: readonly string[]
+  /** The binaries and scripts among them that the commands name. */
+  readonly programs: readonly string[]
+  /** Keeps what real nodes have written since this time out of later digests. */
+  noteOutput(startedAtMs: number): void
 }

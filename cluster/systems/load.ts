@@ -73,7 +73,7 @@ function checkedDefinition(given: unknown, directory: string): ReturnType<typeof
 
 /** Lets a system take options as plans store them, with secrets by name. The system itself gets their values. */
 export function withSecrets(kind: SystemKind): SystemKind {
-  const { codeDigest, defaults, runtimes } = kind
+  const { code, defaults, runtimes } = kind
   const { real, sim } = runtimes
   const values = (stored: Options): Options => optionsToUse(kind.options, stored)
   const filled = <Given extends { readonly options: Options }>(given: Given): Given => ({
@@ -89,7 +89,7 @@ export function withSecrets(kind: SystemKind): SystemKind {
   return {
     ...kind,
     options: Object.fromEntries(specs),
-    ...(codeDigest && { codeDigest: (stored) => codeDigest(values(stored)) }),
+    ...(code && { code: (stored) => code(values(stored)) }),
     ...(defaults?.options && { defaults: { ...defaults, options: storedOptions(defaults.options, 'DEFAULT') } }),
     runtimes: {
       ...(real && {

@@ -1,9 +1,12 @@
+import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { setTimeout } from 'node:timers/promises'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
+import { asOneCommand } from '../../cluster/base/scratch.ts'
 import { findProgram } from '../../cluster/definitions/programs.ts'
-import { codeFingerprintOf, fingerprintOfRun } from './code-fingerprint.ts'
+import { codeFingerprintOf, fingerprintOfRun, storeCodeOf } from './code-fingerprint.ts'
 
 const root = fs.mkdtempSync(join(tmpdir(), 'faultline-code-'))
 afterAll(() => fs.rmSync(root, { recursive: true }))
@@ -30,8 +33,24 @@ function project(start: string, files: Files = {}): string {
   return dir
 }
 
-function fingerprintIn(dir: string): string | undefined {
-  return codeFingerprintOf({ name: join(dir, 'store.mjs'), nodes: 3, options: {} }, 'real')
+function systemIn(dir: string) {
+  return { name: join(dir, 'store.mjs'), nodes: 3, options: {} }
+}
+
+/** The fingerprint that a new command sees. */
+function fingerprintIn(dir: string): Promise<string | undefined> {
+  return asOneCommand(async () => codeFingerprintOf(systemIn(dir), 'real'))
+}
+
+/** A command with one real run, during which these files are written. Returns the fingerprint at its end. */
+async function runWriting(dir: string, files: Files): Promise<string | undefined> {
+  await setTimeout(60) // The times of newer files are not trusted.
+  return asOneCommand(async () => {
+    const [startedAtMs, code] = [Date.now() - 20, storeCodeOf(systemIn(dir))]
+    write(dir, files)
+    code?.noteOutput(startedAtMs)
+    return codeFingerprintOf(systemIn(dir), 'real')
+  })
 }
 
 const binary = '\x7fELF'
@@ -42,8 +61,10 @@ test.for<[string, string[], Files, Files]>([
     'Node.js',
     ['node', 'src/main.js', '--config=raft.toml', '--state', 'state.json'],
     {
-      'src/main.js': "import './log.js'; import 'raft'; if (rare) await import('../lazy.mjs'); new Worker('./disk.js')",
-      'src/log.ts': "require('./commands/' + 'put'); require('./limits.json')",
+      'src/main.js': '',
+      'package.json': '{ "dependencies": { "raft": "1" }, "devDependencies": { "faultline": "1", "wal": "1" } }',
+      'node_modules/raft/package.json': '{ "dependencies": { "timer": "1" } }',
+      'node_modules/wal/index.js': '',
       'src/commands/put.js': '',
       'src/limits.json': '',
       'src/disk.js': '',
@@ -52,9 +73,14 @@ test.for<[string, string[], Files, Files]>([
       'node_modules/raft/lib/vote.js': '',
       'node_modules/timer/index.js': '',
     },
-    { 'node_modules/raft/package.json': '{ "dependencies": { "timer": "1" } }', 'node_modules/lint/index.js': '' },
+    { 'node_modules/lint/index.js': '', 'node_modules/faultline/index.js': '' },
   ],
-  ['Node.js beside other scripts', ['node', 'main.js'], { 'main.js': "require('fs')" }, { 'plot.js': '' }],
+  [
+    'a script with files that only it names',
+    ['node', 'main.js'],
+    { 'main.js': '', 'config.json': '', 'etc/share': '', '.settings/lease.txt': '', 'dist/log.js': '' },
+    { '.gitignore': 'dist\nconfig.json', '.git/index': '', 'README.md': '', 'main.test.js': '' },
+  ],
   [
     'Python',
     ['python3', 'bin/store.py'],
@@ -65,10 +91,10 @@ test.for<[string, string[], Files, Files]>([
       'lib/raft/node.py': 'from . import vote',
       'lib/raft/vote.py': '',
     },
-    { 'bin/plot.py': '', 'lib/raft/__pycache__/node.pyc': '', 'lib/raft/test_vote.py': '' },
+    { 'lib/raft/__pycache__/node.pyc': '', 'lib/raft/test_vote.py': '' },
   ],
   ['a module of Python', ['env', 'PYTHONPATH=HERE/src', 'python3', '-m', 'kv.main'], { 'src/kv/main.py': '' }, {}],
-  ['a binary', ['target/kv', '--id', '1'], { 'target/kv': binary }, { 'src/main.rs': '' }],
+  ['a binary', ['target/kv', '--id', '1'], { 'target/kv': binary, 'kv.json': '' }, { 'src/main.rs': '' }],
   [
     'a wrapped binary',
     ['sudo', '-u', 'kv', 'sh', '-c', 'cd HERE/bin; exec "$@"', 'sh', './kv'],
@@ -109,42 +135,115 @@ test.for<[string, string[], Files, Files]>([
 ])(
   'the fingerprint of %s changes with its code, and with nothing else',
   { tags: ['slow'] },
-  ([, start, code, others]) => {
+  async ([, start, code, others]) => {
     const dir = project(JSON.stringify(start), { ...code, ...others })
-    const first = fingerprintIn(dir)
-    expect(first).toMatch(/^[\da-f]{4}$/)
+    const first = await fingerprintIn(dir)
+    expect(first).toMatch(/^p[\da-f]{4}$/)
+    fs.cpSync(dir, `${dir}-moved`, { recursive: true })
+    expect(await fingerprintIn(`${dir}-moved`)).toBe(first)
     const run = { 'plan.json': '', 'environment.json': '', 'nodes/n1/config.js': '', 'nodes/n1/kv.py': '' }
     write(join(dir, 'other-root/1'), run)
-    write(dir, { ...code, 'state.json': '{}', 'out.log': 'started', 'data/n1.db': '1' })
+    expect(await runWriting(dir, { ...code, 'state.json': '{}', 'out.log': 'started', 'data/n1.db': '1' })).toBe(first)
     for (const name of Object.keys(others)) fs.appendFileSync(join(dir, name), '\n')
-    expect(fingerprintIn(dir)).toBe(first)
-    fs.cpSync(dir, `${dir}-moved`, { recursive: true })
-    expect(fingerprintIn(`${dir}-moved`)).toBe(first)
+    expect(await fingerprintIn(dir)).toBe(first)
     for (const [name, text] of Object.entries(code)) {
       write(dir, { [name]: `${text}\n` })
-      expect(fingerprintIn(dir), name).not.toBe(first)
+      expect(await fingerprintIn(dir), name).not.toBe(first)
       write(dir, { [name]: text })
-      expect(fingerprintIn(dir), name).toBe(first)
+      expect(await fingerprintIn(dir), name).toBe(first)
     }
   },
 )
 
-test('an edit of the definition changes the fingerprint', () => {
+const script = "['node', 'main.js']"
+
+test.each(['results/runs', 'runs', 'src', '.'])('results in %s and saved files are no edit', async (results) => {
+  const dir = project(script, { 'main.js': '', 'src/log.js': '' })
+  const first = await fingerprintIn(dir)
+  write(join(dir, results), {
+    'definitions.json': '{ "definitions": [{ "label": "kv" }] }',
+    '../campaigns/1/junit.xml': '',
+  })
+  expect(await fingerprintIn(dir)).toBe(first)
+  write(join(dir, results), {
+    '20270102-102526-register-kv-1/plan.json': '',
+    'tries.jsonl': '',
+    '.findings.json.new': '',
+  })
+  const saved = '# A reproducer\nfaultline-reproducer: 1\n'
+  write(dir, { 'faultline-known-issues.yaml': '', 'test/lost.yaml': saved, 'bisect.sh': saved })
+  expect(await fingerprintIn(dir)).toBe(first)
+  write(dir, { 'src/log.js': 'edited' })
+  expect(await fingerprintIn(dir)).not.toBe(first)
+})
+
+test('a file that nodes keep changing is no edit, even if it existed before', { tags: ['slow'] }, async () => {
+  const dir = project(script, { 'main.js': '', 'stats.json': '0', journal: '0' })
+  const first = await fingerprintIn(dir)
+  for (const text of ['1', '2'])
+    expect(await runWriting(dir, { 'stats.json': text, journal: text, [text]: '' })).toBe(first)
+  expect(await fingerprintIn(dir)).toBe(first)
+})
+
+test('an edit during a run does not remain hidden as output', { tags: ['slow'] }, async () => {
+  const dir = project(script, { 'main.js': '', 'log.js': '', 'config.json': '', share: '' })
+  const seen = [await fingerprintIn(dir), await runWriting(dir, { 'log.js': '1' })]
+  await runWriting(dir, { 'config.json': '1' })
+  seen.push(await fingerprintIn(dir))
+  await runWriting(dir, { share: '1' })
+  await runWriting(dir, { 'defaults.json': '1' })
+  seen.push(await runWriting(dir, {}))
+  write(dir, { 'defaults.json': '2' })
+  seen.push(await fingerprintIn(dir))
+  expect(new Set(seen).size).toBe(5)
+})
+
+test.each(['> out.txt', '| cat | tee out.json'])(
+  'the output of `faultline %s` is no edit',
+  { tags: ['slow'] },
+  async (redirection) => {
+    const cwd = project(script, { 'main.js': '' })
+    const first = await fingerprintIn(cwd)
+    execFileSync(
+      'sh',
+      ['-c', `"$@" --version ${redirection}`, 'sh', process.execPath, join(import.meta.dirname, '../launch.js')],
+      { cwd },
+    )
+    expect(await fingerprintIn(cwd)).toBe(first)
+  },
+)
+
+test('in a home directory, only the sources and settings beside the script count', async () => {
+  const dir = project(script, { 'main.js': '' })
+  vi.stubEnv('HOME', dir)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const seen = [await fingerprintIn(dir)]
+  write(dir, { '.bash_history': '', 'letter.txt': '', 'other/main.js': '' })
+  expect(await fingerprintIn(dir)).toBe(seen[0])
+  for (const name of ['config.json', 'lib/log.js']) {
+    write(dir, { [name]: '' })
+    seen.push(await fingerprintIn(dir))
+  }
+  expect(new Set(seen).size).toBe(3)
+})
+
+test('an edit of the definition changes the fingerprint', async () => {
   const withLease = (ms: number) => fingerprintIn(project(`['./kv', '--lease', '${ms}']`, { kv: binary }))
-  expect(withLease(100)).toBe(withLease(100))
-  expect(withLease(100)).not.toBe(withLease(450))
+  expect(await withLease(100)).toBe(await withLease(100))
+  expect(await withLease(100)).not.toBe(await withLease(450))
 })
 
 test.skipIf(findProgram('npm') === undefined)(
-  'the fingerprint of a script with a build is that of its output (needs npm)',
+  'the fingerprint of a script with a build has its new output (needs npm)',
   { tags: ['slow'] },
-  () => {
+  async () => {
     const manifest = JSON.stringify({ scripts: { start: 'grep -v "^//" source.js > built.js && node built.js' } })
-    const after = (source: string) =>
-      fingerprintIn(project("['npm', 'start']", { 'package.json': manifest, 'built.js': 'stale', 'source.js': source }))
-    const [first, commented, edited] = ['vote()\n', '// Votes.\nvote()\n', 'vote(1)\n'].map(after)
+    const after = (built: string, source: string) =>
+      fingerprintIn(project("['npm', 'start']", { 'package.json': manifest, 'built.js': built, 'source.js': source }))
+    const first = await after('stale', 'vote()')
     expect(first).toBeDefined()
-    expect([commented === first, edited === first]).toEqual([true, false])
+    expect(await after('older', 'vote()')).toBe(first)
+    expect(await after('stale', 'vote(1)')).not.toBe(first)
   },
 )
 
@@ -154,8 +253,8 @@ test.each([
   [['sh', '-c', 'mkdir -p data; "$STORE" | tee log']],
   [['timeout', '60', 'absent-store']],
   [['node', '-e', 'serve()']],
-])('the code of %j is unknown', (start) => {
-  expect(fingerprintIn(project(JSON.stringify(start), { kv: binary }))).toBeUndefined()
+])('the code of %j is unknown', async (start) => {
+  expect(await fingerprintIn(project(JSON.stringify(start), { kv: binary }))).toBeUndefined()
 })
 
 test('built-in nodes have one fingerprint in both runtimes, and a cluster that already runs has none', () => {

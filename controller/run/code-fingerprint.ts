@@ -1,12 +1,14 @@
 /**
- * The fingerprint of a store's code. It changes with each edit of the definition or of what the nodes run, and with nothing
- * else. A revision cannot say that: it misses builds, and is equal for all uncommitted edits.
+ * The fingerprint of a store's code. It changes with each edit of the definition or of what the nodes can read.
+ * A revision cannot say that: it misses builds, and is equal for all uncommitted edits.
  */
 import { fileURLToPath } from 'node:url'
 import { packageRoot } from '../../cluster/base/package-root.ts'
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
-import { CodeFiles } from '../../cluster/runtimes/code/code-files.ts'
+import type { StoreCode } from '../../cluster/interfaces/system-kind.ts'
+import { CodeFiles, digestOf } from '../../cluster/runtimes/code/code-files.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
+import { projectMark } from '../../results/store/older-fingerprints.ts'
 import { hashOf } from '../planning/inputs/field-hashes.ts'
 import { type SystemPart, systemNamed } from '../planning/inputs/parts.ts'
 
@@ -15,13 +17,21 @@ import { type SystemPart, systemNamed } from '../planning/inputs/parts.ts'
  * source file, and misses one edit of 65,536.
  */
 export function codeFingerprintOf(
-  { name, options }: Plan['system'],
+  system: Plan['system'],
   mode: Mode,
-  kind: SystemPart = systemNamed(name),
+  kind: SystemPart = systemNamed(system.name),
 ): string | undefined {
+  if (kind.source === 'faultline') return hashOf([builtInDigest(mode), kind.fieldHashes])
+  const code = storeCodeOf(system, kind)
+  return code && projectMark + hashOf([code.digest, kind.fieldHashes])
+}
+
+export function storeCodeOf(
+  { name, options }: Plan['system'],
+  kind: SystemPart = systemNamed(name),
+): StoreCode | undefined {
   try {
-    const digest = kind.source === 'faultline' ? builtInDigest(mode) : kind.codeDigest?.(options)
-    return digest && hashOf([digest, kind.fieldHashes])
+    return kind.code?.(options)
   } catch {
     return undefined // The run itself reports a failed build, or a file that it cannot read.
   }
@@ -45,8 +55,9 @@ function builtInDigest(mode: Mode): string {
   if (!builtIn?.isCurrent()) {
     builtIn = new CodeFiles()
     const folder = import.meta.url.endsWith('.ts') ? 'cluster/raft-kv' : 'dist'
-    for (const path of builtIn.below(fileURLToPath(new URL(folder, packageRoot)), /\.[jt]s$/)) builtIn.add(path)
+    for (const path of builtIn.below(fileURLToPath(new URL(folder, packageRoot)), /(?<!\.(test|fixture|d))\.[jt]s$/))
+      builtIn.add(path)
   }
-  loadedDigest ??= builtIn.digest()
-  return builtIn.digest()
+  loadedDigest ??= digestOf(builtIn.hashes)
+  return digestOf(builtIn.hashes)
 }

@@ -3,7 +3,7 @@
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { TimeSpent } from '../../results/analysis/coverage/time-spent.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
-import { codeFingerprintOf, fingerprintOfRun } from './code-fingerprint.ts'
+import { codeFingerprintOf, fingerprintOfRun, storeCodeOf } from './code-fingerprint.ts'
 import type { SessionResult } from './judge/session-result.ts'
 import { judgeRun } from './judge-run.ts'
 import { prepareRun, type RunOptions } from './prepare.ts'
@@ -28,9 +28,10 @@ export function runReal(plan: Plan, options: RunOptions): Promise<EndedRun> {
 }
 
 async function runNow(plan: Plan, options: RunOptions): Promise<EndedRun> {
-  const beganMs = performance.now()
+  const [beganMs, startedAtMs] = [performance.now(), Date.now()]
   const run = await prepareRun(plan, options)
   const { nodes, display } = run
+  const code = storeCodeOf(run.plan.system, run.parts.system)
   // Keeps the first uncaught error as its reason. That also counts if it comes while the nodes are stopped.
   const uncaught = new AbortController()
   const ignoreUncaught = onUncaught((what) => uncaught.abort(what))
@@ -63,6 +64,7 @@ async function runNow(plan: Plan, options: RunOptions): Promise<EndedRun> {
     await nodes.stop()
     throw error
   } finally {
+    code?.noteOutput(startedAtMs)
     display?.close()
     ignoreUncaught()
     run.unlock?.()

@@ -107,6 +107,8 @@ export interface Sighting {
   readonly retest?: { readonly passes: number; readonly needed: number }
   /** The retest had the code and the options that had failed, so its passes prove no fix. */
   readonly hasSameCode?: true
+  /** The fingerprint that is taken for that of the failure, whose own one an earlier release has computed differently. */
+  readonly assumedCode?: string
   /** The reproducer has never failed again, so the retest has only assumed a rate. */
   readonly lacksRate?: true
   /** The fingerprint of the code in the last of these runs. */

@@ -1,5 +1,6 @@
 /** Findings: failures with the same cause, over all campaigns of a directory of runs, and how often they occur. */
 
+import { areComparable } from '../store/older-fingerprints.ts'
 import { causeOf, findingNamed, isWorse, worstFirst } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import { figuresOf } from './figures.ts'
@@ -93,7 +94,8 @@ function seenFinding(group: Group, stored: Finding | undefined, campaign: Campai
     ...(named === undefined && { hasOnlyJoined: true }),
     ...(revision && { revision }),
     ...(failedCode && { failedCode }),
-    ...(provedCode && codes.length > 0 && { hasProvedCode: codes.includes(provedCode) }),
+    ...(provedCode &&
+      codes.some((code) => areComparable(code, provedCode)) && { hasProvedCode: codes.includes(provedCode) }),
   }
   const lastPassed = seen.status === 'known' ? undefined : lastPassOf(found, seen, passes)
   // A fix during this campaign does not outdate the line for its earlier failures.

@@ -59,7 +59,7 @@ type Change =
 /** The campaign or command that has looked for a finding. */
 export type Observer = Pick<
   Sighting,
-  'campaign' | 'isFromCommand' | 'runs' | 'retest' | 'hasSameCode' | 'lacksRate' | 'provedCode'
+  'campaign' | 'isFromCommand' | 'runs' | 'retest' | 'hasSameCode' | 'assumedCode' | 'lacksRate' | 'provedCode'
 >
 
 export function apply(findings: readonly Finding[], event: FindingEvent): readonly Finding[] {

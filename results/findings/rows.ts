@@ -164,11 +164,13 @@ export function seenText(row: FindingRow): string {
 
 /** How far a finding that was not seen is from being gone. Empty without a retest. */
 export function retestText({
+  assumedCode,
   hasSameCode,
   lacksRate,
   retest: { passes, needed } = { passes: 0, needed: 0 },
 }: Sighting): string {
   const passed = passes === 0 ? 'no pass yet' : plural(passes, 'pass', 'passes')
+  if (assumedCode) return `${passed} on code that may be unchanged`
   if (hasSameCode) return `${passed} on unchanged code${lacksRate ? ', and no failure rate' : ''}`
   if (passes >= needed) return ''
   return `${count(passes)} of the ${count(needed)} passes that are needed${lacksRate ? ' without a failure rate' : ''}`

@@ -1,19 +1,16 @@
-/** Collects the files of a store's code, and remembers each path that it has looked at, so that a later check is cheap. */
+/** Hashes files of a store's code, and remembers each path that it has looked at, so that a later check is cheap. */
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname } from 'node:path'
+import { type FileFacts, listProjectFiles, statsOf } from '../../definitions/project/list-files.ts'
 
-/** The code cannot be known. */
-export class UnknownCode extends Error {}
+export const scripts = /\.([cm]?[jt]sx?|py|rb|php|p[lm]|lua|clj[cs]?|exs?)$/
+export const compiledSources = /\.(go|rs|[ch](c|pp)?|zig|java|kts?|scala|cs|[eh]rl|hs)$/
+export const compiled = /\.(jar|class|wasm|node|dll|so(\.[\d.]+)?)$/
+export const configuration = /\.(ya?ml|toml|conf|cfg|ini|properties)$|(^|\.)env(\.|$)|(conf|setting).*\.json$/
 
-/** A search gives up after so many names, as when a project is a whole home directory. */
-const mostEntries = 100_000
 /** File systems have coarse clocks, so a file that has changed this recently may change again without a new time. */
 const racyMs = 50
-
-/** Hidden folders, installed packages, caches and tests. */
-const skipped =
-  /^(\.|(node_modules|__pycache__|__tests__|tests?|coverage)$|test_.*\.py$)|([._]test|\.spec|\.fixture|\.d)\.\w+$/
 
 /** A large binary is read once for each process. */
 const knownHashes = new Map<string, { readonly stamp: string; readonly hash: string }>()
@@ -22,8 +19,7 @@ export class CodeFiles {
   /** The stamp of each path that was looked at, also of missing ones. */
   readonly #stamps = new Map<string, string>()
   /** By real path. */
-  readonly #hashes = new Map<string, string>()
-  #entries = 0
+  readonly hashes = new Map<string, string>()
 
   isFile(path: string): boolean {
     return this.#look(path)?.isFile() ?? false
@@ -33,49 +29,20 @@ export class CodeFiles {
     return this.#look(path)?.isDirectory() ?? false
   }
 
-  /** Returns the real path, or `undefined` if that is no file or was added before. */
-  add(path: string): string | undefined {
-    const real = this.isFile(path) ? fs.realpathSync.native(path) : undefined
-    if (real === undefined || this.#hashes.has(real)) return undefined
-    const stamp = this.#stamps.get(path) ?? ''
-    const known = knownHashes.get(real)
-    const hash = known?.stamp === stamp ? known.hash : hashOf(real)
-    knownHashes.set(real, { stamp, hash })
-    this.#hashes.set(real, hash)
-    return real
+  add(path: string): void {
+    if (this.isFile(path)) this.hashes.set(fs.realpathSync.native(path), hashOf(path, this.#stamps.get(path) ?? ''))
   }
 
-  /** The paths below a directory with a `wanted` name, without stored runs and environments of Python. */
-  below(directory: string, wanted: RegExp, outputs?: RegExp): string[] {
-    const entries = this.isDirectory(directory) ? entriesOf(directory) : []
-    this.#entries += entries.length
-    if (this.#entries > mostEntries) throw new UnknownCode()
-    const has = (name: string): boolean => entries.some((entry) => entry.name === name)
-    if (has('pyvenv.cfg') || has('conda-meta') || (has('plan.json') && has('environment.json'))) return []
-    return entries.flatMap((entry) => {
-      const path = join(directory, entry.name)
-      if (skipped.test(entry.name) || /\/results\/(runs|campaigns)$/.test(path)) return []
-      if (entry.isDirectory()) return outputs?.test(entry.name) ? [] : this.below(path, wanted, outputs)
-      return wanted.test(entry.name) ? path : []
-    })
-  }
-
-  /** The directories from this one upwards that have one of these files, the nearest first. */
-  above(directory: string, names: readonly string[]): string[] {
-    const own = names.some((name) => this.isFile(join(directory, name))) ? [directory] : []
-    return dirname(directory) === directory ? own : [...own, ...this.above(dirname(directory), names)]
+  /** The paths below a directory with a `wanted` name. */
+  below(directory: string, wanted: RegExp): string[] {
+    const paths = this.isDirectory(directory) ? [...listProjectFiles(directory).keys()] : []
+    return paths.filter((path) => wanted.test(path) && this.isDirectory(dirname(path)))
   }
 
   /** Whether a new search would find the same. */
   isCurrent(): boolean {
     for (const [path, stamp] of this.#stamps) if (stampOf(statsOf(path)) !== stamp) return false
     return true
-  }
-
-  /** Depends on the names and contents of the files, but not on their directories. */
-  digest(): string {
-    const lines = Array.from(this.#hashes, ([path, hash]) => `${basename(path)} ${hash}`)
-    return createHash('sha256').update(lines.sort().join('\n')).digest('hex')
   }
 
   #look(path: string): fs.Stats | undefined {
@@ -85,38 +52,32 @@ export class CodeFiles {
   }
 }
 
+/** Depends on the names and contents of the files, but not on their directories. */
+export function digestOf(hashes: ReadonlyMap<string, string>): string {
+  const lines = Array.from(hashes, ([path, hash]) => `${basename(path)} ${hash}`)
+  return createHash('sha256').update(lines.sort().join('\n')).digest('hex')
+}
+
 /** The first bytes of a file, which tell a binary from a script. */
-export function headOf(path: string): string {
-  for (const piece of piecesOf(path, 256)) return piece.toString('latin1')
+export function headOf(path: string, bytes = 256): string {
+  for (const piece of piecesOf(path, bytes)) return piece.toString('latin1')
   return ''
 }
 
-function statsOf(path: string): fs.Stats | undefined {
-  try {
-    return fs.statSync(path, { throwIfNoEntry: false })
-  } catch {
-    return undefined // A word of a command may be too long for a name, or lead through a file.
-  }
-}
-
-function entriesOf(directory: string): fs.Dirent[] {
-  try {
-    return fs.readdirSync(directory, { withFileTypes: true })
-  } catch {
-    return [] // The nodes cannot list it either.
-  }
-}
-
-function stampOf(stats: fs.Stats | undefined): string {
+export function stampOf(stats: FileFacts | undefined): string {
   if (stats === undefined) return ''
   const isRacy = Math.abs(Date.now() - stats.ctimeMs) < racyMs
   return `${stats.ino} ${stats.size} ${stats.ctimeMs} ${isRacy ? performance.now() : ''}`
 }
 
-function hashOf(path: string): string {
-  const hash = createHash('sha256')
-  for (const piece of piecesOf(path, 65_536)) hash.update(piece)
-  return hash.digest('hex')
+export function hashOf(path: string, stamp: string): string {
+  const known = knownHashes.get(path)
+  if (known?.stamp === stamp) return known.hash
+  const sum = createHash('sha256')
+  for (const piece of piecesOf(path, 65_536)) sum.update(piece)
+  const hash = sum.digest('hex')
+  knownHashes.set(path, { stamp, hash })
+  return hash
 }
 
 function* piecesOf(path: string, size: number): Generator<Buffer> {

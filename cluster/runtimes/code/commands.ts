@@ -3,26 +3,28 @@
  *
  * | the command names                          | its code is                                         |
  * | a binary or a jar, also on PATH            | that file                                           |
- * | a script of Node.js or Python              | the script and its imports, see `imports.ts`        |
- * | a source file of another language          | the sources of its project                          |
- * | a build tool, as in `go run`               | the sources of its project, without the outputs     |
+ * | a source file, or a tool such as `go run`  | its project, see `project-code.ts`                  |
  * | a shell, or a script for one               | that of each command in it                          |
  * | Docker or ssh, or nothing of the above     | unknown                                             |
  *
- * Configuration files that a command names count too. Other files may be data or logs, which change without an edit.
+ * The project of the definition counts too, and so do the configuration files that a command names.
  */
 import { readFileSync } from 'node:fs'
-import { basename, dirname, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
+import { commandId } from '../../base/scratch.ts'
 import type { Options } from '../../base/settings.ts'
 import type { SystemDefinition } from '../../definitions/definition.ts'
 import { findProgram } from '../../definitions/programs.ts'
+import { isSharedFolder, realPathOf } from '../../definitions/project/list-files.ts'
 import { type NodeStart, startOf } from '../../definitions/project/node-start.ts'
-import type { InProject } from '../../definitions/project/project-files.ts'
+import { definedIn, type InProject } from '../../definitions/project/project-files.ts'
 import { withoutVariables } from '../../definitions/project/project-paths.ts'
 import { commandsIn } from '../../definitions/shell-text.ts'
+import type { StoreCode } from '../../interfaces/system-kind.ts'
 import { simulatedNodes } from '../nodejs/views.ts'
-import { CodeFiles, headOf, UnknownCode } from './code-files.ts'
-import { addJavaScript, addPython, javaScript, type Python } from './imports.ts'
+import { CodeFiles, compiled, compiledSources, configuration, digestOf, headOf, scripts } from './code-files.ts'
+import { isOfMachine, type Python, projectOf, searchPathOf } from './folders.ts'
+import { ProjectCode } from './project-code.ts'
 
 const remote = /^(docker(-compose)?|podman|nerdctl|kubectl|ssh|vagrant|lxc|incus)$/
 const prefix = /^(env|exec|\w+=.*|-.*)$/s
@@ -39,21 +41,8 @@ const launcher =
   /^(node(js)?|npx|tsx|ts-node.*|deno|bunx?|uvx?|poetry|pipenv|java|ruby|bundle|php|perl|lua(jit)?|elixir|erl|escript|bb)$/
 const utility = /^(cat|echo|kill|printf|rm|sleep|tail|tee|true)$/
 
-const sources =
-  /\.(go|rs|[ch](c|pp)?|zig|java|kts?|scala|clj[cs]?|cs|exs?|[eh]rl|hs|rb|php|p[lm]|lua|py|[cm]?[jt]s|proto)$|^(go\.mod|Cargo\.toml|pom\.xml)$/
-const manifests = [
-  'go.mod',
-  'Cargo.toml',
-  'pom.xml',
-  'build.gradle',
-  'build.gradle.kts',
-  'mix.exs',
-  'deps.edn',
-  'Gemfile',
-]
-const outputs = /^(target|_?build|dist|obj|out|zig-out)$/
-const compiled = /\.(jar|class|wasm|dll|so(\.[\d.]+)?)$/
-const configuration = /\.(ya?ml|toml|conf|cfg|ini|properties)$|(^|\.)env(\.|$)|(conf|setting).*\.json$/
+/** The code cannot be known. */
+class UnknownCode extends Error {}
 
 type Definition = InProject & Pick<SystemDefinition, 'hostname' | 'hosts' | 'ports'>
 
@@ -64,43 +53,61 @@ export interface Version {
 }
 
 /** The last search for each list of commands. */
-const searches = new Map<string, { readonly files: CodeFiles; readonly digest: string | undefined }>()
+const searches = new Map<string, { readonly code: StoreCode | undefined; isCurrent(): boolean }>()
 
 /**
- * A hash of the code of so many nodes, or `undefined` if it cannot be known. Relative paths start in `directory`. A script of
+ * The code of so many nodes, or `undefined` if it cannot be known. Relative paths start in `directory`. A script of
  * `package.json` is built first, so this may throw a `DefinitionError`.
  */
-export function codeDigest(versions: readonly Version[], count: number, directory: string): string | undefined {
+export function codeOf(versions: readonly Version[], count: number, directory: string): StoreCode | undefined {
   const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
   const starts = versions.flatMap(({ definition, options }) =>
     simulatedNodes(definition, { nodes, options }).map((node) => startOf(definition, node)),
   )
   const key = JSON.stringify([directory, process.env.PATH, starts.map(({ commands, files }) => [commands, [...files]])])
   const last = searches.get(key)
-  if (last?.files.isCurrent()) return last.digest
-  const files = new CodeFiles()
-  const digest = digestOf(starts, { files, directory, directories: [directory], env: {} })
-  searches.set(key, { files, digest })
-  return digest
+  if (last?.isCurrent()) return last.code
+  const own = versions.flatMap(({ definition }) => definition[definedIn] ?? []).map(projectOf)
+  const folders = new Set(own.filter((folder) => !isSharedFolder(folder)))
+  const [files, command] = [new CodeFiles(), commandId()]
+  const reach = { folders, compiles: false, builds: false }
+  const isKnown = addStarts(starts, { files, reach, directory, directories: [directory], env: {} })
+  const project = isKnown ? new ProjectCode({ ...reach, folders: [...folders] }) : undefined
+  const stamp = project?.stamp()
+  const hashes = new Map([...(project?.hashes() ?? []), ...files.hashes])
+  const code = project && {
+    digest: digestOf(hashes),
+    files: [...hashes.keys()],
+    programs: [...files.hashes.keys()].filter((path) => !configuration.test(basename(path))),
+    noteOutput: (startedAtMs: number) => project.noteOutput(startedAtMs),
+  }
+  searches.set(key, {
+    code,
+    isCurrent: () => command === commandId() && files.isCurrent() && stamp === project?.stamp(),
+  })
+  return code
 }
 
 /** Where a command runs. */
 interface Place extends Omit<Python, 'program'> {
   readonly files: CodeFiles
+  /** The search fills this `Reach`. */
+  readonly reach: { readonly folders: Set<string>; compiles: boolean; builds: boolean }
   /** A script for a shell may also name files from its own directory. */
   readonly directories: readonly string[]
 }
 
-function digestOf(starts: readonly NodeStart[], place: Place): string | undefined {
+/** Returns whether the code is known. */
+function addStarts(starts: readonly NodeStart[], place: Place): boolean {
   try {
     for (const { commands, files } of starts) {
       for (const { env = {}, words } of Object.values(commands))
-        if (!addCommand(words, { ...place, env }, { isMain: true })) return undefined
+        if (!addCommand(words, { ...place, env }, { isMain: true })) return false
       for (const path of files.values()) addFile(path, place)
     }
-    return place.files.digest()
+    return true
   } catch (error) {
-    if (error instanceof UnknownCode) return undefined
+    if (error instanceof UnknownCode) return false
     throw error
   }
 }
@@ -122,7 +129,7 @@ function addCommand(command: readonly string[], outer: Place, { isMain }: { isMa
       place,
     )
   const named = args.flatMap((word) => pathsOf(word, place))
-  if (buildTool.test(name)) return addProjects(named, place, name === 'go' ? undefined : outputs)
+  if (buildTool.test(name)) return addBuild(name, named, place)
   const isTool = [shell, python, launcher, utility, wrapper].some((pattern) => pattern.test(name))
   const onPath = isMain && !program.includes('/') ? findProgram(program) : undefined
   const own = isTool ? [] : onPath ? [onPath] : pathsOf(program, place)
@@ -133,7 +140,7 @@ function addCommand(command: readonly string[], outer: Place, { isMain }: { isMa
   return [
     innerAt >= 0 && addCommand(args.slice(innerAt), place, { isMain }),
     ...[...own, ...named].map((path) => addFile(path, place, interpreter)),
-    modules.length > 0 && addPython(place.files, { scripts: [], modules }, { ...place, program }),
+    modules.length > 0 && addPython(program, modules, place),
     addLibraries(args, place),
   ].includes(true)
 }
@@ -181,17 +188,32 @@ function addFile(path: string, place: Place, interpreter?: string): boolean {
   if (!files.isFile(path)) return false
   const head = headOf(path)
   const [, runner = ''] = /^#!\s*(?:\S*\/env\s+(?:-S\s+)?)?(\S+)/.exec(head) ?? []
-  if (javaScript.test(path) || basename(runner) === 'node') addJavaScript(files, path)
-  else if (path.endsWith('.py') || python.test(basename(runner)))
-    addPython(files, { scripts: [path], modules: [] }, { ...place, program: interpreter ?? (runner || 'python3') })
-  else if (path.endsWith('.sh') || shell.test(basename(runner))) return addShellScript(path, place)
-  else if (sources.test(basename(path)) || runner !== '') addProjects([path], place, outputs)
-  else if (head.startsWith('\x7fELF') || compiled.test(path)) files.add(path)
-  else {
-    if (configuration.test(basename(path))) files.add(path)
-    return false
-  }
-  return true
+  if (path.endsWith('.sh') || shell.test(basename(runner))) return addShellScript(path, place)
+  if (path.endsWith('.py') || python.test(basename(runner))) addPython(interpreter ?? (runner || 'python3'), [], place)
+  const isSource = scripts.test(path) || compiledSources.test(path) || runner !== ''
+  const isCode = isSource || head.startsWith('\x7fELF') || compiled.test(path)
+  if (isCode || configuration.test(basename(path))) files.add(path)
+  if (isSource) addProject(dirname(realPathOf(path)), place)
+  place.reach.compiles ||= compiledSources.test(path)
+  return isCode
+}
+
+/** The directory itself is added too, because the list of a large project may not reach it. */
+function addProject(directory: string, { reach }: Place): void {
+  reach.folders.add(projectOf(directory)).add(realPathOf(directory))
+}
+
+/** Adds the search path. Of the machine's own packages, only these modules count. Returns whether one of them exists. */
+function addPython(program: string, modules: readonly string[], place: Place): boolean {
+  const { directory, files, reach } = place
+  const folders = searchPathOf({ ...place, program })
+  const bases = [directory, ...folders].flatMap((folder) => modules.map((name) => join(folder, name)))
+  const packages = bases.filter((base) => files.below(base, /\.py$/).length > 0)
+  const single = bases.map((base) => `${base}.py`).filter((path) => files.isFile(path))
+  for (const folder of [...packages, ...folders]) if (!isOfMachine(folder)) reach.folders.add(realPathOf(folder))
+  for (const path of single) files.add(path)
+  if ([...packages, ...single].some((path) => dirname(path) === directory)) addProject(directory, place)
+  return packages.length + single.length > 0
 }
 
 /** The scripts that are being read. One may call itself. */
@@ -208,18 +230,16 @@ function addShellScript(path: string, place: Place): boolean {
   }
 }
 
-/** Adds the sources of the projects of these paths, or else of the present directory. The outermost manifest is a workspace. */
-function addProjects(paths: readonly string[], { directory, files }: Place, skipped: RegExp | undefined): boolean {
+/** Adds the projects that the arguments of a build tool name, and that of its directory. */
+function addBuild(tool: string, paths: readonly string[], place: Place): boolean {
+  const { directory, files, reach } = place
   const named = paths.flatMap((path) => (files.isFile(path) ? dirname(path) : files.isDirectory(path) ? path : []))
-  const projects = named.flatMap((each) => files.above(each, manifests).slice(-1))
-  const ofSources = paths.filter((path) => sources.test(basename(path)) && files.isFile(path)).map(dirname)
-  const usual = [...ofSources, files.above(directory, manifests).at(-1) ?? directory]
-  const roots = new Set(projects.length > 0 ? projects : usual)
-  const scripts = paths.filter((path) => files.isFile(path) && headOf(path).startsWith('#!'))
-  const configured = paths.filter((path) => configuration.test(basename(path)))
-  const found = [...roots].flatMap((root) => files.below(root, sources, skipped))
-  for (const path of [...found, ...scripts, ...configured]) files.add(path)
-  return found.length > 0
+  const projects = [directory, ...named].map(projectOf).filter((folder) => !isSharedFolder(folder))
+  for (const project of projects) reach.folders.add(project)
+  const sources = paths.filter((path) => compiledSources.test(path) || configuration.test(basename(path)))
+  reach.compiles = true
+  reach.builds ||= tool !== 'go'
+  return sources.map((path) => addFile(path, place)).includes(true) || projects.length > 0
 }
 
 /** Adds the class path of Java, and the shared libraries of a binary. */

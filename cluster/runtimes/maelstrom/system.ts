@@ -8,7 +8,7 @@ import type { MaelstromDefinition } from '../../definitions/definition.ts'
 import { checkCommands } from '../../definitions/project/check-commands.ts'
 import type { RealRuntime, RealSetup, Reasons, SimulatedRuntime, SimulatedSetup } from '../../interfaces/runtime.ts'
 import type { SystemKind } from '../../interfaces/system-kind.ts'
-import { codeDigest } from '../code/commands.ts'
+import { codeOf } from '../code/commands.ts'
 import { processSystem } from '../local/system.ts'
 import { isolationOf, unsimulatedFaults } from '../nodejs/runtime.ts'
 import { basicControls, fixedCluster, noLinks, tracedProgram, whyNoUpgrade } from '../unsupported-faults.ts'
@@ -71,8 +71,8 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
     options: specs,
     firstNumber: (given) => (given.maelstromNames === true ? 0 : 1),
     definitionWarnings: () => definitionWarnings(definition),
-    codeDigest: (given) =>
-      codeDigest(
+    code: (given) =>
+      codeOf(
         [{ definition: { ...definition, ports: {} }, options: given }],
         nodes,
         definition.directory ?? process.cwd(),

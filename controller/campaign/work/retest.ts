@@ -10,6 +10,7 @@ import { isSame } from '../../../results/findings/relation.ts'
 import { failsOften, hasRecurred } from '../../../results/findings/reproducers.ts'
 import { visible } from '../../../results/format/html.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
+import { areComparable } from '../../../results/store/older-fingerprints.ts'
 import { isFailure, outcomes } from '../../../results/store/outcome.ts'
 import { hurryFor } from '../../investigate/stalls.ts'
 import { keepingOnlyMisses, lastSeedOf, nowOf, showing, type Tried, tryPlans } from '../../investigate/try-plans.ts'
@@ -50,16 +51,15 @@ export const retest: Task = {
     withReproducer(finding, turn, async (current) => {
       const { results } = turn
       const { signature } = finding
-      const { failedCode } = finding.sightings.findLast(({ hits }) => hits > 0) ?? {}
       // A failure of the setup can end without an edit.
-      const hasSameCode = outcomes[finding.outcome].exitCode === 1 && isUnchanged(current, failedCode)
+      const unchanged = outcomes[finding.outcome].exitCode === 1 ? unchangedCode(current, finding) : undefined
       const found: FindingEvent[] = []
       const onExample = (_failed: unknown, example: Example) => found.push({ type: 'reproduced', signature, example })
-      const verification = await verified(current, turn, hasSameCode ? { onExample } : undefined)
+      const verification = await verified(current, turn, unchanged?.hasSameCode ? { onExample } : undefined)
       const { answer, failure, others, passes, needed, rate } = verification
       if (failure !== undefined) return found
       const by = { campaign: results.name, runs: results.finished, retest: { passes, needed } }
-      if (answer === 'fixed' && !hasSameCode) {
+      if (answer === 'fixed' && !unchanged) {
         const proved = provedIn(verification)
         if (others.length > 0) return [fixedBeside(signature, results, proved)]
         return [{ type: 'fixed', signature, by: { ...by, ...proved } }]
@@ -69,7 +69,7 @@ export const retest: Task = {
         {
           type: 'missed',
           signature,
-          by: { ...by, ...(hasSameCode && { hasSameCode }), ...(lacksRate && { lacksRate }) },
+          by: { ...by, ...unchanged, ...(lacksRate && { lacksRate }) },
         },
       ]
     }),
@@ -106,12 +106,23 @@ export const recheck: Task = {
   },
 }
 
-/** Whether the code and the options are known to be those of the reproducer's run, or of a later failure. */
-function isUnchanged({ reproducer, set }: Current, laterCode?: string): boolean {
+/**
+ * Present if the code and the options are those of the reproducer's run, or of a later failure. If an earlier release has
+ * stored their fingerprints, the code of the first retest takes their place.
+ */
+function unchangedCode(
+  { reproducer, set }: Current,
+  { sightings }: Finding,
+): Pick<Observer, 'assumedCode' | 'hasSameCode'> | undefined {
   const { codeFingerprint, mode, plan } = reproducer
-  if (Object.keys(changesOf(plan, mode, set)).length > 0) return false
+  if (Object.keys(changesOf(plan, mode, set)).length > 0) return undefined
   const now = codeFingerprintOf(currentSystem(plan, mode, {}), mode)
-  return now !== undefined && [codeFingerprint, laterCode].includes(now)
+  const failed = [codeFingerprint, sightings.findLast(({ hits }) => hits > 0)?.failedCode].flatMap((code) => code ?? [])
+  if (now === undefined || failed.length === 0) return undefined
+  if (failed.includes(now)) return { hasSameCode: true }
+  if (failed.some((code) => areComparable(code, now))) return undefined
+  const { assumedCode = now } = sightings.find((each) => each.assumedCode) ?? {}
+  return assumedCode === now ? { assumedCode } : undefined
 }
 
 /** The failures of this campaign no longer count for the fixed finding. */
