@@ -86,10 +86,12 @@ export function bisectCommands(finding: RevisionRange & Pick<Finding, 'signature
   const { firstRevision, lastPassed, signature } = finding
   if (firstRevision === undefined) return undefined
   const good = lastPassed && changesCommand(finding) ? shortCommit(lastPassed.revision) : 'GOOD_COMMIT'
+  // No checkout or build removes a file there.
+  const script = '"$(git rev-parse --git-dir)/bisect.sh"'
   return [
-    `${commandOn('save', signature, root)} bisect.sh &&`,
+    `${commandOn('save', signature, root)} ${script} &&`,
     `git bisect start ${shortCommit(firstRevision)} ${good} -- &&`,
-    'git bisect run sh "$PWD/bisect.sh"',
+    `git bisect run ${script}`,
     'git bisect reset',
   ].join('\n')
 }

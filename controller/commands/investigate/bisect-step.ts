@@ -1,18 +1,29 @@
 /** The program that a script of `bisect-script.ts` runs for each commit. Its input is the reproducer, and it stores nothing. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { spawn } from 'node:child_process'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { asOneCommand } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { visible } from '../../../results/format/html.ts'
+import {
+  bisectionIn,
+  borrowFile,
+  hasOtherCommit,
+  isLastStep,
+  isOnlyMark,
+  unbuiltProgram,
+} from '../../investigate/bisect/checkout.ts'
 import { type JudgedCommit, judgeCommit } from '../../investigate/bisect/judge-commit.ts'
 import { readReproducer } from '../../investigate/verify/reproducer-file.ts'
 import { allowUserModules } from '../../planning/inputs/user-modules.ts'
+import { storeCodeOf } from '../../run/code-fingerprint.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { exitAfterOutput } from '../../terminal/streams.ts'
 import { handleUncaught } from '../../terminal/uncaught.ts'
-import { stepCodes } from './bisect-script.ts'
+import { progressLoop, stepCodes } from './bisect-script.ts'
 import '../../terminal/safe-output.ts'
 
 allowUserModules()
@@ -29,11 +40,54 @@ const saved = readReproducer('in this script', await text(process.stdin))
 const { signal } = interruptSignal()
 const root = mkdtempSync(join(tmpdir(), 'faultline-bisect-'))
 process.once('exit', () => rmSync(root, { recursive: true, force: true }))
+const progress = spawn('/bin/sh', ['-c', progressLoop('testing', String(process.pid))], {
+  stdio: ['ignore', 'inherit', 'ignore'],
+})
+progress.unref()
+process.once('exit', () => progress.kill())
 try {
-  answer(await asOneCommand(() => judgeCommit(saved, { root, signal, jobs: 'auto' })))
+  await asOneCommand(step)
 } catch (error) {
   if (!(error instanceof UsageError)) throw error
   answer({ mark: 'skip', reason: error.message })
+}
+
+async function step(): Promise<void> {
+  // The script has left the directory in which git started it.
+  const bisection = bisectionIn(process.env.OLDPWD ?? '.')
+  if (bisection && hasOtherCommit('.', bisection))
+    return stop(
+      `${process.cwd()} does not have the commit to test. Bisect there, with checkouts, or run save in ${bisection.top}.`,
+    )
+  const { system, workload } = saved.plan
+  for (const file of [system.name, workload.name].filter(isDefinitionFile)) {
+    const remove = bisection && borrowFile(file, bisection)
+    if (remove) {
+      process.once('exit', remove)
+      console.log(visible(`this commit has no ${file}, so it is tested with that of ${bisection.origin}`))
+    }
+    const advice = 'Start the bisection from a branch that has it, or copy it there in the build.'
+    if (!existsSync(file)) return answer({ mark: 'skip', reason: `this commit has no ${file}. ${advice}` })
+  }
+  const judged = await judgeCommit(saved, { root, signal, jobs: 'auto' })
+  const { mark } = judged
+  if (!bisection || mark === 'skip' || !isOnlyMark(mark, bisection)) return answer(judged)
+  const code = storeCodeOf(system)
+  const unbuilt = code && unbuiltProgram(code, bisection)
+  if (unbuilt === undefined) return answer(judged)
+  console.log(
+    `warning: all steps have run the same ${visible(relative('.', unbuilt))}, which git does not track and no build has written. ` +
+      "Put the whole build in quotes after the script, as in 'npm ci && npm run build'.",
+  )
+  if (!isLastStep(mark, bisection)) return answer(judged)
+  stop(
+    `each step was ${mark}, perhaps with the same code. Start again with a build. If none is needed, run git bisect ${mark}.`,
+  )
+}
+
+function stop(why: string): void {
+  console.log(`stop: ${visible(why)}`)
+  exitAfterOutput(255)
 }
 
 function answer({ mark, reason }: JudgedCommit): void {

@@ -1,7 +1,8 @@
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { quoted } from '../../../results/format/shell.ts'
 import { preparedBisection, typedIn } from './bisect.fixture.ts'
 
 test("the commands of a finding's page find its commit, and change no results", {
@@ -19,7 +20,71 @@ test("the commands of a finding's page find its commit, and change no results", 
   expect(await results()).toBe(before)
 
   const exitCodeOf = async (command: string) => (await typedIn(cwd, command)).exitCode
-  expect(await exitCodeOf('sh bisect.sh false'), 'a failed build').toBe(125)
-  expect(await exitCodeOf('sh bisect.sh rm journal.yaml'), 'no definition').toBe(125)
-  expect(await exitCodeOf('sed s/bisect-step/removed/ bisect.sh | sh'), 'no faultline').toBe(255)
+  expect(await exitCodeOf('sh .git/bisect.sh false'), 'a failed build').toBe(125)
+  expect(await exitCodeOf('sh .git/bisect.sh rm journal.yaml'), 'no definition').toBe(125)
+  expect(await exitCodeOf('sed s/bisect-step/removed/ .git/bisect.sh | sh'), 'no faultline').toBe(255)
+})
+
+describe('a store that is built, and older than its definition', { tags: ['slow'], timeout: 600_000 }, () => {
+  let cwd = ''
+  afterAll(() => rmSync(cwd, { recursive: true }))
+  beforeAll(async () => {
+    cwd = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-bisect-')))
+    const { ids } = await preparedBisection(cwd, { commits: 4, firstBad: 2, broken: -1, rate: 1 })
+    const commits = ids.map(
+      (id, at) => `git show ${id}:journal.mjs > source; git add source; git commit -qm built-${at}`,
+    )
+    const { all, exitCode } = await typedIn(
+      cwd,
+      `npx faultline save journal/illegal/phantom .git/bisect.sh
+      git checkout -q --orphan built; git rm -qr --cached .; ${commits.join('\n')}
+      git add journal.yaml; git commit -q --amend --no-edit`,
+    )
+    expect(exitCode, all).toBe(0)
+  }, 600_000)
+
+  const bisected = async (run: string, before = ':'): Promise<string> => {
+    const start = `cp source journal.mjs; ${before}; git bisect start HEAD HEAD~3`
+    return (await typedIn(cwd, `${start}; git bisect run ${run} || :; git bisect reset`)).all
+  }
+  const rightCommit = /is the first bad commit.*\n {4}built-2\n/s
+
+  test('is bisected with a line of shell, even one that removes the script', async () => {
+    const all = await bisected("./bisect.sh 'git clean -fdq && cp source journal.mjs'", 'cp .git/bisect.sh .')
+    expect(all).toMatch(rightCommit)
+    expect(all).toContain('tested with that of built')
+    expect(all).not.toContain('warning')
+  })
+
+  test('has no commit blamed if its build does not run', async () => {
+    const all = await bisected('.git/bisect.sh true')
+    expect(all).toMatch(/^warning: all steps have run the same journal\.mjs.*^stop: /ms)
+    expect(all).not.toContain('first bad commit')
+  })
+
+  test('has no commit blamed in another checkout', async () => {
+    const all = await bisected('../.git/bisect.sh', 'git clone -q . other; cd other')
+    expect(all).toMatch(/^stop: .* does not have the commit to test/m)
+  })
+
+  test('is bisected by a script of 0.7.0', async () => {
+    const archive = join(import.meta.dirname, '../../tests/fixtures/released/977253b.tar.gz')
+    const { stdout: released } = await typedIn(cwd, `tar -xzOf ${quoted(archive)} ./bisect.sh`)
+    const reproducer = /<<'END_OF_REPRODUCER'.*^END_OF_REPRODUCER/ms
+    const [own = ''] = reproducer.exec(readFileSync(join(cwd, '.git/bisect.sh'), 'utf8')) ?? []
+    const source = (path: string): string => quoted(join(import.meta.dirname, '../../..', `${path}.ts`))
+    const moved = released
+      .replace(/^\S+ \S+\/dist\/(\S+)\.js/m, (_all, path) => `${quoted(process.execPath)} ${source(path)}`)
+      .replace('/srv/store', quoted(cwd))
+    writeFileSync(
+      join(cwd, '.git/old.sh'),
+      moved.replace(reproducer, () => own),
+    )
+    expect(await bisected('sh .git/old.sh cp source journal.mjs')).toMatch(rightCommit)
+
+    writeFileSync(join(cwd, '.git/old.sh'), moved)
+    const { all } = await typedIn(cwd, `sh .git/old.sh tar -xzf ${quoted(archive)} ./raft.yaml ./raft.mjs`)
+    // Its seeds are random, so it may miss the bug.
+    expect(all).toMatch(/^(bad:|good: no) raft\/illegal\/stale-read-from-deposed-leader/m)
+  })
 })

@@ -1,6 +1,5 @@
 /** `faultline save FINDING|RUN FILE`: writes a reproducer as a regression test, or as a script for `git bisect run`. */
-
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { Command } from 'commander'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
@@ -88,6 +87,7 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
   wrapStoreError(file, () => {
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, text)
+    if (isScript) chmodSync(file, 0o755)
   })
   if (reproducer.finding.signature !== named.finding.signature)
     console.log(
@@ -96,8 +96,8 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
   if (isScript) {
     console.log(`wrote ${file}; a good commit must pass ${plural(passesOfGoodCommit(rate, reproducer.mode), 'try', 'tries')}
   git bisect start BAD GOOD
-  git bisect run sh ${quoted(resolve(file))}
-If the start command does not build your store, append the command that does, such as make.`)
+  git bisect run ${quoted(resolve(file))}
+If the start command does not build your store, append the build in quotes, such as 'npm ci && npm run build'.`)
     return
   }
   const needed = savedPassesNeeded(rate, reproducer.mode)

@@ -99,7 +99,7 @@ function otherSteps(row: FindingRow, root: string): NextStep[] {
     { command: changesCommand(row), purpose: 'List the commits since it last passed' },
     {
       command: row.dir && outcomes[row.outcome].exitCode === 1 && bisectCommands(row, root),
-      purpose: 'Find the commit that broke it. If your store needs a build, append that command to the third line',
+      purpose: 'Find the commit that broke it. If your store needs a build, append it in quotes to the third line',
     },
     { command: row.dir && commandOn('replay', row.signature, root), purpose: 'See it fail again' },
     { command: commandOn('issue', row.signature, root), purpose: 'Print a bug report' },

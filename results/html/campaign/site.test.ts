@@ -135,7 +135,7 @@ test('the page of a finding has its revisions, its history up to this campaign, 
   const page = read(findingFile(stale))
   expect(page).toMatch(/<h1>Stale read<.*3 of 40 runs.*monday.*last passed at aa.*not shrunk/s)
   expect(page).toMatch(/faultline shrink .*faultline verify .*class="picture.*<td>monday<.*aa\.\.bb/s)
-  expect(page).toMatch(/faultline save .* bisect\.sh.*\ngit bisect start bb aa .*\ngit bisect run /)
+  expect(page).toMatch(/faultline save .*--git-dir\)\/bisect\.sh.*\ngit bisect start bb aa .*\ngit bisect run /)
   expect(page).not.toContain('wednesday')
 })
 

@@ -1,0 +1,75 @@
+/** Checks that a step of a bisection runs the code of the commit that git has asked about. */
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, extname, join, relative, resolve } from 'node:path'
+import { git } from '../../../cluster/base/git.ts'
+import { statsOf } from '../../../cluster/definitions/project/list-files.ts'
+import type { StoreCode } from '../../../cluster/interfaces/system-kind.ts'
+
+export interface Bisection {
+  /** The top of its checkout. */
+  readonly top: string
+  /** The commit to test. */
+  readonly commit: string
+  /** The branch or commit that was checked out before. */
+  readonly origin: string
+  readonly startedAtMs: number
+}
+
+/** Returns `undefined` if the repository of this directory is not being bisected. */
+export function bisectionIn(directory: string): Bisection | undefined {
+  const parsed = (...args: string[]) => git(directory, 'rev-parse', ...args)?.trimEnd()
+  const top = parsed('--show-toplevel')
+  const commit = parsed('--verify', 'BISECT_HEAD') ?? parsed('HEAD')
+  const start = join(parsed('--absolute-git-dir') ?? '', 'BISECT_START')
+  const stats = statsOf(start)
+  if (!top || !commit || !stats) return undefined
+  return { top, commit, origin: readFileSync(start, 'utf8').trim(), startedAtMs: stats.mtimeMs }
+}
+
+/** Whether the directory has another commit of the same history, as a second clone or work tree does. */
+export function hasOtherCommit(directory: string, { commit }: Bisection): boolean {
+  return (
+    git(directory, 'cat-file', '-e', commit) !== undefined && git(directory, 'rev-parse', 'HEAD')?.trim() !== commit
+  )
+}
+
+/**
+ * Gives an old commit a file that was added later. Returns a function that removes it, which git needs for its next checkout,
+ * or `undefined` if the file is present or unknown.
+ */
+export function borrowFile(file: string, { origin, top }: Bisection): (() => void) | undefined {
+  const path = resolve(file)
+  const text = existsSync(path) ? undefined : git(top, 'cat-file', 'blob', `${origin}:${relative(top, path)}`)
+  if (text === undefined) return undefined
+  const created = mkdirSync(dirname(path), { recursive: true }) ?? path
+  writeFileSync(path, text)
+  return () => rmSync(created, { recursive: true, force: true })
+}
+
+/** A program that no checkout changes, and that no build has written since the bisection began. */
+export function unbuiltProgram({ files, programs }: StoreCode, { startedAtMs, top }: Bisection): string | undefined {
+  const names = git(top, 'ls-files', '-z', '--recurse-submodules')?.split('\0') ?? []
+  const tracked = new Set(names.map((name) => join(top, name)))
+  const built = files.filter((path) => !tracked.has(path) && (statsOf(path)?.ctimeMs ?? 0) > startedAtMs)
+  // Installed programs beside those of the repository are tools.
+  const own = programs.filter(isOwn)
+  const [candidates, outputs] = own.length > 0 ? [own, built.filter(isOwn)] : [programs, built]
+  // An incremental build may write only another module.
+  return candidates.find((path) => !tracked.has(path) && !outputs.some((each) => extname(each) === extname(path)))
+
+  function isOwn(path: string): boolean {
+    return path.startsWith(`${top}/`) && !path.includes('/node_modules/')
+  }
+}
+
+/** Whether each step so far has had this mark. The one opposite mark is that of an end, which git takes on trust. */
+export function isOnlyMark(mark: 'good' | 'bad', { top }: Bisection): boolean {
+  const opposite = mark === 'good' ? /^# bad: /gm : /^# good: /gm
+  return (git(top, 'bisect', 'log')?.match(opposite)?.length ?? 0) <= 1
+}
+
+/** Whether git would name a commit after this mark. */
+export function isLastStep(mark: 'good' | 'bad', { commit, top }: Bisection): boolean {
+  const range = mark === 'bad' ? [commit, '--not'] : ['refs/bisect/bad', '--not', commit]
+  return git(top, 'rev-list', '--count', ...range, '--glob=refs/bisect/good-*')?.trim() === '1'
+}
