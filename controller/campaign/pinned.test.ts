@@ -89,7 +89,17 @@ test('a bug that is filed, then joined and replaced by another, keeps its status
 
 test('the failures of released campaigns recur under their stored findings', { tags: ['slow'] }, async () => {
   const transcript: string[] = []
-  for (const release of ['b6601e8', '43956cf', '4cf280b', 'cef6248', '934e25d', 'd69619b', '70bc53e', '72fc4df']) {
+  for (const release of [
+    'b6601e8',
+    '43956cf',
+    '4cf280b',
+    'cef6248',
+    '934e25d',
+    'd69619b',
+    '70bc53e',
+    '72fc4df',
+    '977253b',
+  ]) {
     const base = temporary()
     execFileSync('tar', ['-xzf', join(fixtures, `released/${release}.tar.gz`), '-C', base])
     transcript.push(`# ${release}`)

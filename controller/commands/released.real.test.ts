@@ -1,7 +1,16 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, type TestContext, test } from 'vitest'
 import { realDisk } from '../../cluster/machine/disk/disk.ts'
 // biome-ignore lint/style/noRestrictedImports: the test applies the log of a released node.
@@ -11,6 +20,9 @@ import { decodeCommand, KvStore } from '../../cluster/raft-kv/kv/store.ts'
 // biome-ignore lint/style/noRestrictedImports: the test opens the files of a released node.
 import { type Recovered, Storage } from '../../cluster/raft-kv/node/storage.ts'
 import { run as runOnce } from '../../index.ts'
+import type { RunRow } from '../../results/catalog/run-list.ts'
+import type { CampaignRun, Finding } from '../../results/findings/finding.ts'
+import { runsOf } from '../../results/findings/reproducers.ts'
 import { type Site, serving } from '../../results/html/server/serving.fixture.ts'
 import { listRuns } from '../../results/store/load.ts'
 import { CampaignResults } from '../campaign/results.ts'
@@ -51,6 +63,19 @@ function jsonIn(...path: readonly string[]) {
   return JSON.parse(readFileSync(join(...path), 'utf8'))
 }
 
+/** What the release itself wrote in `findings.json` and in the summaries of its campaigns, for the runs in the archive. */
+function storedFindingsOfRuns(root: string): { run: string; signature: string }[] {
+  const findings: readonly Finding[] = jsonIn(root, 'runs/findings.json').findings
+  const summaries = readdirSync(join(root, 'campaigns')).map((name) => jsonIn(root, 'campaigns', name, 'summary.json'))
+  const rows: readonly Partial<CampaignRun>[] = summaries.flatMap((each) => [...each.runs, ...(each.findings ?? [])])
+  return [
+    ...findings.flatMap((finding) => runsOf([finding]).map((run) => ({ run, signature: finding.signature }))),
+    ...rows.flatMap(({ dir = '', signature: first, findings: names = first ? [first] : [] }) =>
+      names.map((signature) => ({ run: basename(dir), signature })),
+    ),
+  ].filter(({ run }) => listRuns(join(root, 'runs')).includes(run))
+}
+
 const archives = [
   interrupted,
   '6088cb4',
@@ -62,6 +87,7 @@ const archives = [
   'd69619b',
   '70bc53e',
   '72fc4df',
+  '977253b',
 ]
 
 describe.each(archives)('what the archive %s holds', (archive) => {
@@ -124,7 +150,29 @@ describe.each(archives)('what the archive %s holds', (archive) => {
     }
   })
 
-  if (['cef6248', '934e25d', 'd69619b', '70bc53e', '72fc4df'].includes(archive)) return // Their nodes write the formats of 4cf280b.
+  // 6088cb4 had no findings.
+  if (!archive.startsWith('6088cb4'))
+    test('lists each run under its stored findings, and links it to them', { tags: ['slow'] }, async ({
+      onTestFinished,
+    }) => {
+      const site = await serving(join(root, 'runs'), join(root, 'campaigns'))
+      onTestFinished(() => site.close())
+      const get = async (path: string) => (await fetch(new URL(path, site.serving.url))).text()
+      const rows: readonly RunRow[] = JSON.parse(await get('/runs.json')).runs
+      const stored = storedFindingsOfRuns(root)
+      expect(stored.length).toBeGreaterThan(0)
+      for (const [run, own] of Map.groupBy(stored, (each) => each.run)) {
+        const names = new Set(own.map(({ signature }) => signature))
+        expect(new Set(rows.find(({ name }) => name === run)?.findings), run).toEqual(names)
+        if (!existsSync(join(root, 'runs', run, 'report.html'))) await typed('report', join(root, 'runs', run))
+        const links = [...(await get(`/runs/${run}/`)).matchAll(/<a href="\/findings\/([^"]+)">Finding: /g)]
+        expect(new Set(links.map(([, name = '']) => decodeURIComponent(name))), run).toEqual(names)
+      }
+      for (const { signature, example } of jsonIn(root, 'runs/findings.json').findings)
+        expect(await get(`/findings/${signature}`)).toContain(`href="/runs/${example.run}/`)
+    })
+
+  if (['cef6248', '934e25d', 'd69619b', '70bc53e', '72fc4df', '977253b'].includes(archive)) return // Their nodes write the formats of 4cf280b.
 
   test('starts a node with all its data', async () => {
     const { snapshot, entries } = await recovered(join(root, 'node-n1'))
@@ -420,6 +468,7 @@ describe('the project that d69619b has left', { tags: ['slow'] }, () => {
 describe.each([
   ['70bc53e', 2, 'raft-try-109'],
   ['72fc4df', 1, 'raft-try-12'],
+  ['977253b', 1, 'raft-try-12'],
 ])('the project that %s has left', { tags: ['slow'] }, (release, findingCount, reproducer) => {
   const left = projectOf(release)
   const { project, typedThere, command, runNamed } = left
@@ -477,7 +526,7 @@ test.each(['6088cb4', 'b6601e8', '43956cf'])('a program written for %s gets the 
   await expect(import(join(released, `program-${release}.ts`))).resolves.toBeDefined()
 })
 
-test.for(['4cf280b', 'cef6248', '934e25d', 'd69619b', '70bc53e', '72fc4df'])(
+test.for(['4cf280b', 'cef6248', '934e25d', 'd69619b', '70bc53e', '72fc4df', '977253b'])(
   'a program written for %s, which also calls run, gets the same results',
   { tags: ['slow'] },
   async (release) => {
@@ -543,6 +592,16 @@ describe.each([
     finding: 'raft/illegal/',
     valid: '20270101-021152-append-raft-kv-blind-v5-11',
     illegal: '20270101-021055-register-raft-try-12',
+  },
+  {
+    release: '977253b',
+    file: 'shapes-977253b.json',
+    bug: 'Stale read',
+    differs: 'name',
+    campaign: '20270102T102445',
+    finding: 'raft/illegal/',
+    valid: '20270102-102627-append-raft-kv-blind-v5-11',
+    illegal: '20270102-102911-register-raft-try-12',
   },
 ])(
   'other programs for $release find',

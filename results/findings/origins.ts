@@ -92,7 +92,7 @@ function causeOfStaleRead({ isAfterFault }: Problem, origin: Origin): Cause | un
     layer: 'read',
     ...(isTransient && { isTransient }),
   })
-  if (first?.type === 'outdated' && first.response.isRead) return from(roleIn(first))
+  if (first?.type === 'outdated' && first.response.isRead) return from(first.namedRole ?? roleIn(first))
   if (kind === 'new-leader') return from(kind)
   if (facts.some(({ type }) => type === 'follower')) return from('follower')
   // The origin is that of one example. A power cut does not explain stale reads that began before it.

@@ -18,6 +18,7 @@ import {
   translatedOutcome,
   withFailFast,
   withFreeze,
+  withNamedRoles,
   withSharedCallbacks,
 } from './older-releases.ts'
 import { matchedOperations } from './operations.ts'
@@ -75,7 +76,7 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
     events,
     evidence: evidence ?? [],
     ...(messages === undefined ? {} : { messages }),
-    ...(outcome === undefined ? {} : { outcome: withFreeze(outcome) }),
+    ...(outcome === undefined ? {} : { outcome: withFreeze(withNamedRoles(outcome, environment)) }),
     notes,
     files: rawFiles(path),
   }
@@ -87,7 +88,8 @@ export function readSmallFiles(dir: string): Pick<LoadedRun, 'plan' | 'environme
   const outcome = readOutcome(dir, notes)
   const [damage] = notes
   if (damage !== undefined) throw new DamagedRunError(damage)
-  return { ...readSetup(dir), ...(outcome === undefined ? {} : { outcome }) }
+  const setup = readSetup(dir)
+  return { ...setup, ...(outcome && { outcome: withNamedRoles(outcome, setup.environment) }) }
 }
 
 function readOutcome(dir: string, notes: string[]): Outcome | undefined {

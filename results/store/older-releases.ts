@@ -13,6 +13,7 @@ import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { unservedNote } from '../../nemesis/recovery/baseline.ts'
 import { withDescription, withFieldsOfSentences } from './older-sentences.ts'
 import type { ShownOperation } from './operations.ts'
+import type { Fact } from './origin.ts'
 import { type Anomaly, hasNotBegun, noticeableLagMs, type Outcome, type SetupError } from './outcome.ts'
 import { anomalyProblem, ruleProblem } from './problems.ts'
 import type { Environment } from './run.ts'
@@ -51,6 +52,21 @@ export function withSharedCallbacks(environment: Environment, events: readonly S
 export function withFreeze(outcome: Outcome): Outcome {
   const [, seconds] = /^--fail-fast: .* frozen at ([\d.]+) s/m.exec(outcome.notes.join('\n')) ?? []
   return seconds === undefined ? outcome : { frozenAtUs: Math.round(Number(seconds) * 1e6) - 500, ...outcome }
+}
+
+/** Releases up to 0.6.0 called each node that had led a deposed leader. Their runs keep the names that their findings have. */
+export function withNamedRoles(outcome: Outcome, { faultline }: Environment): Outcome {
+  if (!/^0\.[0-6]\./.test(faultline)) return outcome
+  const named = (fact: Fact): Fact =>
+    fact.type === 'outdated'
+      ? { ...fact, namedRole: fact.isLeader || fact.wasLeader || fact.successor ? 'deposed-leader' : 'follower' }
+      : fact
+  const problems = outcome.problems.map((each) =>
+    Array.isArray(each.origin?.facts)
+      ? { ...each, origin: { ...each.origin, facts: each.origin.facts.map(named) } }
+      : each,
+  )
+  return { ...outcome, problems }
 }
 
 export function translatedEvent(event: SystemEvent): SystemEvent {

@@ -181,6 +181,8 @@ export interface Outdated {
   readonly wasLeader?: true
   /** A change of its role would not have been reported by then. */
   readonly isRoleUnknown?: true
+  /** Only in loaded runs of releases up to 0.6.0: the role after which that release has named the failure. */
+  readonly namedRole?: 'deposed-leader' | 'follower'
   /** Absent for a node that had not led since its partition began. */
   readonly successor?: Election
   /** The history suggests a lost write, but only reads at outdated nodes lacked its value. */

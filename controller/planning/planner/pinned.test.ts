@@ -19,7 +19,7 @@ interface Pinned {
 beforeAll(() => assumeMachine({}))
 beforeAll(enterReleasedPaths)
 
-for (const release of ['cef6248', '0.3.0', '934e25d', '0.4.0', 'd69619b', '0.5.0', '70bc53e', '72fc4df']) {
+for (const release of ['cef6248', '0.3.0', '934e25d', '0.4.0', 'd69619b', '0.5.0', '70bc53e', '72fc4df', '977253b']) {
   const {
     hashes,
     optionNames,
