@@ -18,6 +18,8 @@ const entrySchema = v.object({
   /** The absolute path, and the path from the directory of runs. */
   path: v.string(),
   fromRoot: v.string(),
+  /** The same two for each typed path that has a link. The definition is wherever these lead now. */
+  links: v.optional(v.array(v.object({ path: v.string(), fromRoot: v.string() }))),
   /** The path in its repository, a commit of that, and a hash of its remote. */
   git: v.optional(v.object({ path: v.string(), commit: v.pipe(v.string(), v.hexadecimal()), remote: v.string() })),
 })

@@ -31,7 +31,7 @@ import { type Trials, withTimeLimit } from '../../investigate/try-plans.ts'
 import { runnablePlan } from '../../investigate/verify/options.ts'
 import { noteShrunk } from '../../investigate/verify/reproducer.ts'
 import { requireObjects } from '../../planning/inputs/parts.ts'
-import { relocated } from '../../planning/inputs/relocate.ts'
+import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
 import { describeEnvironment } from '../../run/environment.ts'
 import { finishedRun } from '../../run/parallel/finished-run.ts'
 import { Interrupted, isIsolated } from '../../run/simulate/simulate.ts'
@@ -76,6 +76,7 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const { root, jobs = 'auto' } = options
   const { dir, finding, isListed, named } = resolveRunOrFinding(root, given)
   const run = relocated(readWithoutHistory(dir))
+  requireDefinition(run.plan, finding, root)
   const { plan, outcome, environment } = run
   const { mode } = environment
   requireObjects(plan, {}, join(run.dir, files.plan))

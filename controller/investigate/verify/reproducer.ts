@@ -26,7 +26,7 @@ import { files, type RunWithoutHistory } from '../../../results/store/run.ts'
 import { readWithoutHistory, writeAtomically } from '../../../results/store/store.ts'
 import type { FieldHashes } from '../../planning/inputs/field-hashes.ts'
 import { requireObjects } from '../../planning/inputs/parts.ts'
-import { relocated } from '../../planning/inputs/relocate.ts'
+import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
 import { type StoredTotals, totalsOf } from '../ledger/totals.ts'
 import { aimsAtRule, shownMs } from '../shrink/focus.ts'
 import { originalOf } from '../shrink/original.ts'
@@ -87,8 +87,12 @@ export const ignoredError = 'an ignored uncaught error'
 export function reproducerGiven(root: string, given: string): Reproducer {
   const found = findingGiven(root, given)
   const reproducer = found && !found.isListed && reproducerOfFinding(root, found.finding)
-  if (reproducer) return reproducer
+  if (reproducer) {
+    requireDefinition(reproducer.plan, found.finding, root)
+    return reproducer
+  }
   const own = reproducerOfRun(root, readWithoutHistory(resolveRunOrFinding(root, given).dir), found?.named)
+  requireDefinition(own.plan, found?.finding, root)
   const shrunk = shrunkFrom(own, root)
   return shrunk
     ? {

@@ -1,14 +1,15 @@
 /** @module-tag slow */
 import { execSync } from 'node:child_process'
-import { rmSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { storeFindings } from '../../../results/findings/findings.fixture.ts'
 import { examplePlan } from '../../../results/store/examples.fixture.ts'
 import { claimLabel, definitionElsewhere, hasForeignLabel } from './labels.ts'
-import { relocated } from './relocate.ts'
+import { systemNamed } from './parts.ts'
+import { relocated, requireDefinition } from './relocate.ts'
 
 const start = process.cwd()
 let base = ''
@@ -18,6 +19,7 @@ beforeEach(() => {
   execSync('mkdir -p p/a p/b out/runs && touch p/a/kv.yaml p/a/kv.ts p/b/kv.yaml')
 })
 afterEach(() => {
+  vi.unstubAllEnvs()
   process.chdir(start)
   rmSync(base, { recursive: true })
 })
@@ -79,4 +81,63 @@ test('a stored plan finds its definition from another directory', () => {
   expect(definitionElsewhere(root, plan)).toEqual({ path, isCertain: false })
   claimLabel(root, './kv.yaml')
   expect(relocated({ plan }, root).plan).toEqual(planOf(path))
+})
+
+const deploy = (build: number) =>
+  execSync(`mkdir -p builds/${build} && touch builds/${build}/kv.yaml && ln -sfn builds/${build} current`, {
+    cwd: base,
+  })
+
+test.each([
+  ['.', 'current/kv.yaml'],
+  ['current', 'kv.yaml'],
+])('a definition follows its link, if it is given in %s as %s', (dir, name) => {
+  const [root, plan] = [join(base, 'out/runs'), planOf(name)]
+  for (const build of [1, 2, 3]) {
+    deploy(build)
+    process.chdir(join(base, dir))
+    vi.stubEnv('PWD', join(base, dir))
+    expect(definitionElsewhere(root, plan)).toBeUndefined()
+    expect(claimLabel(root, name)).toBe('kv')
+  }
+  deploy(4)
+  process.chdir(join(base, 'out'))
+  expect(relocated({ plan }, root).plan).toEqual(planOf(join(base, 'current/kv.yaml')))
+  expect(claimLabel(root, '../p/b/kv.yaml')).toBe('kv@b')
+})
+
+test('all labels that 0.7.0 gave to one link follow it, and new runs get the first', () => {
+  const [root, name] = ['out/runs', 'current/kv.yaml']
+  for (const build of [1, 2, 3]) deploy(build)
+  const definitions = Object.entries({ 'kv@2': 'builds/2/kv.yaml', kv: 'builds/1/kv.yaml' }).map(([label, path]) => ({
+    label,
+    spellings: [name],
+    path: join(base, path),
+    fromRoot: `../../${path}`,
+  }))
+  writeFileSync(join(root, 'definitions.json'), JSON.stringify({ definitions }))
+  for (const { label } of definitions) expect(definitionElsewhere(root, { ...planOf(name), label })).toBeUndefined()
+  expect(claimLabel(root, name)).toBe('kv')
+})
+
+test.each([
+  ['mv kv.yaml store.yaml', 'kv'],
+  ['cp kv.yaml store.yaml', 'store'],
+  ['sed s/raft.mjs/other.mjs/ kv.yaml > store.yaml && rm kv.yaml', 'store'],
+])('after %s, the new file has the label %s', (change, label) => {
+  const [root, before, after] = ['out/runs', join(base, 'kv.yaml'), join(base, 'store.yaml')]
+  writeFileSync(before, readFileSync(join(import.meta.dirname, '../../../docs/example/raft.yaml')))
+  const example = { mode: 'sim', cause: '', plan: planOf(before) } as const
+  claimLabel(root, before)
+  const definition = systemNamed(before).fieldHashes
+  storeFindings(root, [{ signature: 'kv/stuck', outcome: 'stuck', sightings: [], example, definition }])
+  execSync(change)
+  expect(claimLabel(root, after)).toBe(label)
+  expect(relocated(example, root).plan.system.name).toBe(label === 'kv' ? after : before)
+})
+
+test('a finding without its definition says how to keep or close it', () => {
+  const check = (name: string) => () => requireDefinition(planOf(name), { signature: 'kv/stuck' }, 'out/runs')
+  expect(check('p/a/kv.yaml')).not.toThrow()
+  expect(check('gone.yaml')).toThrow(/the new --system.*issue kv\/stuck --root out\/runs --delete/s)
 })

@@ -1,15 +1,18 @@
 /**
- * Recognises a definition among those of a directory of runs. Its content says nothing: two stores can have equal
+ * Recognises a definition among those of a directory of runs. Its content alone says nothing: two stores can have equal
  * definitions, and an edit makes no new store. A file is a known definition if, in this order:
  *
- * 1. It has the same real path.
- * 2. It has the same path from the runs, so both were moved or copied together.
- * 3. It has the same path in another checkout of the same repository.
- * 4. It has the same name, and the known file is nowhere else. The user is told, as it may be another store.
+ * 1. It is given by the same path, even if a link in it, such as `current/`, now leads elsewhere.
+ * 2. It has the same real path.
+ * 3. It has the same path from the runs, so both were moved or copied together.
+ * 4. It has the same path in another checkout of the same repository.
+ * 5. The known file is nowhere else, and this one has its name, or its directory and its fields. The user is told, as it may
+ *    be another store.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, extname, join, relative, resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { git } from '../../../cluster/base/git.ts'
 import { warn } from '../../../cluster/base/warnings.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
@@ -18,6 +21,7 @@ import { type LabelledDefinition, readDefinitions, storeDefinition } from '../..
 import { failureNamed, labelOf, qualifiedLabel, systemWord } from '../../../results/findings/signatures.ts'
 import { readFindingsIfWhole } from '../../../results/findings/store.ts'
 import { createRoot } from '../../../results/store/store.ts'
+import { systemNamed } from './parts.ts'
 
 /**
  * Returns the label of a system, and stores where its definition is now. A label in the names of `listed` findings, the
@@ -29,16 +33,19 @@ export function claimLabel(root: string, system: string, listed: readonly string
     return isTaken ? qualifiedLabel(system, 'built-in') : systemWord(system)
   }
   createRoot(root)
-  const path = realFile(system)
+  const [path, typed] = [realFile(system), typedPath(system)]
   const location = { path, fromRoot: relative(realpathSync(root), path), git: checkoutOf(path) }
   return storeDefinition(root, () => {
     const known = knownDefinitions(root)
-    const same = sameAs(path, known, root)
-    const own = same ?? movedTo(path, known, root)
+    const same = sameAs(system, known, root)
+    const own = same ?? movedTo(path, known, root) ?? renamedTo(system, known, { root, listed })
     if (own && !same && readFindingsIfWhole(root).some((each) => failureNamed(each).system === own.label))
       warn(`${own.path} no longer exists, so ${system} continues its findings. Another store needs its own --root`)
     const label = own?.label ?? freeLabel(system, known, { root, listed })
-    return { label, spellings: [...new Set([...(own?.spellings ?? []), system])], ...location }
+    // A plan that was relocated earlier has the old absolute path.
+    const spellings = [...new Set([...(own?.spellings ?? []), ...(own && !same ? [own.path] : []), system])]
+    const kept = (same?.links ?? []).filter((link) => link.path !== typed && existsSync(link.path))
+    return { label, spellings, ...location, links: [...linksIn([typed], root), ...kept] }
   }).label
 }
 
@@ -50,25 +57,25 @@ export function withLabel({ label: _label, ...plan }: Plan, label: string): Plan
 /** The definition of a stored plan, if its path now leads to no file or to another one. `isCertain`: that is no copy. */
 export function definitionElsewhere(root: string, plan: Plan): { path: string; isCertain: boolean } | undefined {
   const { name } = plan.system
-  const known = isDefinitionFile(name) ? readDefinitions(root) : []
+  const known = isDefinitionFile(name) ? storedDefinitions(root) : []
   const own = known.find(({ label, spellings }) => label === labelOf(plan) && spellings.includes(name))
-  if (own === undefined) return undefined
-  const here = existsSync(name) ? sameAs(realFile(name), known, root) : undefined
-  const path = here === own ? undefined : placesOf(own, root).find(existsSync)
+  if (own === undefined || (existsSync(name) && isGivenAs(name, own, root))) return undefined
+  const here = existsSync(name) ? sameAs(name, known, root) : undefined
+  const path = here === own ? undefined : [...linksOf(own, root), ...placesOf(own, root)].find(existsSync)
   return path === undefined ? undefined : { path, isCertain: here !== undefined || !existsSync(name) }
 }
 
 /** Whether a plan has the label of another definition. Releases up to 0.6.0 gave one label to all files of one name. */
 export function hasForeignLabel(root: string, plan: Plan): boolean {
   const { name } = plan.system
-  const owner = readDefinitions(root).find(({ label }) => label === labelOf(plan))
+  const owner = storedDefinitions(root).find(({ label }) => label === labelOf(plan))
   if (owner === undefined || owner.spellings.includes(name)) return false
-  return !isDefinitionFile(name) || (existsSync(name) && sameAs(realFile(name), [owner], root) === undefined)
+  return !isDefinitionFile(name) || (existsSync(name) && sameAs(name, [owner], root) === undefined)
 }
 
 /** Older releases stored only the typed path. It starts in the current directory, or in the one above `results/runs`. */
 function knownDefinitions(root: string): LabelledDefinition[] {
-  const stored = readDefinitions(root)
+  const stored = storedDefinitions(root)
   const older = readFindingsIfWhole(root).flatMap(({ signature, example: { plan } }) => {
     const [label, name = ''] = [failureNamed({ signature }).system, plan?.system.name]
     if (!isDefinitionFile(name) || stored.some((each) => each.label === label)) return []
@@ -78,12 +85,33 @@ function knownDefinitions(root: string): LabelledDefinition[] {
   return [...stored, ...older]
 }
 
-function sameAs(path: string, known: readonly LabelledDefinition[], root: string): LabelledDefinition | undefined {
+/**
+ * 0.7.0 stored no link, but its typed paths show one. It gave each target of the link a label, and the first of them comes first.
+ * A path counts only if it was typed in the project of the runs, or in a directory above the definition.
+ */
+function storedDefinitions(root: string): LabelledDefinition[] {
+  const all = readDefinitions(root).map((each) => {
+    const starts = [resolve(root, '../..'), ...(each.path.startsWith(`${process.cwd()}/`) ? ['.'] : [])]
+    const paths = starts.flatMap((start) => each.spellings.map((name) => resolve(start, name)))
+    return { ...each, links: each.links ?? linksIn(paths, root) }
+  })
+  return all.sort((a, b) => Number(a.label.includes('@')) - Number(b.label.includes('@')))
+}
+
+function sameAs(given: string, known: readonly LabelledDefinition[], root: string): LabelledDefinition | undefined {
+  const path = realFile(given)
   return (
+    known.find((each) => isGivenAs(given, each, root)) ??
+    known.find((each) => linksOf(each, root).map(realFile).includes(path)) ??
     known.find((each) => realFile(each.path) === path) ??
     known.find((each) => placesOf(each, root).includes(path)) ??
     known.find((each) => isInOtherCheckout(path, each))
   )
+}
+
+function isGivenAs(given: string, known: LabelledDefinition, root: string): boolean {
+  const paths = known.links?.length ? linksOf(known, root) : [known.path]
+  return paths.includes(typedPath(given))
 }
 
 function isInOtherCheckout(path: string, { git: before }: LabelledDefinition): boolean {
@@ -98,13 +126,36 @@ function isInOtherCheckout(path: string, { git: before }: LabelledDefinition): b
 /** The definition that has left its place, and whose old path has most in common with this one. */
 function movedTo(path: string, known: readonly LabelledDefinition[], root: string): LabelledDefinition | undefined {
   const missing = known.filter((each) => {
-    if (systemWord(each.path) !== systemWord(path) || placesOf(each, root).some(existsSync)) return false
+    if (systemWord(each.path) !== systemWord(path) || !isMissing(each, root)) return false
     const wasBesideIt = each.git !== undefined && gitHas(path, `${each.git.commit}:./${basename(path)}`)
     return !wasBesideIt && (afterMoveOfProject(each, path) ?? path) === path
   })
   const sharedWith = (each: LabelledDefinition): number =>
     endsOf(each.path).filter((end) => path.endsWith(`/${end}`)).length
   return missing.sort((a, b) => sharedWith(b) - sharedWith(a))[0]
+}
+
+/** The definition that has left this directory, and had these fields. A known issue under the new name keeps that name. */
+function renamedTo(
+  system: string,
+  known: readonly LabelledDefinition[],
+  { root, listed }: { root: string; listed: readonly string[] },
+): LabelledDefinition | undefined {
+  if (listed.some((signature) => failureNamed({ signature }).system === systemWord(system))) return undefined
+  const wasHere = (each: LabelledDefinition): boolean =>
+    isMissing(each, root) &&
+    placesOf(each, root)
+      .map(dirname)
+      .includes(dirname(realFile(system)))
+  const hadFields = ({ label }: LabelledDefinition): boolean =>
+    readFindingsIfWhole(root)
+      .filter((finding) => failureNamed(finding).system === label)
+      .some(({ definition }) => definition && isDeepStrictEqual(definition, systemNamed(system).fieldHashes))
+  return known.filter(wasHere).find(hadFields)
+}
+
+function isMissing(known: LabelledDefinition, root: string): boolean {
+  return ![...linksOf(known, root), ...placesOf(known, root)].some(existsSync)
 }
 
 /** Looks for the longest end of the old path in the directories above `near`. `/old/a/kv.yaml` is then `/new/a/kv.yaml`. */
@@ -134,6 +185,21 @@ function freeLabel(
 
 function placesOf({ path, fromRoot }: LabelledDefinition, root: string): string[] {
   return [resolve(realpathSync(root), fromRoot), path].map(realFile)
+}
+
+function linksOf({ links = [] }: LabelledDefinition, root: string): string[] {
+  return links.flatMap(({ fromRoot, path }) => [resolve(typedPath(root), fromRoot), path])
+}
+
+function linksIn(paths: readonly string[], root: string): NonNullable<LabelledDefinition['links']> {
+  const linked = [...new Set(paths)].filter((path) => realFile(path) !== path)
+  return linked.map((path) => ({ path, fromRoot: relative(typedPath(root), path) }))
+}
+
+/** The absolute path with its links. After `cd current`, only the shell's `PWD` still has that link. */
+function typedPath(given: string): string {
+  const path = resolve(process.env.PWD ?? '', given)
+  return realFile(path) === realFile(given) ? path : resolve(given)
 }
 
 /** `a/b/c`, `b/c` and `c` for `/a/b/c`. */

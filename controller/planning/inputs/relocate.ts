@@ -1,10 +1,13 @@
 /** Finds the definition and the workload of a stored plan after its project has moved, as for a run from CI. */
 import { existsSync, realpathSync } from 'node:fs'
-import { dirname, isAbsolute } from 'node:path'
+import { dirname, isAbsolute, resolve } from 'node:path'
+import { UsageError } from '../../../cluster/base/usage.ts'
 import { warn } from '../../../cluster/base/warnings.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { FindingName } from '../../../results/findings/finding.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
+import { commandOn } from '../../../results/format/shell.ts'
 import { definitionElsewhere, withLabel } from './labels.ts'
 
 /**
@@ -29,6 +32,21 @@ export function relocated<Stored extends { readonly plan: Plan; readonly dir?: s
     return isGone ? found : path
   })
   return { ...stored, plan: root === undefined ? plan : withOwnDefinition(plan, root) }
+}
+
+/** Throws a `UsageError` that says how to keep or close a finding whose definition `relocated` has not found. */
+export function requireDefinition(
+  { inline, system: { name } }: Plan,
+  finding: FindingName | undefined,
+  root: string,
+): void {
+  if (finding === undefined || inline?.includes('system') || !isDefinitionFile(name) || existsSync(name)) return
+  throw new UsageError({
+    given: `the finding ${finding.signature}, but there is no file ${resolve(name)}`,
+    expected:
+      'its definition. If you have only moved or renamed it, one run with the new --system takes its findings along. Otherwise put the file, or a link to it, back at this path',
+    type: `${commandOn('issue', finding.signature, root)} --delete, if the store is gone`,
+  })
 }
 
 function withOwnDefinition(plan: Plan, root: string): Plan {
