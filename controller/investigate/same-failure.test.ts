@@ -1,6 +1,6 @@
 /** Campaigns, `shrink` and `verify` agree with `isSame` on which failures are the same. */
 import { expect, test } from 'vitest'
-import { focusedOn, type RunFailure, withProblemNamed } from '../../results/findings/failures.ts'
+import { type RunFailure, withProblemNamed } from '../../results/findings/failures.ts'
 import type { Finding } from '../../results/findings/finding.ts'
 import { seenFindings } from '../../results/findings/findings.ts'
 import { findingOf } from '../../results/findings/grouping.ts'
@@ -80,6 +80,5 @@ test('of several stale reads, the example has the role in the name', () => {
   })
   const both = { ...outcome!, outcome: 'illegal', problems: [read('follower'), read('new-leader')] } as const
   const name = 'kv/illegal/stale-read-from-new-leader'
-  expect(focusedOn('kv', both, () => true, name).cause).toBe('new-leader')
   expect(withProblemNamed('kv', both, name).cause).toBe('new-leader')
 })

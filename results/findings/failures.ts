@@ -8,9 +8,10 @@ import { explain } from '../headline/why.ts'
 import { isFailure, type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { isMembershipRule, type Problem } from '../store/problems.ts'
 import type { Trait } from '../store/traits.ts'
+import type { FindingName } from './finding.ts'
 import { type Cause, causeOfProblem, mayAllBe } from './origins.ts'
-import { deepestFirst, explains, type Failure, isSame, type Layer } from './relation.ts'
-import { failureNamed, formerSignatureOf, signatureOf, systemWord } from './signatures.ts'
+import { deepestFirst, explains, type Failure, hasName, isSame, type Layer } from './relation.ts'
+import { formerSignatureOf, signatureOf, systemWord } from './signatures.ts'
 
 /** The problems of one run that have one cause. */
 export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
@@ -30,7 +31,7 @@ export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
   readonly symptoms: readonly string[]
   /** The signatures that the problems which it explains would have by themselves. */
   readonly explains: readonly string[]
-  /** Absent for the first failure of a run, which has those of the run. */
+  /** The example of its cause, and the traits of its worst problem. Absent if they are those of the run. */
   readonly headline?: StoredHeadline & { readonly traits: readonly Trait[] }
 }
 
@@ -64,26 +65,30 @@ export function crashSignature(system: string, name: string): string {
   return signatureOf(caused(system, problem).failure)
 }
 
-/**
- * The outcome with the worst problem of the first wanted failure as its headline. Unchanged if there is none. The failure
- * with the `preferred` signature comes first, so that an example shows the role in its finding's name.
- */
-export function focusedOn(
-  system: string,
-  judged: Outcome,
-  isWanted: (failure: RunFailure) => boolean,
-  preferred?: string,
-): Outcome {
-  const wanted = groupsOf(system, judged).filter(({ failure }) => isWanted(failure))
-  return (wanted.find(({ failure }) => failure.signature === preferred) ?? wanted[0])?.focused ?? judged
+/** The outcome with the worst problem of the first wanted failure as its headline. Unchanged if there is none. */
+export function focusedOn(system: string, judged: Outcome, isWanted: (failure: RunFailure) => boolean): Outcome {
+  return groupsOf(system, judged).find(({ failure }) => isWanted(failure))?.focused ?? judged
 }
 
-/** The outcome with the problem of this signature as its headline, even if that is a symptom. Unchanged if there is none. */
-export function withProblemNamed(system: string, judged: Outcome, signature: string): Outcome {
-  const named = failureNamed({ signature })
-  const same = judged.problems.filter((each) => isSame(signatureOf(caused(system, each).failure), signature))
-  const problem = same.find((each) => causeOfProblem(each).name === named.cause) ?? same[0]
-  return problem === undefined || problem === judged.problems[0] ? judged : withHeadline(judged, problem, problem)
+/**
+ * The outcome with the example and the trail of this name as its headline, even if that problem is a symptom, or explains a
+ * worse one. If the run has no such problem, the first failure that `isOtherForm` accepts takes its place.
+ */
+export function withProblemNamed(
+  system: string,
+  judged: Outcome,
+  name: string | FindingName,
+  isOtherForm: (failure: RunFailure) => boolean = () => false,
+): Outcome {
+  const isBySymptom = typeof name !== 'string' && name.isBySymptom
+  const group = isBySymptom && groupsOf(system, judged).find(({ failure }) => hasName(failure, name))
+  if (group) return group.focused
+  const [problem] = [hasName, isSame].flatMap((fits) =>
+    judged.problems.filter((each) => fits(signatureOf(caused(system, each).failure), name)),
+  )
+  if (problem === undefined) return focusedOn(system, judged, isOtherForm)
+  const isHeadline = problem === judged.problems[0] && outcomes[judged.outcome].exitCode === 1
+  return isHeadline ? judged : withHeadline(judged, problem, problem)
 }
 
 interface Caused {
@@ -109,6 +114,8 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
     const formerSignature = formerSignatureOf(system, focused)
     const explained = members.filter((each) => keyOf(each) !== keyOf(root))
     const causes = members.flatMap((each) => (keyOf(each) === keyOf(root) ? each.cause : []))
+    const { problem: example } = members.find((each) => keyOf(each) === keyOf(root)) ?? root
+    const shown = example === worst.problem ? focused : withHeadline(judged, example, example)
     const mayBe = mayAllBe(causes)
     const alias = causes.every((each) => each.alias === root.cause.alias) && root.cause.alias
     const failure: RunFailure = {
@@ -122,8 +129,8 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
       ...(root.problem.isAfterFault === false && { isBeforeFaults: true }),
       symptoms: [...new Set(members.flatMap(({ problem }) => symptomOf(problem)))],
       explains: [...new Set(explained.map((each) => signatureOf(each.failure)))],
-      ...(!isHeadline && {
-        headline: { ...storedHeadlineOf(focused), traits: focused.traits ?? [] },
+      ...(shown !== judged && {
+        headline: { ...storedHeadlineOf(shown), traits: focused.traits ?? [] },
       }),
     }
     return [{ failure, focused }]

@@ -9,7 +9,7 @@ import { findingsOf, withSighting } from './findings.ts'
 import { isExplained, knownIssue } from './known-issues.ts'
 import { apply } from './life-cycle.ts'
 import { translatedFinding } from './older-releases.ts'
-import { findingCalled } from './resolve.ts'
+import { findingCalled, headedBy, otherFailuresOf } from './resolve.ts'
 import { isOpen, kindsText, otherTexts, rowOf, symptomsText } from './rows.ts'
 import { reproduces, shows, soughtOf } from './wanted.ts'
 
@@ -359,4 +359,19 @@ test('stale reads in both roles are named after the follower, unless the known i
   }
   expect(hitsWith()).toEqual({ 'illegal/stale-read-from-follower': 1 })
   expect(hitsWith('x/illegal/stale-read-from-deposed-leader')).toEqual({ 'illegal/stale-read-from-deposed-leader': 1 })
+})
+
+test.each([
+  ['x/illegal/double-apply', twice, 'a double apply'],
+  ['x/illegal/election-safety', twoLeaders, 'election-safety broke'],
+])('%s is shown with its own example and source, although its symptom heads the run', (signature, problem, text) => {
+  const clues = { quoted: [], sources: [{ type: 'crash', node: 'n1', timeUs: 1, stack: [] }] } as const
+  const own: Problem = { ...problem, origin: { kind: 'unknown', facts: [], clues } }
+  const stored = illegalRun()
+  const run = { ...stored, plan: { ...stored.plan, label: 'x' }, outcome: judged(stale, own) }
+  const [finding] = campaign('monday', [[stale, own]])
+  expect(finding).toMatchObject({ signature, example: { problemName: problem.name } })
+  expect(headedBy({ signature }, run).outcome).toMatchObject({ cause: text, clues })
+  expect(otherFailuresOf(run)).toMatchObject([{ run: { outcome: { clues } } }])
+  expect(headedBy({ signature: 'x/illegal/stale-read' }, run)).toBe(run)
 })

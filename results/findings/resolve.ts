@@ -7,7 +7,7 @@ import { isRunName, resolveRun } from '../store/load.ts'
 import type { Problem } from '../store/problems.ts'
 import { files, type LoadedRun } from '../store/run.ts'
 import { causeOf, findingNamed } from './causes.ts'
-import { failuresOf, focusedOn } from './failures.ts'
+import { failuresOf, withProblemNamed } from './failures.ts'
 import type { Finding, FindingName } from './finding.ts'
 import { statusOf } from './findings.ts'
 import { joinedCauses } from './grouping.ts'
@@ -63,9 +63,8 @@ export function resolveRunOrFinding(root: string, given: string): Resolved {
 /** The run with the failure of this finding as its headline. A run can have several failures. */
 export function headedBy(finding: FindingName, run: LoadedRun): LoadedRun {
   const { outcome, plan } = run
-  const isNamed = outcome && failuresOf(labelOf(plan), outcome).some((each) => hasName(each, finding))
-  const isWanted = isNamed ? hasName : isSame
-  const focused = outcome && focusedOn(labelOf(plan), outcome, (failure) => isWanted(failure, finding))
+  const name = { ...finding, signature: originalSignatureOf(finding.signature) }
+  const focused = outcome && withProblemNamed(labelOf(plan), outcome, name)
   if (focused === undefined || focused === outcome) return run
   // A report expects the problem of its headline first.
   const rankOf = ({ cause }: Problem): number => Number(cause !== focused.cause)
@@ -75,7 +74,9 @@ export function headedBy(finding: FindingName, run: LoadedRun): LoadedRun {
 /** The run once for each failure that is not its headline. A link with the anchor opens the report with that failure. */
 export function otherFailuresOf(run: LoadedRun): { readonly anchor: string; readonly run: LoadedRun }[] {
   const failures = run.outcome ? failuresOf(labelOf(run.plan), run.outcome) : []
-  return failures.slice(1).map(({ signature }) => ({ anchor: anchorOf(signature), run: headedBy({ signature }, run) }))
+  return failures
+    .map(({ signature }) => ({ anchor: anchorOf(signature), run: headedBy({ signature }, run) }))
+    .filter((each) => each.run !== run)
 }
 
 export function anchorOf(signature: string): string {

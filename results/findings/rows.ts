@@ -3,19 +3,19 @@
 import { join } from 'node:path'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { count, plural } from '../format/figures.ts'
-import { outcomeTitles, type StoredHeadline } from '../headline/headline.ts'
+import { outcomeTitles, type StoredHeadline, storedHeadlineOf } from '../headline/headline.ts'
 import type { Clues } from '../store/clues.ts'
 import { amountsOf } from '../store/counts.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
 import { causeOf } from './causes.ts'
-import { focusedOn } from './failures.ts'
+import { withProblemNamed } from './failures.ts'
 import { shownTrait } from './figures.ts'
-import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
+import type { Confirmation, Example, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
 import { issueOf, unexplainedBy } from './known-issues.ts'
 import { isStaleRead } from './relation.ts'
 import { type RevisionRange, rangeOf } from './revisions.ts'
-import { failureNamed, labelOf } from './signatures.ts'
+import { failureNamed, labelOf, originalSignatureOf } from './signatures.ts'
 
 /** A finding as its last campaign saw it. */
 export interface FindingRow extends Sighting, RevisionRange, Pick<StoredHeadline, 'details' | 'problemName'> {
@@ -57,7 +57,8 @@ export function rowOf(finding: Finding, root: string): FindingRow {
   const issue = issueOf(finding)
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
-  const { title, cause, details, problemName, repeat, run, rate, isShrunk } = example
+  const { title, cause, details, problemName } = ownHeadline(finding, root)
+  const { repeat, run, rate, isShrunk } = example
   const size = example.size ?? (run === undefined ? undefined : storedSize(join(root, run)))
   const repeatOf = (name: string): string[] => [storedRun(join(root, name))?.environment.repeat ?? []].flat()
   const unexplained = issue === undefined ? [] : unexplainedBy(issue, last)
@@ -89,7 +90,15 @@ export function rowOf(finding: Finding, root: string): FindingRow {
 export function cluesOf({ dir, signature }: FindingRow): Clues | undefined {
   const { plan, outcome } = (dir !== undefined && storedRun(dir)) || {}
   if (plan === undefined || outcome === undefined) return undefined
-  return (focusedOn(labelOf(plan), outcome, (failure) => failure.signature === signature) ?? outcome).clues
+  return withProblemNamed(labelOf(plan), outcome, originalSignatureOf(signature)).clues
+}
+
+/** Releases up to 0.7.0 stored the headline of the worst symptom with a finding. Its run also has the finding's own example. */
+function ownHeadline(finding: Finding, root: string): Pick<Example, keyof StoredHeadline> {
+  const { example } = finding
+  const { plan, outcome } = (example.run !== undefined && storedRun(join(root, example.run))) || {}
+  const own = plan && outcome && withProblemNamed(labelOf(plan), outcome, finding)
+  return own && own !== outcome ? storedHeadlineOf(own) : example
 }
 
 export function sizeOf({ clients, system }: Plan, outcome: Outcome): RunSize {

@@ -12,6 +12,7 @@ import { storedOptions } from '../../../cluster/base/secrets.ts'
 import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { withProblemNamed } from '../../../results/findings/failures.ts'
 import { rateText } from '../../../results/findings/findings.ts'
 import { resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
 import { formerSignatureOf, labelOf } from '../../../results/findings/signatures.ts'
@@ -44,7 +45,7 @@ import { idOf, reproducerOfRun } from '../../investigate/verify/reproducer.ts'
 import { setFlags } from '../../investigate/verify/text.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
 import { withChanges } from '../../planning/inputs/read-plan.ts'
-import { relocated } from '../../planning/inputs/relocate.ts'
+import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import { doRuns } from '../../run/parallel/do-runs.ts'
 import { differences, differenceText } from '../../run/simulate/differences.ts'
@@ -97,8 +98,9 @@ export function replayCommand(): Command {
     .addOption(setOption().conflicts('inspect'))
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action(async (given: string, options: ReplayOptions, command: Command) => {
-      const { dir, named } = resolveRunOrFinding(options.root, given)
+      const { dir, finding, named } = resolveRunOrFinding(options.root, given)
       const run = relocated(readWithoutHistory(dir))
+      requireDefinition(run.plan, finding, options.root)
       requireObjects(run.plan, {}, join(run.dir, files.plan))
       refuseUnusedOptions(run, options, (name) => command.getOptionValueSource(name) === 'cli')
       const replayed = {
@@ -124,7 +126,7 @@ function replay(replayed: Replayed, options: ReplayOptions): Promise<number> {
   if (run.environment.mode !== 'sim') return (options.simulate ? searchSimulation : replayReal)(replayed, options)
   return Object.keys(changes).length > 0
     ? simulateChanged(replayed, options)
-    : replaySimulated(relocated(readRun(run.dir)), options)
+    : replaySimulated(relocated(readRun(run.dir)), options, named)
 }
 
 /** Throws a `UsageError` if an option was given that has no effect on this kind of run. */
@@ -188,7 +190,8 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
   if (fingerprint && fingerprint !== again.digest)
     console.log('The nodes sent other bytes than in the stored run, without an effect on these events.')
   // A replay records no tape, so the trail is that of the stored run.
-  const shown = run.outcome?.clues?.trail && run.outcome.cause === again.outcome.cause ? run.outcome : again.outcome
+  const whole = run.outcome?.clues?.trail && run.outcome.cause === again.outcome.cause ? run.outcome : again.outcome
+  const shown = named ? withProblemNamed(labelOf(run.plan), whole, named) : whole
   const lines = [...explanationOf(shown).split('\n'), ...trailLines(shown.clues?.trail ?? [])]
   console.log(`${outcome}: ${lines.map(visible).join('\n')}`)
   return outcomes[outcome].exitCode

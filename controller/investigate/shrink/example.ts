@@ -2,7 +2,7 @@
 
 import { basename } from 'node:path'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { failuresOf, focusedOn, type RunFailure } from '../../../results/findings/failures.ts'
+import { failuresOf, type RunFailure, withProblemNamed } from '../../../results/findings/failures.ts'
 import type { Example } from '../../../results/findings/finding.ts'
 import { isSame } from '../../../results/findings/relation.ts'
 import { hasRecurred, secondsAt } from '../../../results/findings/reproducers.ts'
@@ -209,7 +209,7 @@ export function exampleOf(failed: Failed, sought: Sought, facts: Facts = { exper
   // A search that aims at a broken rule may end with a milder outcome.
   const isSought = (failure: RunFailure): boolean =>
     reproduces(failure, sought) || (failure.layer === 'rule' && isSame(failure, sought.finding))
-  const outcome = failed.outcome && focusedOn(labelOf(plan), failed.outcome, isSought, sought.failure.signature)
+  const outcome = failed.outcome && withProblemNamed(labelOf(plan), failed.outcome, sought.finding.signature, isSought)
   return {
     mode,
     plan,

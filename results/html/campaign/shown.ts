@@ -54,10 +54,9 @@ export function runsOf(signature: string, { runs, findings = [] }: CampaignSumma
   // The finding may have had a milder outcome in its name then.
   const names = findings.map((row) => row.signature).filter((name) => causeOf(name) === causeOf(signature))
   return runs.flatMap((run) => {
-    if (names.includes(run.signature ?? '')) return run
-    if (!run.findings?.some((name) => names.includes(name))) return []
+    if (![run.signature ?? '', ...(run.findings ?? [])].some((name) => names.includes(name))) return []
     const own = run.failures.find((failure) => isSame(failure.signature, signature))
-    return own === undefined ? run : { ...run, outcome: own.outcome, ...own.headline }
+    return own?.headline === undefined ? run : { ...run, outcome: own.outcome, ...own.headline }
   })
 }
 
