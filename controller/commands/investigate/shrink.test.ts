@@ -1,7 +1,8 @@
 import { rmSync } from 'node:fs'
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { freshRoot, makeRun } from '../../../results/catalog/runs.fixture.ts'
+import { storeFindings } from '../../../results/findings/findings.fixture.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { readWithoutHistory } from '../../../results/store/store.ts'
 import { reportCommand } from '../results/report.ts'
@@ -57,4 +58,22 @@ test('a rate says how many of its failures had another name', () => {
   expect(otherForms(lost, [hit(lost), hit(stale), hit(stale)])).toEqual([
     `2 of these had only a failure that may be the same bug: ${stale}`,
   ])
+})
+
+test.each([
+  ['raft-kv/illegal/stale-read', 'own'],
+  ['raft-kv/stuck', 'listed'],
+])('%s keeps its name and its run %s, although that shows another form of it', async (name, run) => {
+  const log = vi.spyOn(console, 'log').mockImplementation(() => {})
+  const own = freshRoot()
+  onTestFinished(() => rmSync(own, { recursive: true }))
+  for (const each of ['own', 'listed']) makeRun(own, { name: each, outcome: 'node-crash' })
+  const signature = 'raft-kv/illegal/stale-read'
+  const example = { mode: 'real', cause: '', run: 'own' } as const
+  storeFindings(own, [
+    { signature, outcome: 'illegal', sightings: [], example, otherRuns: { 'raft-kv/stuck': 'listed' } },
+  ])
+  await shrinkCommand().parseAsync([name, '--for', '1s', '--root', own], { from: 'user' })
+  expect(log.mock.calls.join('\n')).toMatch(RegExp(`^${name}: .*reproducer +${own}/${run}$`, 'ms'))
+  if (run === 'own') expect(readFindings(own)).toMatchObject([{ signature }])
 })

@@ -126,6 +126,21 @@ test.each([
   expect(explanation.why?.includes('n1 was not the leader')).toBe(isCause)
 })
 
+test.each([
+  [7, { node: 'n2', act: 'refused' }],
+  [8, { node, act: 'served' }],
+])('a read of the value %i of a failed write blames only the refusal of that value', (value, actor) => {
+  const [{ invocation, completion }, read] = [op(19, 'write', 'n2'), op(20, 'read', node)]
+  const refused: Matched = { invocation: { ...invocation, value: 7 }, completion: { ...completion!, type: 'fail' } }
+  const symptom = anomaly('value of a failed write', [read])
+  const focused = { ...symptom.anomaly!, focus: { wrong: 0, flaw: 'unexpected', value } } as const
+  const { stories } = originOf(
+    { ...symptom, anomaly: focused },
+    { operations: [refused, read], faults: [], events: [] },
+  )
+  expect(stories).toMatchObject([actor])
+})
+
 function explained(symptom: Symptom, { events = [], ...observed }: Partial<RunRecords>) {
   const started = nodes.map((each) => at(-1, { type: 'node-started', node: each }))
   const origin = originOf(symptom, { operations: [], faults: [hold], events: [...started, ...events], ...observed })

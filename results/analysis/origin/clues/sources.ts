@@ -5,9 +5,11 @@
 import type { NodeMessage } from '../../../../cluster/interfaces/system.ts'
 import { isKind, lostWrites } from '../../../store/anomaly-kinds.ts'
 import type { Source } from '../../../store/clues.ts'
+import { shownOperation } from '../../../store/operations.ts'
 import { type Fact, isAtWrongNode, type Response, requestViewOf } from '../../../store/origin.ts'
 import type { Trail } from '../../../store/trail.ts'
 import { brokenBefore, type Records, responsesOf } from '../../records/records.ts'
+import { writesOf } from '../../trail/evidence/finder.ts'
 import type { Seen } from './clues.ts'
 
 interface Explained {
@@ -33,9 +35,19 @@ export function wrongResponseOf(facts: readonly Fact[], records: Records): Respo
   const { core, focus, kind, reads, responses } = records
   const [wrong, source] = [focus?.wrong, focus?.source].map((at = -1) => responsesOf(core.slice(at, at + 1), reads)[0])
   const write = source?.isRead ? undefined : source
-  if (write && isKind(kind, 'value of a failed write', 'aborted read')) return write
+  const refusal = isKind(kind, 'value of a failed write', 'aborted read') && (write ?? refusalOf(records))
+  if (refusal) return refusal
   const outdated = facts.filter((fact) => fact.type === 'outdated').find(isAtWrongNode)
   return outdated?.response ?? (isKind(kind, ...lostWrites) ? write : undefined) ?? wrong ?? responses.at(-1)
+}
+
+/** The core of a key's anomaly has no failed operation, so the value that was read identifies it. */
+function refusalOf({ core, focus, operations, reads }: Records): Response | undefined {
+  const key = focus?.key ?? core[focus?.wrong ?? -1]?.key
+  const [refused, ...others] = writesOf(operations).filter(
+    (each) => each.operation.completion?.type === 'fail' && each.key === key && each.value === focus?.value,
+  )
+  return refused && others.length === 0 ? responsesOf([shownOperation(refused.operation)], reads)[0] : undefined
 }
 
 function ofMessage(message: NodeMessage | undefined): Source[] {
