@@ -92,9 +92,9 @@ export function storeAnswer(
   if (plan === undefined || !reproducers.some((each) => isDeepStrictEqual(relocated({ plan }, root).plan, each.plan)))
     return
   if (definitionElsewhere(root, given.plan)) return
-  const by = { campaign: verifyName(), isFromCommand: true, runs: 0, ...provedIn(verification) }
+  const by = { campaign: verifyName(), isFromCommand: true, runs: 0 }
   const definition = systemNamed(given.plan.system.name).fieldHashes
-  record(root, answer === 'fixed' ? { type: 'fixed', signature, by } : { type: 'unfixed', signature, definition })
+  record(root, answer === 'fixed' ? { type: 'fixed', signature, by: { ...by, ...provedIn(verification) } } : { type: 'unfixed', signature, by, definition })
 }
 
 /** What `verify` has left when it has answered. */

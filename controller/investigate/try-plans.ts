@@ -25,6 +25,9 @@ export interface Trials extends Pick<RunsOptions, 'mode' | 'root' | 'signal' | '
   readonly nowMs?: () => number
 }
 
+/** Replaces the runs and the clock of a command, for tests. */
+export type Runner = Pick<Trials, 'doRuns' | 'nowMs'>
+
 export interface Tried {
   /** In the order of the plans. Their ids count from 1. */
   readonly hits: readonly FinishedRun[]

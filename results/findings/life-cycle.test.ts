@@ -32,6 +32,9 @@ const reproduced = (name: string, hits: number): FindingEvent => ({
 const fixed = { type: 'fixed', signature, by: { campaign: 'verify', isFromCommand: true, runs: 0 } } as const
 const deleted = { type: 'deleted', signature } as const
 
+const unfixed: FindingEvent = { type: 'unfixed', signature, by: { campaign: 'later', isFromCommand: true, runs: 0 } }
+const fixedAtNight = (provedCode: string | undefined): FindingEvent => ({ type: 'fixed', signature, by: { campaign: 'night', runs: 1, provedCode } })
+
 test.each<[string, FindingEvent[], string]>([
   ['campaigns side by side keep their sightings', [failed('b'), missed('c'), failed('a', 2)], 'new, known, not seen'],
   ['an issue outlasts a running campaign', [failed('b'), filed('#1'), failed('b', 2)], 'new, known, #1'],
@@ -50,7 +53,9 @@ test.each<[string, FindingEvent[], string]>([
   ['a fix can disown failures', [filed('#1'), failed('b'), { ...fixed, disowns: 'b' }, failed('b')], 'new, gone, back'],
   ['old failures and misses do not undo a fix', [fixed, failed('a'), missed('b')], 'new, gone'],
   ['a further failure of a running campaign undoes a fix', [failed('b'), fixed, failed('b', 2)], 'new, gone, back'],
-  ['a fix can be taken back', [filed('#1'), fixed, { type: 'unfixed', signature }], 'new, #1'],
+  ['a fix can be taken back', [filed('#1'), fixed, unfixed], 'new, #1'],
+  ['the fix of a campaign is refuted, and loses its issue', [filed('#1'), fixedAtNight('a'), unfixed], 'new, gone, back'],
+  ['a fix by the options of a campaign stays', [fixedAtNight(undefined), unfixed], 'new, gone'],
   ['a deleted finding stays deleted', [deleted, missed('b'), reproduced('late', 9)], ''],
   ['a deleted finding returns as new', [filed('#1'), deleted, failed('b')], 'new'],
 ])('%s', (_title, events, expected) => {

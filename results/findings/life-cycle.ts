@@ -39,8 +39,8 @@ type Change =
   | { readonly type: 'missed'; readonly by: Observer }
   /** The reproducer has passed often enough. The hits of the campaign `disowns` were those of another bug. */
   | { readonly type: 'fixed'; readonly by: Observer; readonly disowns?: string }
-  /** The reproducer fails again with this definition, perhaps after a command had called it fixed. */
-  | { readonly type: 'unfixed'; readonly definition?: Finding['definition'] }
+  /** The reproducer fails again with this definition, perhaps after it was called fixed. */
+  | { readonly type: 'unfixed'; readonly by: Observer; readonly definition?: Finding['definition'] }
   /** A stored run shows another kind of failure of its runs. */
   | { readonly type: 'illustrated'; readonly kind: string; readonly run: string }
   | { readonly type: 'reproduced'; readonly example: Example }
@@ -114,8 +114,7 @@ function changed(finding: Finding, event: Change & { readonly signature: string 
     }
     case 'unfixed': {
       const { definition } = event
-      const isRevoked = last?.status === 'gone' && last.isFromCommand
-      return { ...finding, ...(definition && { definition }), ...(isRevoked && { sightings: sightings.slice(0, -1) }) }
+      return { ...reopened(finding, event.by), ...(definition && { definition }) }
     }
     case 'illustrated':
       return { ...finding, otherRuns: { ...finding.otherRuns, [event.kind]: event.run } }
@@ -143,4 +142,14 @@ function changed(finding: Finding, event: Change & { readonly signature: string 
       return event.issue === undefined ? open : { ...open, issue: knownIssue(event.issue, sightings) }
     }
   }
+}
+
+/** The proof of a command is revoked. That of a campaign stays in its history, and holds if it had other options. */
+function reopened(finding: Finding, by: Observer): Finding {
+  const { issue: _issue, sightings, ...open } = finding
+  const last = sightings.at(-1)
+  if (last?.status !== 'gone') return finding
+  if (last.isFromCommand) return { ...finding, sightings: sightings.slice(0, -1) }
+  if (last.provedCode === undefined) return finding
+  return { ...open, sightings: [...sightings, { ...withoutHits(by, 'back'), hits: 1, runs: 1 }] }
 }

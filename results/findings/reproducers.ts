@@ -1,4 +1,5 @@
 /** Compares the reproducers of a finding. */
+import type { LoadedRun } from '../store/run.ts'
 import type { Example, Finding, Rate } from './finding.ts'
 
 /** A reproducer that fails less often needs dozens of passes to prove a fix. */
@@ -82,6 +83,14 @@ export function secondsAt(
   if (secondsPerFailure === undefined || !rate?.hits || !now?.hits) return {}
   const secondsPerTry = (secondsPerFailure * rate.hits) / rate.tries
   return { secondsPerFailure: Math.round((10 * secondsPerTry * now.tries) / now.hits) / 10 }
+}
+
+/** A run has the rates from the time when it was stored. This replaces them by those that its finding has now. */
+export function withRates(run: LoadedRun, { branch, keepsSeed, rate }: Pick<Example, 'branch' | 'keepsSeed' | 'rate'>): LoadedRun {
+  const { outcome } = run
+  if (outcome === undefined || (rate ?? outcome.reproducer) === undefined) return run
+  const rates = { hits: 0, tries: 0, ...rate, ...(branch && { branch }), ...(keepsSeed && { keepsSeed }) }
+  return { ...run, outcome: { ...outcome, reproducer: { experiments: [], ...outcome.reproducer, ...rates } } }
 }
 
 /** The names of the stored runs that findings need: reproducers, confirmations, and the runs of their other failures. */

@@ -1,5 +1,6 @@
 /** `faultline shrink RUN`: searches for a small plan that quickly shows the failure of a stored run. */
 
+import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
 import { basename, join } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../../cluster/base/usage.ts'
@@ -12,7 +13,7 @@ import { hasRecurred } from '../../../results/findings/reproducers.ts'
 import { completed, findingGiven, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
 import { sizeOf } from '../../../results/findings/rows.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
-import { readFindings } from '../../../results/findings/store.ts'
+import { readFindings, record } from '../../../results/findings/store.ts'
 import { type Sought, soughtAs, soughtOf } from '../../../results/findings/wanted.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { commandOn } from '../../../results/format/shell.ts'
@@ -27,7 +28,7 @@ import { exampleOf, realExample, simulatedExample } from '../../investigate/shri
 import { originalOf } from '../../investigate/shrink/original.ts'
 import { progressText, type ShrinkSearch } from '../../investigate/shrink/shrink.ts'
 import { soughtIn } from '../../investigate/shrink/sought.ts'
-import { type Trials, withTimeLimit } from '../../investigate/try-plans.ts'
+import { type Runner, type Trials, withTimeLimit } from '../../investigate/try-plans.ts'
 import { runnablePlan } from '../../investigate/verify/options.ts'
 import { noteShrunk } from '../../investigate/verify/reproducer.ts'
 import { requireObjects } from '../../planning/inputs/parts.ts'
@@ -54,7 +55,7 @@ const unknownRate =
   'No failure rate was measured. A proof needs one, so shrink with a longer --for before you fix the bug.'
 const thinRate = 'One failure makes a proof long. Run verify once before you fix the bug, to measure the rate'
 
-export function shrinkCommand(): Command {
+export function shrinkCommand(runner: Runner = {}): Command {
   return new Command('shrink')
     .description(
       'Search for a plan that shows the failure of a run in fewer seconds, with fewer faults, nodes, clients and keys. Then test which faults the failure needs.',
@@ -68,10 +69,10 @@ export function shrinkCommand(): Command {
     )
     .addOption(jobsOption(', or of simulations of Node.js programs'))
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
-    .action((given: string, options: ShrinkOptions) => shrinkRun(given, options))
+    .action((given: string, options: ShrinkOptions) => shrinkRun(given, options, runner))
 }
 
-async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
+async function shrinkRun(given: string, options: ShrinkOptions, runner: Runner): Promise<void> {
   const startMs = performance.now()
   const { root, jobs = 'auto' } = options
   const { dir, finding, isListed, named } = resolveRunOrFinding(root, given)
@@ -94,7 +95,7 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   let work = mode === 'sim' ? 'repeating the failed run' : 'starting'
   const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${work}`, progressMs)
   const others = new OtherFindings(root, sought.finding, progress.print)
-  const trials: Trials = { mode, root, jobs, signal: interruptSignal().signal, isKept: others.isKept }
+  const trials: Trials = { mode, root, jobs, signal: interruptSignal().signal, isKept: others.isKept, ...runner }
   const search: ShrinkSearch = {
     trials,
     forMs: (options.for ?? findingMs(mode, plan.system.name)) - (performance.now() - startMs),
@@ -114,6 +115,8 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const campaign = `shrink ${run.name}`
   const owner = isListed || options.finding !== undefined ? undefined : finding
   const kept = storeExample({ finished, failure: sought.failure }, example, { root, campaign, owner })
+  const by = { campaign: `shrink ${new Date().toISOString()}`, isFromCommand: true, runs: 0 }
+  if (owner && example.isShrunk) record(root, { type: 'unfixed', signature: sought.finding.signature, by })
   noteShrunk(run.dir, sought.finding, example)
   await others.store(campaign)
   storeRates(root)
@@ -121,8 +124,9 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   console.log(resultText(sought, example, { root, run, before: sizeOf(plan, outcome) }))
   if (kept.run !== undefined && kept.run !== example.run)
     console.log(`The finding keeps its reproducer ${kept.run}. To use this one, pass its name instead of the finding.`)
-  else if (hasRecurred(kept))
-    console.log(`After your fix, prove that it is gone:\n  ${commandOn('verify', sought.finding.signature, root)}`)
+  const isEdited = codeFingerprintOf(plan.system, mode) !== environment.codeFingerprint
+  const purpose = isEdited && !example.isShrunk ? 'The code has changed since the run. Find out whether it is fixed' : 'After your fix, prove that it is gone'
+  if (hasRecurred(kept) || isEdited) console.log(`${purpose}:\n  ${commandOn('verify', sought.finding.signature, root)}`)
 }
 
 /** Says what may have changed a simulated run. */

@@ -1,5 +1,6 @@
 /** `faultline verify FINDING|RUN|FILE`: repeats a reproducer until it can say whether the bug is fixed. */
 
+import type { Runner } from '../../investigate/try-plans.ts'
 import { basename, join } from 'node:path'
 import { Command, Option } from 'commander'
 import pc from 'picocolors'
@@ -52,7 +53,7 @@ const answers = {
   undecided: { exitCode: 2, colour: pc.yellow },
 } satisfies Record<Answer, unknown>
 
-export function verifyCommand(): Command {
+export function verifyCommand(runner: Runner = {}): Command {
   const command = new Command('verify')
     .description(
       'Repeat a reproducer and plans near it with the current code, until its failure is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count, unless you edit the store. A table compares each kind of failure before and after your edit. For that, it may also simulate the old code, and then says so.',
@@ -71,12 +72,12 @@ export function verifyCommand(): Command {
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
   return addYes(command, ', and allow old code from the folder of a run').action(
     async (given: string, options: VerifyCommandOptions) => {
-      process.exitCode = await verifyInTerminal(given, options)
+      process.exitCode = await verifyInTerminal(given, options, runner)
     },
   )
 }
 
-async function verifyInTerminal(given: string, options: VerifyCommandOptions): Promise<number> {
+async function verifyInTerminal(given: string, options: VerifyCommandOptions, runner: Runner): Promise<number> {
   const { root, yes, jobs = 'auto' as const } = options
   const reproducer = reproducerNamed(root, given)
   const { finding, isFromFile, mode } = reproducer
@@ -95,6 +96,7 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
     signal: interruptSignal().signal,
     ...(searched && { isKept: searched.isKept }),
     doRuns: (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } }),
+    ...runner,
   }
   const campaign = `verify ${basename(given)}`
   const verification = await verify(reproducer, {

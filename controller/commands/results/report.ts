@@ -1,3 +1,5 @@
+import { withRates } from '../../../results/findings/reproducers.ts'
+import { readFindingsIfWhole } from '../../../results/findings/store.ts'
 import { Command } from 'commander'
 import { headedBy, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
 import { writeReport } from '../../../results/html/write-report.ts'
@@ -12,8 +14,10 @@ export function reportCommand(): Command {
     .argument('[run]', runOrFinding, 'latest')
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, { root }: { root: string }) => {
-      const { dir, named } = resolveRunOrFinding(root, given)
-      const run = readJudged(dir)
+      const { dir, finding, named } = resolveRunOrFinding(root, given)
+      const stored = readJudged(dir)
+      const owner = (finding ? [finding] : readFindingsIfWhole(root)).find(({ example }) => example.run === stored.name)
+      const run = owner ? withRates(stored, owner.example) : stored
       const { text, paragraphs } = writeReport(dir, run, named)
       const shown = named ? headedBy(named, run) : run
       console.log(shown.outcome === undefined ? text : coloured(paragraphs, shown.outcome.outcome))

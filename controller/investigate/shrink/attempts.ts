@@ -1,9 +1,10 @@
 /** Runs the tries of one search, each with a new seed. Owns its time and the files of its best runs. */
+import type { RunFailure } from '../../../results/findings/failures.ts'
 import { rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf } from '../../../results/findings/causes.ts'
-import { hasName } from '../../../results/findings/relation.ts'
+import { hasName, isCovered, isSame } from '../../../results/findings/relation.ts'
 import { reproduces, type Sought, shows } from '../../../results/findings/wanted.ts'
 import { isFailure } from '../../../results/store/outcome.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
@@ -38,6 +39,8 @@ export interface Tally {
   readonly hits: number
   /** The hits with its cause or a deeper one, even if clients noticed nothing. */
   readonly deepHits: number
+  /** The hits with its symptom but another observed cause, such as a stale read at another role. A second bug may give them. */
+  readonly strayHits: number
   /** The hits that ended the main phase early. */
   readonly earlyHits: number
   /** The time of the plan at which each hit showed. */
@@ -56,6 +59,7 @@ export const untried: Tally = {
   tries: 0,
   hits: 0,
   deepHits: 0,
+  strayHits: 0,
   earlyHits: 0,
   hitsMs: [],
   all: [],
@@ -271,6 +275,7 @@ export class Attempts {
       tries: tally.tries + 1,
       hits: tally.hits + Number(isHit),
       deepHits: tally.deepHits + Number(isDeep),
+      strayHits: tally.strayHits + Number(isStray(run.failures, failure)),
       earlyHits: tally.earlyHits + Number(isHit && isEarly),
       hitsMs: isHit ? [...tally.hitsMs, firstPlanMs(finished, this.sought)] : tally.hitsMs,
       all: [...tally.all, measuredTryOf(finished, finding)],
@@ -303,6 +308,16 @@ export class Attempts {
 /** Whether a hit can be the reproducer, and most hits are deep. Otherwise they may come from a shallower bug. */
 export function isFaithful({ best, deepHits, hits }: Tally): boolean {
   return best !== undefined && 2 * deepHits >= hits
+}
+
+/** Whether a loop shows only the symptom of the sought failure. It never replaces one that shows its cause too. */
+export function hasDrifted({ hits, strayHits }: Tally): boolean {
+  return strayHits === hits
+}
+
+function isStray(failures: readonly RunFailure[], sought: RunFailure): boolean {
+  const alike = failures.filter((each) => isSame(each, sought))
+  return alike.length > 0 && !alike.some((each) => isCovered(each, sought) || isCovered(sought, each))
 }
 
 /** The time of a tally. A simulated try counts with the start of real nodes, so both modes prefer the same plans. */

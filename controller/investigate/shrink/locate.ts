@@ -1,5 +1,5 @@
 /** The first phase of a search: finds the loop that fails in the fewest seconds. */
-import { type Attempts, costOf, isFaithful, type Measured, quickMs, type Tally, untried } from './attempts.ts'
+import { type Attempts, costOf, hasDrifted, isFaithful, type Measured, quickMs, type Tally, untried } from './attempts.ts'
 import { proofHits, simulatedPassesNeeded } from './chance.ts'
 import { type Candidate, candidatesOf } from './focus.ts'
 import { candidatesWithLeadUp } from './lead-up.ts'
@@ -43,6 +43,7 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
   const isConfirmed = ({ tally }: Arm): boolean => tally.hits >= enough && isFaithful(tally)
   const isReadable = ({ isBroad, tally }: Arm): boolean =>
     !isBroad &&
+    !hasDrifted(tally) &&
     costOf(tally, mode) / tally.hits <= quickMs / 1000 &&
     (tally.best?.outcome.faults.begun ?? 0) <= fewFaults
   const isGood = (arm: Arm): boolean =>
@@ -72,7 +73,8 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
   })
   // A loop of few faults is worth twice the time of the whole plan.
   const cost = ({ isBroad, tally }: Arm): number => ((isBroad ? 2 : 1) * costOf(tally, mode)) / (tally.hits - 0.75)
-  return arms.find(isGood) ?? arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => cost(a) - cost(b))[0]
+  const drift = ({ tally }: Arm): number => Number(hasDrifted(tally))
+  return arms.find(isGood) ?? arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => drift(a) - drift(b) || cost(a) - cost(b))[0]
 }
 
 /** Once a loop has failed on real processes, the time for its rate is not spent on a better one. */

@@ -1,7 +1,7 @@
 /** The second phase of a search: makes a loop smaller, as long as it fails about as quickly and as often. */
 import { isRare } from '../../../results/findings/reproducers.ts'
 import { withSeed } from '../try-plans.ts'
-import { type Attempts, costOf, fitted, isFaithful, type Measured, type Tally, untried } from './attempts.ts'
+import { type Attempts, costOf, fitted, hasDrifted, isFaithful, type Measured, type Tally, untried } from './attempts.ts'
 import { canRun, type Loop } from './loop.ts'
 import { finePasses, loadPasses, mainPasses, type Pass, shorter } from './smaller.ts'
 
@@ -66,7 +66,7 @@ export async function reduce(found: Measured, attempts: Attempts, options: Reduc
           loops.map((loop) => (isNew(loop) ? trial(loop, { untilMs, msPerHit }) : undefined)),
         )
         if (isFine) fineMs -= attempts.nowMs - beganMs
-        const first = tallies.findIndex((tally) => tally !== undefined)
+        const first = tallies.findIndex((tally) => tally && (!hasDrifted(tally) || hasDrifted(smallest.tally)))
         const [loop, tally] = [loops[first], tallies[first]]
         if (loop === undefined || tally === undefined) at += loops.length
         else {

@@ -66,6 +66,17 @@ test.each<[string, (plan: Plan) => boolean, object]>([
   expect(rate).toEqual({ hits: 10, tries: 10 })
 })
 
+test('a plan with the cause of a stale read is not replaced by one with only its symptom', async () => {
+  const readFrom = (role: string) =>
+    ({ signature: `raft-kv/illegal/stale-read-from-${role}`, outcome: 'illegal', symptoms: [], explains: [] }) as const
+  const trials = changing(trialsWith(() => 'illegal'), (finished) => {
+    const failures = [readFrom(has(finished.plan, 'partition') ? 'deposed-leader' : 'follower')]
+    return { ...finished, run: { ...finished.run, failures } }
+  })
+  const { hit } = await shrink({ plan }, soughtOf(readFrom('deposed-leader')), { forMs, trials })
+  expect(hit?.plan.faults).toMatchObject([{ fault: 'partition' }])
+})
+
 test('a plan that fails with one of fifty seeds does not replace one that always fails', async () => {
   const isStuck = ({ faults, seed }: Plan): boolean => faults.length > 2 || seed.endsWith('50') || seed.endsWith('00')
   const { hit } = await shrink({ plan }, stuck, { forMs, trials: stuckIf(isStuck) })

@@ -96,7 +96,7 @@ export function readExcerpt({ row, name }: ShownFinding, root: string): Excerpt 
     return {
       ...headlineOf(run.outcome),
       picture: failurePicture(run, endOfRun(run)),
-      experiments: reproducerLines(run.outcome.reproducer),
+      experiments: reproducerLines(run.outcome.reproducer && { ...run.outcome.reproducer, ...row.rate }),
     }
   } catch {
     return undefined // Loading checks only the main fields, so damage can cause any error.

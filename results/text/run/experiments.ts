@@ -21,9 +21,9 @@ export const experimentsHeading = 'What the failure needs'
 /** The sentences of a reproducer's report. There are none for another run. */
 export function reproducerLines(facts: ReproducerFacts | undefined): string[] {
   if (facts === undefined) return []
-  const { branch, hits, tries, experiments } = facts
+  const { branch, hits, keepsSeed, tries, experiments } = facts
   return [
-    ...(tries > 0 ? [`This plan failed in ${hits} of ${plural(tries, 'try', 'tries')} with new seeds.`] : []),
+    ...(tries > 0 ? [`This plan failed in ${hits} of ${plural(tries, 'try', 'tries')}${keepsSeed ? '' : ' with new seeds'}.`] : []),
     ...(branch
       ? [
           `With the start of this run kept, it failed in ${branch.rate.hits} of ${plural(branch.rate.tries, 'try', 'tries')}.`,

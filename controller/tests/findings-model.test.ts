@@ -1,0 +1,123 @@
+/**
+ * Plays random sequences of campaigns, edits, moves and commands on a scripted store with several bugs.
+ *
+ * @module-tag slow
+ */
+import { expect, onTestFinished, test } from 'vitest'
+import { type Random, seededRandom } from '../../cluster/base/random.ts'
+import { assumeMachine } from '../../cluster/interfaces/runtime.ts'
+import { nextSteps } from '../../results/findings/advice.ts'
+import type { Finding } from '../../results/findings/finding.ts'
+import { statusOf } from '../../results/findings/findings.ts'
+import { rowOf } from '../../results/findings/rows.ts'
+import { originalSignatureOf } from '../../results/findings/signatures.ts'
+import { readFindings } from '../../results/findings/store.ts'
+import { defaultRoot } from '../../results/store/run.ts'
+import { readReproducer } from '../investigate/verify/reproducer-file.ts'
+import { bugs, type Printed, ScriptedProject } from './findings-model.fixture.ts'
+
+const findings = () => readFindings(defaultRoot)
+const stored = (name: string) => findings().find(({ signature }) => signature === name) ?? expect.unreachable(name)
+const rateOf = ({ example: { rate } }: Finding) => (rate?.tries ? `${rate.hits} of ${rate.tries}` : undefined)
+const seeds = (from: number, length: number) => Array.from({ length }, (_none, at) => from + at)
+
+test.for(seeds(1, 4))('all commands agree, and their advice leads to an end, with the seed %i', play)
+test.for(seeds(5, 36))('the same with the seed %i', { tags: ['long'] }, play)
+
+async function play(seed: number): Promise<void> {
+  const random = seededRandom(`findings ${seed}`)
+  const project = new ScriptedProject(random.fork('tries'))
+  onTestFinished(assumeMachine({}))
+  onTestFinished(() => project.remove())
+  for (const bug of Object.keys(bugs)) project.edit(bug, random.pick([0, 0.5, 1]))
+  project.edit(random.pick(Object.keys(bugs)), 0.9)
+  try {
+    while (findings().length === 0) await project.campaign(random.pick([1, 3, 30]))
+    for (let step = 0; step < 10; step++) {
+      const names = findings().map(({ signature }) => signature)
+      await act(project, random, random.pick(names))
+      expect(findings().map(({ signature }) => signature)).toEqual(expect.arrayContaining(names))
+      for (const finding of findings()) await expectAgreement(project, finding)
+    }
+    for (const { signature } of findings()) await followAdvice(project, signature)
+  } catch (error) {
+    console.log(project.transcript.filter((text) => !/^\$ (issue|report)/.test(text)).join('\n\n'))
+    throw error
+  }
+}
+
+async function act(project: ScriptedProject, random: Random, name: string): Promise<void> {
+  const tries = random.pick([2, 6, 40])
+  const actions = [
+    async () => expect((await project.campaign(tries)).isRefused).toBe(false),
+    () => project.edit(originalSignatureOf(name), 0),
+    () => project.edit(random.pick(Object.keys(bugs)), random.pick([0.4, 1])),
+    () => project.move(),
+    () => {
+ project.renameDefinition()
+ return project.campaign(tries)
+ },
+    () => shrink(project, name, tries),
+    () => verify(project, name, tries),
+    () => verify(project, name, 40),
+  ]
+  await random.pick(actions)()
+}
+
+async function shrink(project: ScriptedProject, name: string, tries: number): Promise<void> {
+  const { isRefused, text } = await project.command(`shrink ${name}`, tries)
+  expect([isRefused, text]).toEqual([false, expect.stringContaining(`${originalSignatureOf(name)}: `)])
+  if (!text.includes('keeps its reproducer')) expect(/fails +in (\d+ of \d+)/.exec(text)?.[1]).toBe(rateOf(stored(name)))
+  if (/^ +after +\d/m.test(text)) expect(statusOf(stored(originalSignatureOf(name)))).not.toBe('gone')
+}
+
+async function verify(project: ScriptedProject, name: string, tries: number): Promise<void> {
+  const { text } = await project.command(`verify ${name}`, tries)
+  const [, answer, named = ''] = /^(fixed|still failing|undecided): (\S+)$/m.exec(text) ?? []
+  expect(named).toBe(originalSignatureOf(name))
+  if (answer === 'fixed') expect(statusOf(stored(name))).toBe('gone')
+  if (answer === 'still failing') expect(statusOf(stored(named))).not.toBe('gone')
+  if (project.shares[named] === 0) expect(answer).not.toBe('still failing')
+  if (project.shares[named] === 1) expect(answer).toBe('still failing')
+}
+
+/** Each command gets a prefix of the name, and no time for a try. */
+async function expectAgreement(project: ScriptedProject, finding: Finding): Promise<void> {
+  const { example, signature } = finding
+  const own = originalSignatureOf(signature)
+  const name = own === signature ? signature.slice(0, -3) : signature
+  const rate = rateOf(finding)
+  expect(Object.keys(bugs)).toContain(own)
+  const [issue, report] = [await project.command(`issue ${name}`), await project.command(`report ${name}`)]
+  expect(/plan fails in (\d+ of \d+)/.exec(issue.text)?.[1]).toBe(rate)
+  expect(/plan failed in (\d+ of \d+)/.exec(report.text)?.[1]).toBe(rate)
+  expect(report.text).toContain(example.run)
+  const saved = await project.command(`save ${name} ../saved.yaml`)
+  expect(saved.isRefused).toBe(!example.rate?.hits)
+  if (saved.isRefused) return
+  expect(readReproducer('../saved.yaml')).toMatchObject({ finding: { signature: own }, rate: example.rate })
+  expect((await project.command(`verify ${name}`, 0)).text).toMatch(new RegExp(`before +now\\n.* ${rate} `))
+}
+
+/** Does what each command says last, and fixes a bug where it says so. No command may print the same advice in vain. */
+async function followAdvice(project: ScriptedProject, name: string): Promise<void> {
+  const [first] = nextSteps(rowOf(stored(name), defaultRoot), defaultRoot)
+  const seen: string[] = []
+  for (let step = adviceIn({ text: `${first?.purpose}:\n  ${first?.command}`, isRefused: false }); step; ) {
+    const { line, purpose } = step
+    const bug = originalSignatureOf(line.split(' ')[1] ?? '')
+    if (/^(Fix|After your)/.test(purpose)) project.edit(bug, 0)
+    if (/code that (has the bug|failed)/.test(purpose)) project.edit(bug, 1)
+    const state = JSON.stringify([line, project.shares, findings().map((each) => [statusOf(each), rateOf(each)])])
+    expect(seen).not.toContain(state)
+    expect(seen.push(state)).toBeLessThan(20)
+    step = adviceIn(await project.command(line, 3_000))
+  }
+  expect(statusOf(stored(name))).toBe('gone')
+}
+
+/** Returns `undefined` if the next step is no further work on a finding. */
+function adviceIn({ isRefused, text }: Printed) {
+  const [, before = '', line, after = ''] = /(.*)\n.*npx faultline ((?:shrink|verify|save) [^,\n]+)(.*)\s*$/.exec(text) ?? []
+  return line === undefined ? undefined : { line, purpose: isRefused ? after : before }
+}
