@@ -13,12 +13,13 @@ import { readFindings, record } from '../../results/findings/store.ts'
 import { shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import { visible } from '../../results/format/html.ts'
 import { outcomes } from '../../results/store/outcome.ts'
-import { rateEvents } from '../investigate/ledger/rates.ts'
+import { idOf } from '../investigate/ledger/rated-plan.ts'
 import { exampleFrom, exampleOf, type Found } from '../investigate/shrink/example.ts'
 import { keepingOthers, type Trials } from '../investigate/try-plans.ts'
 import { hasMoved, refutingTry } from '../investigate/verify/next.ts'
 import { hasRepeated, isOutdated, sharedWith } from '../investigate/verify/other-failures.ts'
-import { idOf, type Reproducer, reproducerOfFinding } from '../investigate/verify/reproducer.ts'
+import { type Reproducer, reproducerOfFinding } from '../investigate/verify/reproducer.ts'
+import { rateEvents } from '../investigate/verify/stored-rates.ts'
 import { provedIn, type Verification } from '../investigate/verify/verify.ts'
 import { definitionElsewhere } from '../planning/inputs/labels.ts'
 import { systemNamed } from '../planning/inputs/parts.ts'
@@ -94,7 +95,12 @@ export function storeAnswer(
   if (definitionElsewhere(root, given.plan)) return
   const by = { campaign: verifyName(), isFromCommand: true, runs: 0 }
   const definition = systemNamed(given.plan.system.name).fieldHashes
-  record(root, answer === 'fixed' ? { type: 'fixed', signature, by: { ...by, ...provedIn(verification) } } : { type: 'unfixed', signature, by, definition })
+  record(
+    root,
+    answer === 'fixed'
+      ? { type: 'fixed', signature, by: { ...by, ...provedIn(verification) } }
+      : { type: 'unfixed', signature, by, definition },
+  )
 }
 
 /** What `verify` has left when it has answered. */

@@ -4,9 +4,7 @@
  */
 
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
-import type { Finding } from './finding.ts'
-import type { Failure } from './relation.ts'
-import { failureNamed, signatureOf } from './signatures.ts'
+import { type Failure, failureNamed, signatureOf } from './signatures.ts'
 
 export const worstFirst: readonly OutcomeName[] = [
   'illegal',
@@ -18,7 +16,7 @@ export const worstFirst: readonly OutcomeName[] = [
   'unknown',
 ]
 
-export function isWorse(one: Pick<Finding, 'outcome'>, other: Pick<Finding, 'outcome'>): boolean {
+export function isWorse(one: Pick<Failure, 'outcome'>, other: Pick<Failure, 'outcome'>): boolean {
   return worstFirst.indexOf(one.outcome) < worstFirst.indexOf(other.outcome)
 }
 
@@ -36,7 +34,10 @@ export function worstOutcomeOf({ cause, outcome }: Failure): OutcomeName {
   return cause !== '' && outcomes[outcome].exitCode === 1 ? 'illegal' : outcome
 }
 
-export function findingNamed(findings: readonly Finding[], signature: string | undefined): Finding | undefined {
+export function findingNamed<Named extends { readonly signature: string }>(
+  findings: readonly Named[],
+  signature: string | undefined,
+): Named | undefined {
   if (signature === undefined) return undefined
   const cause = causeOf(signature)
   return findings.find((finding) => causeOf(finding.signature) === cause)

@@ -1,32 +1,8 @@
-/**
- * Compares failures. `namesOf` resolves the aliases of a failure, and each question accepts more of them than the one before:
- *
- * - `hasName`: it is counted under this name, and can be the example of it.
- * - `isCovered`: a known issue for this name exempts it.
- * - `isSame`: it opens no second finding, and refutes a fix.
- *
- * Between different failures, `explains` says which can lead to which. Its users add only their evidence: `failures.ts` the
- * times within a run, `grouping.ts` the runs of a campaign, and `wanted.ts` the other stored findings.
- */
-import type { OutcomeName } from '../store/outcome.ts'
 import { causeOf, worstOutcomeOf } from './causes.ts'
-import type { RunFailure } from './failures.ts'
-import type { FindingName } from './finding.ts'
-import { failureNamed, signatureOf } from './signatures.ts'
+import { type Failure, failureNamed, type Layer, signatureOf } from './signatures.ts'
 import { generalStall } from './stalls.ts'
 
-/** What went wrong, apart from seed, version and workload. `signatures.ts` prints and parses its name. */
-export interface Failure {
-  readonly system: string
-  readonly outcome: OutcomeName
-  /** `election-safety`, `missing-write`. Empty if the outcome says all. */
-  readonly cause: string
-  /** Absent if the setup or the checker failed, or only the name was stored. */
-  readonly layer?: Layer | undefined
-}
-
-/** `write`: a write went missing. `read`: a read was wrong, which may have any deeper cause. `anomaly`: any other anomaly. */
-export type Layer = 'rule' | 'write' | 'anomaly' | 'read' | 'crash' | 'recovery'
+export type { Failure, Layer }
 
 /** The layers whose failures can result from a failure of each layer, the deepest first. A crash is never a symptom. */
 const effects: Readonly<Record<Layer, readonly Layer[]>> = {
@@ -39,9 +15,9 @@ const effects: Readonly<Record<Layer, readonly Layer[]>> = {
 }
 
 /** A failure of a run, or only its signature. */
-type Seen = string | Pick<RunFailure, 'signature' | 'formerSignature'>
+type Seen = string | { readonly signature: string; readonly formerSignature?: string }
 /** A finding, or any other stored or typed name. It can be more general than that of a failure. */
-type Name = string | FindingName
+type Name = string | { readonly signature: string; readonly isBySymptom?: boolean }
 
 export function hasName(failure: Seen, ...names: readonly Name[]): boolean {
   return names.some((name) => isIn('own', failure, name))

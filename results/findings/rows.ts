@@ -111,7 +111,8 @@ function storedSize(dir: string): RunSize | undefined {
   return run?.outcome && sizeOf(run.plan, run.outcome)
 }
 
-function storedRun(dir: string): ReturnType<typeof readSmallFiles> | undefined {
+/** Returns `undefined` if the run is removed or damaged. */
+export function storedRun(dir: string): ReturnType<typeof readSmallFiles> | undefined {
   try {
     return readSmallFiles(dir)
   } catch (error) {

@@ -4,7 +4,19 @@ import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { KnownKind } from '../store/anomaly-kinds.ts'
 import { type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
-import type { Failure, Layer } from './relation.ts'
+
+/** What went wrong, apart from seed, version and workload. */
+export interface Failure {
+  readonly system: string
+  readonly outcome: OutcomeName
+  /** `election-safety`, `missing-write`. Empty if the outcome says all. */
+  readonly cause: string
+  /** Absent if the setup or the checker failed, or only the name was stored. */
+  readonly layer?: Layer | undefined
+}
+
+/** `write`: a write went missing. `read`: a read was wrong, which may have any deeper cause. `anomaly`: any other anomaly. */
+export type Layer = 'rule' | 'write' | 'anomaly' | 'read' | 'crash' | 'recovery'
 
 export function signatureOf({ system, outcome, cause }: Failure): string {
   return cause === '' ? `${system}/${outcome}` : `${system}/${outcome}/${cause}`

@@ -1,6 +1,5 @@
 /** `faultline shrink RUN`: searches for a small plan that quickly shows the failure of a stored run. */
 
-import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
 import { basename, join } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../../cluster/base/usage.ts'
@@ -23,7 +22,6 @@ import { type RunWithoutHistory, versionText } from '../../../results/store/run.
 import { defaultRoot, files, readWithoutHistory } from '../../../results/store/store.ts'
 import { experimentSentences } from '../../../results/text/run/experiments.ts'
 import { findingMs } from '../../campaign/work/budget.ts'
-import { storeRates } from '../../investigate/ledger/rates.ts'
 import { exampleOf, realExample, simulatedExample } from '../../investigate/shrink/example.ts'
 import { originalOf } from '../../investigate/shrink/original.ts'
 import { progressText, type ShrinkSearch } from '../../investigate/shrink/shrink.ts'
@@ -31,8 +29,10 @@ import { soughtIn } from '../../investigate/shrink/sought.ts'
 import { type Runner, type Trials, withTimeLimit } from '../../investigate/try-plans.ts'
 import { runnablePlan } from '../../investigate/verify/options.ts'
 import { noteShrunk } from '../../investigate/verify/reproducer.ts'
+import { storeRates } from '../../investigate/verify/stored-rates.ts'
 import { requireObjects } from '../../planning/inputs/parts.ts'
 import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
+import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
 import { describeEnvironment } from '../../run/environment.ts'
 import { finishedRun } from '../../run/parallel/finished-run.ts'
 import { Interrupted, isIsolated } from '../../run/simulate/simulate.ts'
@@ -121,12 +121,19 @@ async function shrinkRun(given: string, options: ShrinkOptions, runner: Runner):
   await others.store(campaign)
   storeRates(root)
   if (trials.signal.aborted) console.log('Interrupted. This is the best plan so far.')
-  console.log(resultText(sought, example, { root, run, before: sizeOf(plan, outcome) }))
+  // A search without a result leaves the run, and the rate that it had.
+  const shown =
+    kept.run === example.run ? { ...example, ...kept, ...(example.plan && { plan: example.plan }) } : example
+  console.log(resultText(sought, shown, { root, run, before: sizeOf(plan, outcome) }))
   if (kept.run !== undefined && kept.run !== example.run)
     console.log(`The finding keeps its reproducer ${kept.run}. To use this one, pass its name instead of the finding.`)
   const isEdited = codeFingerprintOf(plan.system, mode) !== environment.codeFingerprint
-  const purpose = isEdited && !example.isShrunk ? 'The code has changed since the run. Find out whether it is fixed' : 'After your fix, prove that it is gone'
-  if (hasRecurred(kept) || isEdited) console.log(`${purpose}:\n  ${commandOn('verify', sought.finding.signature, root)}`)
+  const purpose =
+    isEdited && !example.isShrunk
+      ? 'The code may have changed since the run. Find out whether it is fixed'
+      : 'After your fix, prove that it is gone'
+  if (hasRecurred(kept) || isEdited)
+    console.log(`${purpose}:\n  ${commandOn('verify', sought.finding.signature, root)}`)
 }
 
 /** Says what may have changed a simulated run. */

@@ -2,7 +2,8 @@
  * The file of the ledger, `tries.jsonl`. Its lines are only appended, and no other module reads or writes it.
  * `tries.ts` selects the tries of one finding from it, and `rates.ts` derives the rates that findings and runs store.
  */
-import { appendFileSync, mkdirSync, statSync } from 'node:fs'
+
+import { appendFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import * as v from 'valibot'
 import { fileLines } from '../../../cluster/base/file-pieces.ts'
@@ -13,6 +14,7 @@ import { quoted } from '../../../results/format/shell.ts'
 import { endsWithinLine, wrapStoreError } from '../../../results/store/disk.ts'
 import type { FailedTry } from '../../../results/store/experiments.ts'
 import { type Fields, isFields } from '../../../results/store/fields.ts'
+import { createRoot } from '../../../results/store/store.ts'
 import { kindSchema, type Try, trySchema } from './try.ts'
 
 export const triesFile = 'tries.jsonl'
@@ -83,10 +85,8 @@ const entrySchema: v.GenericSchema<unknown, Entry> = v.variant('type', [
 export function append(root: string, entries: readonly Entry[]): void {
   const file = join(root, triesFile)
   const lines = entries.map((entry) => `${JSON.stringify({ [marker]: version, ...entry })}\n`)
-  wrapStoreError(file, () => {
-    mkdirSync(root, { recursive: true })
-    appendFileSync(file, `${endsWithinLine(file) ? '\n' : ''}${lines.join('')}`)
-  })
+  createRoot(root)
+  wrapStoreError(file, () => appendFileSync(file, `${endsWithinLine(file) ? '\n' : ''}${lines.join('')}`))
 }
 
 /** A campaign derives the rates of all its findings from one reading. */

@@ -7,9 +7,11 @@ import { storeFindings } from '../../../results/findings/findings.fixture.ts'
 import { withoutHits } from '../../../results/findings/findings.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { examplePlan as plan } from '../../../results/store/examples.fixture.ts'
-import { idOf, reproducerOfFinding } from '../verify/reproducer.ts'
+import { reproducerOfFinding } from '../verify/reproducer.ts'
+import { storeRates } from '../verify/stored-rates.ts'
 import { readLedger, triesFile } from './ledger.ts'
-import { newSeedPrefix, shownForm, standingIn, storeMeasurement, storeRates } from './rates.ts'
+import { idOf } from './rated-plan.ts'
+import { newSeedPrefix, shownForm, standingIn, storeMeasurement } from './rates.ts'
 import { hitsOf } from './totals.ts'
 import { storeTries } from './tries.ts'
 
@@ -108,6 +110,7 @@ test.each([
   [2, signature, signature, 6],
   [2, other, signature, 2],
   [2, undefined, signature, 6],
+  [1, other, other, 5],
   [0, other, other, 6],
 ])('if %i of six hits are named, and the others %s, a bisection looks for %s with %i', (named, form, shown, hits) => {
   storeWith({ rate: { hits: 6, tries: 6 } })

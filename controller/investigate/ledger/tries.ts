@@ -8,23 +8,23 @@ import { isSame } from '../../../results/findings/relation.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import type { FailedTry } from '../../../results/store/experiments.ts'
 import { withChanges } from '../../planning/inputs/read-plan.ts'
-import { idOf, type Reproducer } from '../verify/reproducer.ts'
 import { append, type Entry, type ReproducerEntry, readLedger, type SharingEntry, type TryEntry } from './ledger.ts'
+import { idOf, type RatedPlan } from './rated-plan.ts'
 import { judgedForRate, triesOfTotals } from './totals.ts'
 import type { TriedKind, Try } from './try.ts'
 
 /** The reproducers of one finding, and the options that contain its fix. */
 export interface Subject {
-  readonly given: Reproducer
+  readonly given: RatedPlan
   /** That one, and the others that the call may use. */
-  readonly reproducers: readonly Reproducer[]
+  readonly reproducers: readonly RatedPlan[]
   readonly changes: Options
 }
 
 export type NewTry = Omit<Try, 'reproducer'> & Pick<TryEntry, 'outcome' | 'seconds'>
 
 /** Moves the totals of a reproducer into the ledger, unless it is there already. Throws a `StoreError`. */
-export function enter(root: string, reproducer: Reproducer): void {
+export function enter(root: string, reproducer: RatedPlan): void {
   const { failedTries, isFromFile, plan, rate } = reproducer
   const id = idOf(reproducer)
   if (isFromFile || entryOf(readLedger(root), id)) return
@@ -34,7 +34,7 @@ export function enter(root: string, reproducer: Reproducer): void {
 }
 
 /** Throws a `StoreError`. */
-export function storeTries(root: string, tries: readonly NewTry[], reproducer: Reproducer, changes: Options): void {
+export function storeTries(root: string, tries: readonly NewTry[], reproducer: RatedPlan, changes: Options): void {
   const lastSeenIn = lastCampaignOf(reproducer)
   const common = {
     reproducer: idWith(reproducer, changes),
@@ -66,7 +66,7 @@ export function readTries(root: string, subject: Subject): Try[] {
 }
 
 /** The stored run of a reproducer, with the failures that were known beside it, and the tries that it came with. */
-function firstTries(reproducer: Reproducer, entries: readonly Entry[]): Try[] {
+function firstTries(reproducer: RatedPlan, entries: readonly Entry[]): Try[] {
   const { finding, older = [] } = reproducer
   const { signature } = finding
   const id = idOf(reproducer)
@@ -138,10 +138,12 @@ function sighting(failures: readonly Kind[]): Try {
   return { ...names, code: 'old', purpose: 'measure', result: 'failed', failures, isExact: true }
 }
 
-export function idWith(reproducer: Reproducer, changes: Options): string {
+/** Only changes need the definition, which may have been removed. */
+export function idWith(reproducer: RatedPlan, changes: Options): string {
+  if (Object.keys(changes).length === 0) return idOf(reproducer)
   return idOf({ ...reproducer, plan: withChanges(reproducer.plan, changes) })
 }
 
-function lastCampaignOf({ finding }: Reproducer): string | undefined {
+function lastCampaignOf({ finding }: RatedPlan): string | undefined {
   return finding.sightings.findLast(({ hits }) => hits > 0)?.campaign
 }

@@ -8,8 +8,8 @@ import { hasName } from '../../../results/findings/relation.ts'
 import type { Experiment, Variation } from '../../../results/store/experiments.ts'
 import { withoutKind, withTasks } from '../../planning/inputs/fewer-faults.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import { chanceOfPasses } from '../ledger/chance.ts'
 import { type Attempts, type Tally, untried } from './attempts.ts'
-import { chanceOfPasses } from './chance.ts'
 import { canRun, changed, type Loop, withoutFaults, withScenarios } from './loop.ts'
 
 /** A simulated experiment has time for this many tries. A real one ends as soon as it has an answer, or a try without one. */

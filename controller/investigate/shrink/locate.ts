@@ -1,6 +1,16 @@
 /** The first phase of a search: finds the loop that fails in the fewest seconds. */
-import { type Attempts, costOf, hasDrifted, isFaithful, type Measured, quickMs, type Tally, untried } from './attempts.ts'
-import { proofHits, simulatedPassesNeeded } from './chance.ts'
+
+import { proofHits, simulatedPassesNeeded } from '../ledger/chance.ts'
+import {
+  type Attempts,
+  costOf,
+  hasDrifted,
+  isFaithful,
+  type Measured,
+  quickMs,
+  type Tally,
+  untried,
+} from './attempts.ts'
 import { type Candidate, candidatesOf } from './focus.ts'
 import { candidatesWithLeadUp } from './lead-up.ts'
 import { changed, type Loop, roundedMs } from './loop.ts'
@@ -74,7 +84,10 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
   // A loop of few faults is worth twice the time of the whole plan.
   const cost = ({ isBroad, tally }: Arm): number => ((isBroad ? 2 : 1) * costOf(tally, mode)) / (tally.hits - 0.75)
   const drift = ({ tally }: Arm): number => Number(hasDrifted(tally))
-  return arms.find(isGood) ?? arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => drift(a) - drift(b) || cost(a) - cost(b))[0]
+  return (
+    arms.find(isGood) ??
+    arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => drift(a) - drift(b) || cost(a) - cost(b))[0]
+  )
 }
 
 /** Once a loop has failed on real processes, the time for its rate is not spent on a better one. */

@@ -17,12 +17,18 @@ import { plural } from '../../../results/format/figures.ts'
 import { amountsOf } from '../../../results/store/counts.ts'
 import type { BranchFacts, ReproducerFacts } from '../../../results/store/experiments.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import {
+  isShortestProof,
+  mostPassesWithoutBranch,
+  passesNeeded,
+  proofHits,
+  simulatedPassesNeeded,
+} from '../ledger/chance.ts'
 import type { Measurement } from '../ledger/rates.ts'
 import { hurryFor } from '../stalls.ts'
 import type { Trials } from '../try-plans.ts'
 import { Attempts, type Counting, fitted, type Measured, rateTries, untried } from './attempts.ts'
 import { type Branched, branchOf } from './branch.ts'
-import { isShortestProof, mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from './chance.ts'
 import { type Experiments, experimentsOn } from './experiments.ts'
 import { aimsAtRule, firstPlanMs, isAmbiguous } from './focus.ts'
 import { locate } from './locate.ts'

@@ -1,3 +1,4 @@
+/** Finds the failure of a stored run that a command works on. */
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import { hasName, isSame } from '../../../results/findings/relation.ts'

@@ -8,6 +8,8 @@ import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.ts'
 import { hasOldCode, type OldCode, type OldCodeOptions, oldCodeOf } from '../../run/simulate/old-code.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
+import { compare, isFailed, kindsIn, longestServedMs } from '../ledger/comparison.ts'
+import { branchOf, idOf } from '../ledger/rated-plan.ts'
 import { newCall } from '../ledger/rates.ts'
 import { enter, type NewTry, readTries, storeTries } from '../ledger/tries.ts'
 import type { Try } from '../ledger/try.ts'
@@ -25,7 +27,6 @@ import {
   withSeed,
 } from '../try-plans.ts'
 import { hidingFields, observedIn, type RunBehaviour } from './changes.ts'
-import { compare, isFailed, kindsIn, longestServedMs } from './comparison.ts'
 import { inOrder } from './in-order.ts'
 import { type Beside, isOfSystem, judged, judgedNearby, remainingGrowth } from './judged.ts'
 import { isNearby, nearbySeed, nearbySeedOf } from './nearby/nearby.ts'
@@ -39,7 +40,7 @@ import {
 } from './next.ts'
 import { type Assignments, changesOf, currentSystem } from './options.ts'
 import { candidateOf, delayed, nearbyPlanOf, planOfTry, randomSeed } from './plans.ts'
-import { branchOf, distinct, idOf, needsOf, type Reproducer, runOf } from './reproducer.ts'
+import { distinct, needsOf, type Reproducer, runOf } from './reproducer.ts'
 import { type BetterSearch, betterThan, knownBetter } from './search.ts'
 
 export interface ExperimentOptions {

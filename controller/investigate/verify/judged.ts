@@ -8,11 +8,11 @@ import { headlineOf, warningText } from '../../../results/headline/headline.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { fewOks } from '../../run/judge/reasons.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import { standsFor } from '../ledger/comparison.ts'
 import type { Judgement, TriedKind } from '../ledger/try.ts'
 import { waitIn } from '../stalls.ts'
 import { isCutShort } from '../try-plans.ts'
 import { changedFields } from './changes.ts'
-import { standsFor } from './comparison.ts'
 import { ignoredError, layerOf, type Reproducer } from './reproducer.ts'
 
 /** `beside` has the signatures of the failures that have occurred in one run with the named one. */

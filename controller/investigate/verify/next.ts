@@ -6,8 +6,7 @@ import type { Rate } from '../../../results/findings/finding.ts'
 import { wilson } from '../../../results/findings/findings.ts'
 import { isRare } from '../../../results/findings/reproducers.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
-import type { Try } from '../ledger/try.ts'
-import { mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from '../shrink/chance.ts'
+import { mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from '../ledger/chance.ts'
 import {
   assumedRate,
   type Comparison,
@@ -24,7 +23,8 @@ import {
   rateOf,
   type Standing,
   standingOf,
-} from './comparison.ts'
+} from '../ledger/comparison.ts'
+import type { Try } from '../ledger/try.ts'
 import { isNearby, nearbyPlansIn, redrawnSeeds } from './nearby/nearby.ts'
 
 export type Answer = 'fixed' | 'still failing' | 'undecided'

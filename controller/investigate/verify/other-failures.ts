@@ -2,14 +2,15 @@
 
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
+import { passesNeeded } from '../ledger/chance.ts'
+import { drawnFrom, hasKind } from '../ledger/comparison.ts'
+import { idOf } from '../ledger/rated-plan.ts'
 import type { Measurement } from '../ledger/rates.ts'
 import { idWith } from '../ledger/tries.ts'
-import { passesNeeded } from '../shrink/chance.ts'
 import { lastSeedOf, type Trials, tryPlans } from '../try-plans.ts'
-import { drawnFrom, hasKind } from './comparison.ts'
 import { judged } from './judged.ts'
 import { planOfTry, randomSeed } from './plans.ts'
-import { idOf, reproducerOfFinding } from './reproducer.ts'
+import { reproducerOfFinding } from './reproducer.ts'
 import type { OtherFailure, Verification } from './verify.ts'
 
 /** The most passes after which a reproducer counts as outdated. A rare one may only have been lucky. */

@@ -7,11 +7,12 @@ import { labelOf } from '../../../results/findings/signatures.ts'
 import { withLabel } from '../../planning/inputs/labels.ts'
 import { withBranch } from '../../run/simulate/branches.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
+import { idOf } from '../ledger/rated-plan.ts'
 import { endingAtViolation, hurriedFor, lastSeedOf, usualOverheadMs, withSeed } from '../try-plans.ts'
 import { isNearby, nearbyPlan } from './nearby/nearby.ts'
 import type { Candidate } from './next.ts'
 import { runnablePlan } from './options.ts'
-import { idOf, layerOf, type Reproducer } from './reproducer.ts'
+import { layerOf, type Reproducer } from './reproducer.ts'
 
 /** Begins the seed of a try whose liveness checks wait longer, by at most a few heartbeats of a usual store. */
 export const delayed = { prefix: 'delayed ', mostMs: 300 }

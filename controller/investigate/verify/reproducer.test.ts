@@ -4,7 +4,8 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { freshRoot, makeRun } from '../../../results/catalog/runs.fixture.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { examplePlan, stuckRun } from '../../../results/store/examples.fixture.ts'
-import { idOf, needsOf, reproducerOfFinding, reproducerOfRun } from './reproducer.ts'
+import { idOf } from '../ledger/rated-plan.ts'
+import { needsOf, reproducerOfFinding, reproducerOfRun } from './reproducer.ts'
 
 const root = freshRoot()
 afterAll(() => rmSync(root, { recursive: true }))

@@ -1,11 +1,9 @@
 /** A reproducer as `verify` needs it: the plan, what counts as its failure and as a pass, and how often it failed. */
 
-import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { historyTimeUs, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf, findingNamed } from '../../../results/findings/causes.ts'
@@ -19,7 +17,6 @@ import { readFindings } from '../../../results/findings/store.ts'
 import { type Sought, shows, type Wanted, wantedNamed } from '../../../results/findings/wanted.ts'
 import { headlineOf } from '../../../results/headline/headline.ts'
 import { StoreError } from '../../../results/store/disk.ts'
-import type { ReproducerFacts } from '../../../results/store/experiments.ts'
 import type { Fields } from '../../../results/store/fields.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import { files, type RunWithoutHistory } from '../../../results/store/run.ts'
@@ -27,40 +24,24 @@ import { readWithoutHistory, writeAtomically } from '../../../results/store/stor
 import type { FieldHashes } from '../../planning/inputs/field-hashes.ts'
 import { requireObjects } from '../../planning/inputs/parts.ts'
 import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
-import { type StoredTotals, totalsOf } from '../ledger/totals.ts'
+import { idOf, type RatedPlan, ratedPlanOf } from '../ledger/rated-plan.ts'
 import { aimsAtRule, shownMs } from '../shrink/focus.ts'
 import { originalOf } from '../shrink/original.ts'
 import { soughtIn } from '../shrink/sought.ts'
 import { usualOverheadMs } from '../try-plans.ts'
 
-/** Its totals are those that were stored with it. `standingIn` has its rate. */
-export interface Reproducer extends Needs, StoredTotals {
-  readonly finding: Wanted
+export interface Reproducer extends Needs, RatedPlan {
   /** That of the failure in its run. The finding has a layer only if the failure needs faults. See `layerOf`. */
   readonly layer?: Layer | undefined
   readonly title: string
-  readonly mode: Mode
-  readonly plan: Plan
   /** The file of the plan, if its run is stored. */
   readonly planFile?: string
-  /** Whether its tries keep the seed of the plan. They must be drawn in the same way as those of its rate. */
-  readonly keepsSeed: boolean
-  /** A search has chosen how its plan ends. */
-  readonly isSearched?: boolean
-  /** Present if its tries vary only what follows that branch: the fingerprint that they must have before it. */
-  readonly keptFingerprint?: string
   /** Whether a try ends at the first broken rule, even if its plan does not say so. */
   readonly aimsAtRule?: boolean
-  /** The signatures of the other failures that are known from the time when this one still occurred. */
-  readonly older?: readonly string[]
-  /** When it is last known to have occurred with the code of that time, in ISO 8601. All earlier tries predate its fix. */
-  readonly seenAt?: string | undefined
   /** The definition with which it occurred last. */
   readonly definition?: FieldHashes | undefined
   /** The fingerprint of the code in its run. */
   readonly codeFingerprint?: string | undefined
-  /** It is a regression test. Each failure of the system then counts, and the tries of earlier calls do not. */
-  readonly isFromFile?: boolean
   /** The plans of other runs: the one from which it was made, and those of the other failures of its finding. */
   readonly otherPlans?: readonly Plan[]
   /** The processor time of a simulated pass, if its run has measured the speed. */
@@ -146,20 +127,17 @@ function shrunkRuns(dir: string): Fields {
 /** Returns `undefined` if the finding has no plan, as when its run could not be stored. */
 export function reproducerOfFinding(root: string, stored: Finding): Reproducer | undefined {
   const finding = { ...stored, signature: stored.originalSignature ?? stored.signature }
-  const { mode, plan: kept, run: name, title = finding.signature } = finding.example
+  const { plan: kept, run: name, title = finding.signature } = finding.example
   if (kept === undefined) return undefined
   const { plan } = relocated({ plan: kept }, root)
   const run = name && existsSync(join(root, name, files.plan)) ? readWithoutHistory(join(root, name)) : undefined
   const sought = run?.outcome && soughtIn(plan, run.outcome, root, finding)
   const seenAt = finding.sightings.findLast((each) => showsCause(each) && each.startedAt)?.startedAt
   return {
+    ...ratedPlanOf({ ...finding.example, finding, plan }, run?.outcome?.reproducer),
     finding: { ...sought?.finding, isBySymptom: false, ...finding },
     title: run?.outcome && sought ? titleOf(plan, run.outcome, finding) : title,
-    mode,
-    plan,
     ...(run && sought ? factsOf(run, sought) : { faults: [] }),
-    ...drawnAs(finding.example, run?.outcome?.reproducer),
-    ...totalsOf(finding.example, run?.outcome?.reproducer ?? {}, finding.signature),
     older: olderThan(finding, run, root, seenAt),
     seenAt,
     definition: finding.definition ?? run?.environment.definition,
@@ -212,8 +190,7 @@ export function reproducerOfRun(root: string, stored: RunWithoutHistory, named?:
   return {
     ...own,
     ...factsOf(run, sought),
-    ...drawnAs({ ...own, ...totals }, outcome.reproducer),
-    ...totalsOf(totals, outcome.reproducer ?? {}, finding.signature),
+    ...ratedPlanOf({ ...own, ...totals }, outcome.reproducer),
     older: olderThan({ ...finding, sightings: sought.finding.sightings }, run, root, seenAt),
     seenAt,
     definition: tracked?.definition ?? environment.definition,
@@ -292,24 +269,6 @@ export function runOf({ planFile }: Reproducer): RunWithoutHistory | undefined {
   return planFile === undefined ? undefined : relocated(readWithoutHistory(dirname(planFile)))
 }
 
-/** The search measures with new seeds. Otherwise a real run keeps the operations that are known to show the bug. */
-function drawnAs(
-  { isShrunk = false, keepsSeed, mode, rate }: Pick<Example, 'isShrunk' | 'keepsSeed' | 'mode' | 'rate'>,
-  facts: ReproducerFacts | undefined,
-): Pick<Reproducer, 'isSearched' | 'keepsSeed'> {
-  return {
-    isSearched: isShrunk || facts !== undefined,
-    keepsSeed: rate?.tries ? (keepsSeed ?? facts?.keepsSeed ?? false) : mode === 'real',
-  }
-}
-
-/** The reproducer whose tries vary only what follows the last branch of its plan, if that was measured. */
-export function branchOf({ branch, failedTries: _tries, ...reproducer }: Reproducer): Reproducer[] {
-  if (branch === undefined || reproducer.mode === 'real') return []
-  const { fingerprint, ...totals } = branch
-  return [{ ...reproducer, ...totals, keptFingerprint: fingerprint }]
-}
-
 /** Faults that began after the failure had shown cannot have caused it. */
 export function needsOf({ evidence, outcome }: Pick<RunWithoutHistory, 'evidence' | 'outcome'>): Needs {
   const untilUs = outcome?.explained?.timeUs ?? Number.POSITIVE_INFINITY
@@ -319,35 +278,4 @@ export function needsOf({ evidence, outcome }: Pick<RunWithoutHistory, 'evidence
     ...(outcome?.invariant?.lines && outcome.invariant.rule !== undefined && { rule: outcome.invariant.rule }),
     ...(outcome?.audited?.weakenedRules && { weakenedRules: outcome.audited.weakenedRules }),
   }
-}
-
-/** The name under which the tries are stored. It stays the same if the definition of the system is moved. */
-export function idOf(
-  reproducer: Pick<Reproducer, 'finding' | 'mode' | 'plan' | 'keepsSeed' | 'keptFingerprint'>,
-): string {
-  const { finding, mode, plan, keepsSeed, keptFingerprint } = reproducer
-  const {
-    seed,
-    label: _label,
-    endsAtViolation: _ends,
-    hurriesAfterCrash: _hurries,
-    rotation,
-    world: { seed: _worldSeed, branches: _branches, ...world } = {},
-    ...settings
-  } = plan
-  const same = {
-    ...settings,
-    keptFingerprint,
-    ...(rotation !== undefined && { rotates: true }),
-    world,
-    system: { ...plan.system, name: '' },
-    ...(keepsSeed && { seed }),
-  }
-  const text = JSON.stringify([causeOf(finding.signature), mode, same], withSortedFields)
-  return createHash('sha256').update(text).digest('hex').slice(0, 16)
-}
-
-function withSortedFields(_field: string, value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
-  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
 }

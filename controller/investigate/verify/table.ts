@@ -3,8 +3,6 @@ import type { Rate } from '../../../results/findings/finding.ts'
 import { isSame, isStaleRead } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { count, shortened } from '../../../results/format/figures.ts'
-import type { Try } from '../ledger/try.ts'
-import { isUnedited } from './code-text.ts'
 import {
   drawnFrom,
   hasKind,
@@ -15,7 +13,9 @@ import {
   kindsIn,
   ratedTries,
   rateOf,
-} from './comparison.ts'
+} from '../ledger/comparison.ts'
+import type { Try } from '../ledger/try.ts'
+import { isUnedited } from './code-text.ts'
 import { fewestInTable, type State, triesBefore } from './next.ts'
 import { ignoredError } from './reproducer.ts'
 

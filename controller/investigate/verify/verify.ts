@@ -6,10 +6,10 @@ import { failureNamed } from '../../../results/findings/signatures.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
+import { hasKind, isFailed, isOnlyAside, kindsIn } from '../ledger/comparison.ts'
 import { writeOriginal } from '../shrink/original.ts'
 import { nowOf } from '../try-plans.ts'
 import { differences, observedBefore } from './changes.ts'
-import { hasKind, isFailed, isOnlyAside, kindsIn } from './comparison.ts'
 import { type ExperimentOptions, Experiments, type Made } from './experiments.ts'
 import {
   type Answer,

@@ -43,8 +43,8 @@ import type { Rate } from '../../../results/findings/finding.ts'
 import { wilson } from '../../../results/findings/findings.ts'
 import { explains, isSame, isStaleRead, isVague, type Layer } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
-import type { TriedKind, Try } from '../ledger/try.ts'
-import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
+import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from './chance.ts'
+import type { TriedKind, Try } from './try.ts'
 
 export interface Question {
   /** The signature of the failure that may be fixed. */

@@ -1,4 +1,4 @@
-/** Compares passes in a row with an earlier rate. The head of `controller/investigate/verify/comparison.ts` has the argument. */
+/** Compares passes in a row with an earlier rate. The head of `controller/investigate/ledger/comparison.ts` has the argument. */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
 

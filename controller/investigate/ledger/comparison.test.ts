@@ -1,9 +1,9 @@
 /** Single rules of `comparison.ts` and `next.ts`, each on a short list of tries. `next.test.ts` tests them together. */
 import { describe, expect, test } from 'vitest'
-import type { Try } from '../ledger/try.ts'
-import { passesNeeded } from '../shrink/chance.ts'
-import { type Evidence, next, type Runs, stateOf } from './next.ts'
-import { tableOf } from './table.ts'
+import { type Evidence, next, type Runs, stateOf } from '../verify/next.ts'
+import { tableOf } from '../verify/table.ts'
+import { passesNeeded } from './chance.ts'
+import type { Try } from './try.ts'
 
 const named = 'kv/illegal/missing-write'
 const other = { signature: 'kv/node-crash/assertion' }
