@@ -141,8 +141,8 @@ const fewestTries = 5
  */
 export async function storeRemaining(verification: Verification, afterwards: Afterwards): Promise<Finding[]> {
   const { leftMs, trials } = afterwards
-  const { root, signal } = trials
-  const { answer, mode, now, used } = verification
+  const { root } = trials
+  const { answer, now, used } = verification
   const isApart = answer === 'fixed' || (answer === 'undecided' && now.length >= fewestTries)
   const others = verification.others.filter(
     ({ failure }) => outcomes[failure.outcome].exitCode === 1 && (isApart || !shows(failure, used.finding)),
@@ -173,12 +173,6 @@ export async function storeRemaining(verification: Verification, afterwards: Aft
     const measured = sharedWith(verification, other)
     const isWanted = known.run === undefined || (!failsOften(known) && measured && hasRepeated(verification, other))
     found.push(signature)
-    // Storing a simulated run repeats it. After Ctrl-C, its plan is enough to repeat it later.
-    if (mode === 'sim' && signal.aborted) {
-      if (!known.plan)
-        record(root, { type: 'outdated', signature, example: { ...known, plan: other.made.finished.plan } })
-      continue
-    }
     if (!isWanted && !(await isOutdated(finding, verification, { trials, forMs: leftMs() }))) continue
     const example = await exampleFrom(root, { ...other, finished: other.made.finished }, measured)
     if (example && isWanted) record(root, { type: 'reproduced', signature, example })

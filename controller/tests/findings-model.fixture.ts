@@ -54,6 +54,7 @@ const trySeconds = 10
 export interface Printed {
   readonly text: string
   readonly isRefused: boolean
+  readonly exitCode?: unknown
 }
 
 export class ScriptedProject {
@@ -144,7 +145,9 @@ export class ScriptedProject {
   #finished(planned: PlannedRun): FinishedRun {
     const { plan } = planned
     const name = String(++this.#runs).padStart(6, '0')
-    const problems = Object.entries(bugs).flatMap(([bug, own]) => (this.#random.chance(this.shares[bug] ?? 0) ? own : []))
+    const problems = Object.entries(bugs).flatMap(([bug, own]) =>
+      this.#random.chance(this.shares[bug] ?? 0) ? own : [],
+    )
     const code = { codeFingerprint: codeFingerprintOf(plan.system, 'real') ?? '' }
     const [worst] = problems
     if (worst === undefined) return finishedRun(planned, valid, { seconds: trySeconds, ...code })
@@ -168,7 +171,7 @@ export class ScriptedProject {
     const listeners = process.listeners('SIGINT')
     try {
       await collectingWarnings(lines, () => asOneCommand(command))
-      return { text: lines.join('\n'), isRefused: false }
+      return { text: lines.join('\n'), isRefused: false, exitCode: process.exitCode }
     } catch (error) {
       if (!(error instanceof UsageError)) throw error
       collect(error.message)

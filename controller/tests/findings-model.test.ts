@@ -54,12 +54,13 @@ async function act(project: ScriptedProject, random: Random, name: string): Prom
     () => project.edit(random.pick(Object.keys(bugs)), random.pick([0.4, 1])),
     () => project.move(),
     () => {
- project.renameDefinition()
- return project.campaign(tries)
- },
+      project.renameDefinition()
+      return project.campaign(tries)
+    },
     () => shrink(project, name, tries),
     () => verify(project, name, tries),
     () => verify(project, name, 40),
+    () => verifyAll(project),
   ]
   await random.pick(actions)()
 }
@@ -67,7 +68,8 @@ async function act(project: ScriptedProject, random: Random, name: string): Prom
 async function shrink(project: ScriptedProject, name: string, tries: number): Promise<void> {
   const { isRefused, text } = await project.command(`shrink ${name}`, tries)
   expect([isRefused, text]).toEqual([false, expect.stringContaining(`${originalSignatureOf(name)}: `)])
-  if (!text.includes('keeps its reproducer')) expect(/fails +in (\d+ of \d+)/.exec(text)?.[1]).toBe(rateOf(stored(name)))
+  if (!text.includes('keeps its reproducer'))
+    expect(/fails +in (\d+ of \d+)/.exec(text)?.[1]).toBe(rateOf(stored(name)))
   if (/^ +after +\d/m.test(text)) expect(statusOf(stored(originalSignatureOf(name)))).not.toBe('gone')
 }
 
@@ -79,6 +81,17 @@ async function verify(project: ScriptedProject, name: string, tries: number): Pr
   if (answer === 'still failing') expect(statusOf(stored(named))).not.toBe('gone')
   if (project.shares[named] === 0) expect(answer).not.toBe('still failing')
   if (project.shares[named] === 1) expect(answer).toBe('still failing')
+}
+
+async function verifyAll(project: ScriptedProject): Promise<void> {
+  const open = findings().filter((finding) => statusOf(finding) !== 'gone')
+  const { exitCode, text } = await project.command('verify', 80)
+  for (const { signature } of open) {
+    const share = project.shares[signature]
+    const [, result] = new RegExp(`^${signature}: The plan of the stored run (.*)`, 'm').exec(text) ?? []
+    expect(result).toMatch(share === 1 ? /^still fails/ : share === 0 ? /^(?!still fails)/ : /./)
+  }
+  expect(exitCode === 0).toBe(findings().every((finding) => statusOf(finding) === 'gone'))
 }
 
 /** Each command gets a prefix of the name, and no time for a try. */
@@ -118,6 +131,7 @@ async function followAdvice(project: ScriptedProject, name: string): Promise<voi
 
 /** Returns `undefined` if the next step is no further work on a finding. */
 function adviceIn({ isRefused, text }: Printed) {
-  const [, before = '', line, after = ''] = /(.*)\n.*npx faultline ((?:shrink|verify|save) [^,\n]+)(.*)\s*$/.exec(text) ?? []
+  const [, before = '', line, after = ''] =
+    /(.*)\n.*npx faultline ((?:shrink|verify|save) [^,\n]+)(.*)\s*$/.exec(text) ?? []
   return line === undefined ? undefined : { line, purpose: isRefused ? after : before }
 }

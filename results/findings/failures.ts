@@ -8,9 +8,8 @@ import { explain } from '../headline/why.ts'
 import { isFailure, type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { isMembershipRule, type Problem } from '../store/problems.ts'
 import type { Trait } from '../store/traits.ts'
-import type { FindingName } from './finding.ts'
 import { type Cause, causeOfProblem, mayAllBe } from './origins.ts'
-import { deepestFirst, explains, type Failure, hasName, isSame, type Layer } from './relation.ts'
+import { deepestFirst, explains, type Failure, hasName, isSame, type Layer, type Name } from './relation.ts'
 import { formerSignatureOf, signatureOf, systemWord } from './signatures.ts'
 
 /** The problems of one run that have one cause. */
@@ -77,7 +76,7 @@ export function focusedOn(system: string, judged: Outcome, isWanted: (failure: R
 export function withProblemNamed(
   system: string,
   judged: Outcome,
-  name: string | FindingName,
+  name: Name,
   isOtherForm: (failure: RunFailure) => boolean = () => false,
 ): Outcome {
   const isBySymptom = typeof name !== 'string' && name.isBySymptom

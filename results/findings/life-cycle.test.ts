@@ -33,7 +33,11 @@ const fixed = { type: 'fixed', signature, by: { campaign: 'verify', isFromComman
 const deleted = { type: 'deleted', signature } as const
 
 const unfixed: FindingEvent = { type: 'unfixed', signature, by: { campaign: 'later', isFromCommand: true, runs: 0 } }
-const fixedAtNight = (provedCode: string | undefined): FindingEvent => ({ type: 'fixed', signature, by: { campaign: 'night', runs: 1, provedCode } })
+const fixedAtNight = (provedCode: string | undefined): FindingEvent => ({
+  type: 'fixed',
+  signature,
+  by: { campaign: 'night', runs: 1, provedCode },
+})
 
 test.each<[string, FindingEvent[], string]>([
   ['campaigns side by side keep their sightings', [failed('b'), missed('c'), failed('a', 2)], 'new, known, not seen'],
@@ -54,7 +58,11 @@ test.each<[string, FindingEvent[], string]>([
   ['old failures and misses do not undo a fix', [fixed, failed('a'), missed('b')], 'new, gone'],
   ['a further failure of a running campaign undoes a fix', [failed('b'), fixed, failed('b', 2)], 'new, gone, back'],
   ['a fix can be taken back', [filed('#1'), fixed, unfixed], 'new, #1'],
-  ['the fix of a campaign is refuted, and loses its issue', [filed('#1'), fixedAtNight('a'), unfixed], 'new, gone, back'],
+  [
+    'the fix of a campaign is refuted, and loses its issue',
+    [filed('#1'), fixedAtNight('a'), unfixed],
+    'new, gone, back',
+  ],
   ['a fix by the options of a campaign stays', [fixedAtNight(undefined), unfixed], 'new, gone'],
   ['a deleted finding stays deleted', [deleted, missed('b'), reproduced('late', 9)], ''],
   ['a deleted finding returns as new', [filed('#1'), deleted, failed('b')], 'new'],

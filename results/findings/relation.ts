@@ -17,7 +17,7 @@ const effects: Readonly<Record<Layer, readonly Layer[]>> = {
 /** A failure of a run, or only its signature. */
 type Seen = string | { readonly signature: string; readonly formerSignature?: string }
 /** A finding, or any other stored or typed name. It can be more general than that of a failure. */
-type Name = string | { readonly signature: string; readonly isBySymptom?: boolean }
+export type Name = string | { readonly signature: string; readonly isBySymptom?: boolean }
 
 export function hasName(failure: Seen, ...names: readonly Name[]): boolean {
   return names.some((name) => isIn('own', failure, name))

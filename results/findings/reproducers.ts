@@ -86,7 +86,10 @@ export function secondsAt(
 }
 
 /** A run has the rates from the time when it was stored. This replaces them by those that its finding has now. */
-export function withRates(run: LoadedRun, { branch, keepsSeed, rate }: Pick<Example, 'branch' | 'keepsSeed' | 'rate'>): LoadedRun {
+export function withRates(
+  run: LoadedRun,
+  { branch, keepsSeed, rate }: Pick<Example, 'branch' | 'keepsSeed' | 'rate'>,
+): LoadedRun {
   const { outcome } = run
   if (outcome === undefined || (rate ?? outcome.reproducer) === undefined) return run
   const rates = { hits: 0, tries: 0, ...rate, ...(branch && { branch }), ...(keepsSeed && { keepsSeed }) }

@@ -71,12 +71,7 @@ export function createRun(root: string, name: string, { plan, environment, repea
       new LineFile(join(dir, files.events), (event: SystemEvent) => `${JSON.stringify(event, maskSentences)}\n`),
     writeEvidence: (evidence: readonly FaultEvidence[]) =>
       writeJson(dir, files.evidence, withVersion(files.evidence, { faults: evidence })),
-    writeMessages: (messages: readonly StoredMessage[]) =>
-      writeAtomically(
-        dir,
-        files.messages,
-        messages.map((message) => `${JSON.stringify(message, (_field, value) => maskString(value))}\n`).join(''),
-      ),
+    writeMessages: (messages: readonly StoredMessage[]) => writeMessages(dir, messages),
     /** Takes the disk space for the outcome, so that it can be stored even if the run fills the disk. */
     reserveOutcome: () =>
       wrapStoreError(join(dir, files.outcome), () =>
@@ -89,6 +84,14 @@ export function createRun(root: string, name: string, { plan, environment, repea
 /** Also for a run that another process has recorded. */
 export function writeOutcome(dir: string, outcome: StoredOutcome): void {
   writeJson(dir, files.outcome, withVersion(files.outcome, outcome))
+}
+
+export function writeMessages(dir: string, messages: readonly StoredMessage[]): void {
+  writeAtomically(
+    dir,
+    files.messages,
+    messages.map((message) => `${JSON.stringify(message, (_field, value) => maskString(value))}\n`).join(''),
+  )
 }
 
 /** Creates `root` and its parents one by one, as Node's recursive `mkdir` may loop for ever if it cannot create one. */

@@ -20,12 +20,15 @@ import {
 } from '../../../results/findings/resolve.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
+import type { Wanted } from '../../../results/findings/wanted.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
 import { defaultRoot, readRun } from '../../../results/store/store.ts'
 import { issueText } from '../../../results/text/issue.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { readJudged } from '../../run/judge/judge-interrupted.ts'
+import { mayAddTrail } from '../../run/simulate/late-trail.ts'
 import { safeJson } from '../../terminal/safe-output.ts'
+import { replayForTrail } from './replay.ts'
 
 export function issueCommand(): Command {
   return new Command('issue')
@@ -46,7 +49,7 @@ export function issueCommand(): Command {
       if (options.delete) return forget(root, given)
       const { dir, finding: stored, isListed, named } = resolveRunOrFinding(root, given)
       if (stored !== undefined && known !== undefined) return remember(root, stored, known)
-      if (named !== undefined) return print(isListed ? undefined : stored, headedBy(named, readRun(dir)))
+      if (named !== undefined) return print(isListed ? undefined : stored, readRun(dir), named)
       const run = readJudged(dir)
       const finding = findingOf(firstFailureOf(run), readFindings(root))
       // The figures of a finding are about its own reproducer, not about this run.
@@ -99,7 +102,9 @@ function forget(root: string, given: string): void {
   console.log(`${signature} is deleted. A campaign that sees it again reports it as new.`)
 }
 
-function print(finding: Finding | undefined, run: LoadedRun): void {
+async function print(finding: Finding | undefined, stored: LoadedRun, named?: Wanted): Promise<void> {
+  const whole = mayAddTrail(stored) ? await replayForTrail(stored) : stored
+  const run = named ? headedBy(named, whole) : whole
   const { name, options } = run.plan.system
   const text = issueText(finding, run, optionsOf(name))
   // Runs of version 0.1.0 have stored their passwords.

@@ -11,6 +11,7 @@ import pc from 'picocolors'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { warn } from '../../../cluster/base/warnings.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { withProblemNamed } from '../../../results/findings/failures.ts'
 import { rateText } from '../../../results/findings/findings.ts'
@@ -23,6 +24,7 @@ import { visible } from '../../../results/format/html.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
 import { explanationOf, headlineOf } from '../../../results/headline/headline.ts'
 import { trailLines } from '../../../results/headline/trail.ts'
+import { writeReport } from '../../../results/html/write-report.ts'
 import {
   exitCodeOf,
   isFailure,
@@ -50,6 +52,7 @@ import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import { doRuns } from '../../run/parallel/do-runs.ts'
 import { differences, differenceText } from '../../run/simulate/differences.ts'
+import { addTrail } from '../../run/simulate/late-trail.ts'
 import { checkNodeSupport, runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated, writeLogs } from '../../run/simulate/store-simulated.ts'
 import { coloured, showProgress } from '../../terminal/display.ts'
@@ -113,6 +116,18 @@ export function replayCommand(): Command {
     })
 }
 
+/** Adds the trail to a run that this machine has played only once. Otherwise the run stays as it is. */
+export async function replayForTrail(run: LoadedRun): Promise<LoadedRun> {
+  warn(`Repeating ${run.name} for its trail.`)
+  const again = await simulatedAgain(relocated(run), { takesStacks: true }).catch((error: unknown) => {
+    if (!(error instanceof UsageError)) throw error
+    warn(error.message)
+  })
+  if (again && differences(run, again).length === 0) addTrail(run, again)
+  else warn('The run does not repeat, so it gets no trail. The store may have changed since.')
+  return readRun(run.dir)
+}
+
 interface Replayed {
   readonly run: RunWithoutHistory
   /** The finding that was given instead of the run. */
@@ -153,8 +168,9 @@ function refuseUnusedOptions(
 /** Repeats a simulated run and prints any difference: a bug in the simulation, or the run is of another version. */
 async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: Wanted): Promise<number> {
   const simulate = (more?: SimulateOptions): Promise<SimulatedRun> => simulatedAgain(run, more)
+  const addsTrail = run.outcome?.lacksTrail === true && options.inspect === undefined
   const again = await (options.inspect === undefined
-    ? simulate()
+    ? simulate({ takesStacks: addsTrail })
     : simulateInDebugger({ run, named, simulate }, options))
   const { faultline, fingerprint, git, node } = run.environment
   const different = differences(run, again)
@@ -175,6 +191,10 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
       )
     }
     return outcomes.harness.exitCode
+  }
+  if (addsTrail && isWritable(run.dir)) {
+    addTrail(run, again)
+    writeReport(run.dir, undefined, named)
   }
   const { outcome } = again.outcome
   const { history, events, evidence } = run

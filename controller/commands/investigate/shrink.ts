@@ -49,7 +49,7 @@ interface ShrinkOptions {
 }
 
 /** The longest time between two lines of progress, if the output is no terminal. */
-const progressMs = 30_000
+const progressMs = 20_000
 /** Without a rate, `verify` needs hundreds of passes, and fixed code cannot give one. */
 const unknownRate =
   'No failure rate was measured. A proof needs one, so shrink with a longer --for before you fix the bug.'
@@ -64,7 +64,7 @@ export function shrinkCommand(runner: Runner = {}): Command {
     .option('--finding <name>', 'the failure to look for, if the run has several (default: that in its headline)')
     .option(
       '--for <duration>',
-      'time limit, such as 90s, 10m or 2h. A simulation of built-in nodes finishes, and a simulated result is still repeated to store it (default: 5m for a real run, 100s for simulated Node.js programs, 20s for other simulations)',
+      'time limit, such as 90s, 10m or 2h. A simulation of built-in nodes finishes (default: 5m for a real run, 100s for simulated Node.js programs, 20s for other simulations)',
       duration,
     )
     .addOption(jobsOption(', or of simulations of Node.js programs'))

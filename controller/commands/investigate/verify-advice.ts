@@ -10,7 +10,7 @@ import { failsOften } from '../../../results/findings/reproducers.ts'
 import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
-import { defaultRoot, files } from '../../../results/store/run.ts'
+import { defaultRoot } from '../../../results/store/run.ts'
 import { hidingFields } from '../../investigate/verify/changes.ts'
 import { refutingTry } from '../../investigate/verify/next.ts'
 import { campaignOptions } from '../../investigate/verify/options.ts'
@@ -40,7 +40,7 @@ export function stepAfter(verification: Verification, { reproducer, given, root,
     // A finding is named after its worst outcome. Commands also accept the name in the table.
     const signature =
       others.map((each) => each.failure.signature).find((each) => causeOf(each) === causeOf(stored)) ?? stored
-    const it = `${signature}${example.run === undefined ? '' : ` (report: ${join(root, example.run, files.page)})`}`
+    const it = `${signature}${example.run === undefined ? '' : ` (report: ${commandOn('report', signature, root)})`}`
     // Real runs keep no old code, so the rate cannot be measured after the fix.
     return example.mode === 'real' && !failsOften(example)
       ? { purpose: `Before you fix ${it}, measure how often it fails`, command: commandOn('shrink', signature, root) }

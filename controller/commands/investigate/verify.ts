@@ -4,20 +4,32 @@ import { basename, join } from 'node:path'
 import { Command, Option } from 'commander'
 import pc from 'picocolors'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
+import type { NextStep } from '../../../results/findings/advice.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
 import { runOrFinding } from '../../../results/findings/resolve.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
+import { commandOn } from '../../../results/format/shell.ts'
 import { defaultRoot, olderCodeFile } from '../../../results/store/run.ts'
+import { idOf } from '../../investigate/ledger/rated-plan.ts'
 import { progressText } from '../../investigate/shrink/shrink.ts'
-import type { Runner } from '../../investigate/try-plans.ts'
+import { nowOf, type Runner } from '../../investigate/try-plans.ts'
 import { nearbyPlansIn } from '../../investigate/verify/nearby/nearby.ts'
 import { stateOf } from '../../investigate/verify/next.ts'
 import type { Assignments } from '../../investigate/verify/options.ts'
 import { runOf } from '../../investigate/verify/reproducer.ts'
 import { reproducerNamed } from '../../investigate/verify/reproducer-file.ts'
 import { storeRates } from '../../investigate/verify/stored-rates.ts'
-import { experimentText, openingText, passesText, tryText, verificationText } from '../../investigate/verify/text.ts'
-import { type Answer, usualVerifyMs, verify } from '../../investigate/verify/verify.ts'
+import {
+  experimentText,
+  firstRunText,
+  openingText,
+  passesText,
+  setFlags,
+  tryText,
+  verificationText,
+} from '../../investigate/verify/text.ts'
+import { type Answer, usualVerifyMs, type VerifyOptions, verify } from '../../investigate/verify/verify.ts'
 import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { hasUntrustedCode } from '../../run/simulate/old-code.ts'
 import { showProgress, wrapped } from '../../terminal/display.ts'
@@ -32,6 +44,7 @@ import {
   storeRemaining,
 } from '../store-findings.ts'
 import { stepAfter } from './verify-advice.ts'
+import { verifyAll } from './verify-all.ts'
 
 interface VerifyCommandOptions {
   readonly set: Assignments
@@ -42,10 +55,7 @@ interface VerifyCommandOptions {
 }
 
 /** The longest time between two lines of progress, if the output is no terminal. */
-const progressMs = 30_000
-
-/** Storing so many simulated failures takes no noticeable time. */
-const fewFailures = 2
+const progressMs = 20_000
 
 const answers = {
   fixed: { exitCode: 0, colour: pc.green },
@@ -58,31 +68,79 @@ export function verifyCommand(runner: Runner = {}): Command {
     .description(
       'Repeat a reproducer and plans near it with the current code, until its failure is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count, unless you edit the store. A table compares each kind of failure before and after your edit. For that, it may also simulate the old code, and then says so.',
     )
-    .argument('<finding>', `${runOrFinding}, or a file that \`save\` has written`)
+    .argument('[finding]', `${runOrFinding}, or a file that \`save\` has written (default: all open findings)`)
     .addOption(setOption())
     .addOption(
-      new Option(
-        '--for <duration>',
-        'time limit, such as 90s, 10m or 2h. A build of the store can exceed it. Storing a simulated failure ends neither at this limit nor at the first Ctrl-C',
-      )
+      new Option('--for <duration>', 'time limit, such as 90s, 10m or 2h. A build of the store can exceed it')
         .argParser(duration)
         .default(usualVerifyMs, `${usualVerifyMs / 60_000}m`),
     )
     .addOption(jobsOption())
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
   return addYes(command, ', and allow old code from the folder of a run').action(
-    async (given: string, options: VerifyCommandOptions) => {
-      process.exitCode = await verifyInTerminal(given, options, runner)
+    async (given: string | undefined, options: VerifyCommandOptions) => {
+      const { root, yes, jobs = 'auto' as const } = options
+      const doRuns = (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } })
+      const trials = { root, jobs, signal: interruptSignal().signal, doRuns, ...runner }
+      const call = { trials, yes, set: storedOptions(options.set), forMs: timeLeft(options.for) }
+      const { answer, step } = await (given === undefined ? verifyOpen(call) : verifyOne(given, call))
+      if (step) console.log(`${wrapped(visible(`${step.purpose}:`))}\n  ${visible(step.command)}`)
+      process.exitCode = answers[answer].exitCode
     },
   )
 }
 
-async function verifyInTerminal(given: string, options: VerifyCommandOptions, runner: Runner): Promise<number> {
-  const { root, yes, jobs = 'auto' as const } = options
+interface Call extends Pick<VerifyOptions, 'forMs' | 'trials'> {
+  readonly set: Assignments
+  readonly yes: boolean
+}
+
+interface Answered {
+  readonly answer: Answer
+  readonly step: NextStep | undefined
+}
+
+function timer({ forMs, trials }: Call): () => number {
+  const endMs = nowOf(trials) + forMs
+  return () => Math.max(0, endMs - nowOf(trials))
+}
+
+/** The worst answer counts. */
+async function verifyOpen(call: Call): Promise<Answered> {
+  const leftMs = timer(call)
+  const proofs = new Map<string, Answered>()
+  const all = await verifyAll({
+    ...call,
+    leftMs,
+    async prove(name, share) {
+      const answered = await verifyOne(name, { ...call, forMs: share * leftMs() })
+      proofs.set(name, answered)
+      return answered.answer
+    },
+  })
+  if (proofs.size > 0) console.log()
+  for (const [name, answer] of proofs.size > 0 ? all : [])
+    console.log(answers[answer].colour(visible(`${answer}: ${name}`)))
+  const firstWith = (answer: Answer): string | undefined => [...all.keys()].find((name) => all.get(name) === answer)
+  const [failing, undecided] = [firstWith('still failing'), firstWith('undecided')]
+  const on = (name: string): string => `${commandOn('verify', name, call.trials.root)} ${setFlags(call.set)}`.trimEnd()
+  if (failing) {
+    const purpose = `Fix ${failing} (report: ${commandOn('report', failing, call.trials.root)}), and then run`
+    return { answer: 'still failing', step: { purpose, command: on(failing) } }
+  }
+  if (undecided === undefined) return { answer: 'fixed', step: [...proofs.values()].at(-1)?.step }
+  return { answer: 'undecided', step: proofs.get(undecided)?.step ?? { purpose: 'Then run', command: on(undecided) } }
+}
+
+async function verifyOne(given: string, call: Call): Promise<Answered> {
+  const { forMs, set, yes } = call
+  const { root } = call.trials
+  const leftMs = timer(call)
   const reproducer = reproducerNamed(root, given)
   const { finding, isFromFile, mode } = reproducer
   let state = 'the first try is running'
   let tries = 0
+  let hasFirstRun = false
   // A real try prints a line, so a log needs no others.
   const isShown = mode === 'sim' || process.stdout.isTTY
   const progress = isShown
@@ -90,20 +148,13 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions, ru
     : undefined
   const print = (text: string): void => (progress?.print ?? console.log)(visible(text))
   const searched = isFromFile ? undefined : new OtherFindings(root, finding, print)
-  const trials = {
-    root,
-    jobs,
-    signal: interruptSignal().signal,
-    ...(searched && { isKept: searched.isKept }),
-    doRuns: (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } }),
-    ...runner,
-  }
+  const trials = { ...call.trials, ...(searched && { isKept: searched.isKept }) }
   const campaign = `verify ${basename(given)}`
   const verification = await verify(reproducer, {
     trials,
-    set: storedOptions(options.set),
+    set,
     refutes: true,
-    forMs: timeLeft(options.for),
+    forMs: leftMs(),
     keptCode: { trustsRuns: yes, onOldCode: (source) => print(`Running the old code ${source}.`) },
     search: searched && {
       onExample: (failed, example) => storeExample(failed, example, { root, campaign }),
@@ -112,7 +163,7 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions, ru
       },
     },
     onBegin(evidence) {
-      openingText(reproducer, evidence, options.for).split('\n').forEach(print)
+      openingText(reproducer, evidence, forMs).split('\n').forEach(print)
       const run = yes ? undefined : runOf(reproducer)
       if (run && hasUntrustedCode(run))
         print(
@@ -125,26 +176,24 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions, ru
       const nearby = nearbyPlansIn(standing.count)
       state = `${plural(++tries, 'try', 'tries')}, ${passesText(standing)}${nearby > 0 ? `, ${plural(nearby, 'nearby plan')}` : ''}`
       if (mode === 'real') print(tryText(made, standing))
+      const isFirst =
+        !hasFirstRun && made.code === 'current' && (mode === 'real' || made.reproducer === idOf(reproducer))
+      hasFirstRun ||= isFirst
+      if (isFirst) print(firstRunText(made))
     },
   }).finally(progress?.stop)
   storeAnswer(root, [reproducer, verification.used], verification)
-  const { colour, exitCode } = answers[verification.answer]
+  const { colour } = answers[verification.answer]
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
   console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
-  // Storing a try takes another simulation, for which the answer need not wait.
-  const afterwards = {
-    trials,
-    leftMs: () => timeLeft(options.for),
-    print: (text: string) => console.log(visible(text)),
+  const afterwards = { trials, leftMs, print: (text: string) => console.log(visible(text)) }
+  let remaining: readonly Finding[] = []
+  if (searched) {
+    storeMoved(reproducer, verification, afterwards)
+    remaining = await storeRemaining(verification, afterwards)
+    await searched.store(campaign)
+    removeUncited(root, verification)
+    storeRates(root)
   }
-  if (!isFromFile && mode === 'sim' && verification.others.length > fewFailures && !trials.signal.aborted)
-    console.log('Storing a run for each other failure. This can exceed the time limit.')
-  if (!isFromFile) storeMoved(reproducer, verification, afterwards)
-  const remaining = isFromFile ? [] : await storeRemaining(verification, afterwards)
-  await searched?.store(campaign)
-  if (!isFromFile) removeUncited(root, verification)
-  if (!isFromFile) storeRates(root)
-  const { command, purpose } = stepAfter(verification, { reproducer, given, root, remaining })
-  console.log(`${wrapped(visible(`${purpose}:`))}\n  ${visible(command)}`)
-  return exitCode
+  return { answer: verification.answer, step: stepAfter(verification, { reproducer, given, root, remaining }) }
 }

@@ -1,9 +1,10 @@
 /** Runs the tries of one search, each with a new seed. Owns its time and the files of its best runs. */
-import type { RunFailure } from '../../../results/findings/failures.ts'
+
 import { rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf } from '../../../results/findings/causes.ts'
+import type { RunFailure } from '../../../results/findings/failures.ts'
 import { hasName, isCovered, isSame } from '../../../results/findings/relation.ts'
 import { reproduces, type Sought, shows } from '../../../results/findings/wanted.ts'
 import { isFailure } from '../../../results/store/outcome.ts'

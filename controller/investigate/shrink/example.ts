@@ -18,8 +18,9 @@ import { linkLatest, writeAtomically, writeOutcome } from '../../../results/stor
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { needsStacks } from '../../run/simulate/isolated.ts'
+import { playedAgain, withoutTrail } from '../../run/simulate/late-trail.ts'
 import type { OldCode } from '../../run/simulate/old-code.ts'
-import { Interrupted, runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
+import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { type Measurement, newSeedPrefix, type Rates, storeMeasurement } from '../ledger/rates.ts'
 import { isStall } from '../stalls.ts'
@@ -56,7 +57,7 @@ export interface FailedPlan {
  * stored. Returns `undefined` if the plan does not fail again, which is a bug in the simulation, or if a search for a proof
  * has measured no failure.
  * `signal` ends the run before the search, which then rejects with `Interrupted`. A search that is interrupted later
- * still stores its best plan.
+ * still stores its best plan, without a trail.
  */
 export async function simulatedExample(
   { plan: given, original = given, repeat, oldCode, recorded, records, measured }: FailedPlan,
@@ -86,15 +87,11 @@ export async function simulatedExample(
   const fallback = shrunk.hit || hasRecurred(shrunk) ? undefined : cut
   const smallest = shrunk.hit?.plan ?? fallback?.plan ?? plan
   // The old code has repeated its run in this process already.
-  const again = {
-    ...(!shrunk.hit && { signal }),
-    ...(oldCode && { repeats: 'never' as const, takesStacks: needsStacks(first.outcome) }),
-  }
-  const orFallback = (error: unknown): SimulatedRun => {
-    if (error instanceof Interrupted && fallback) return fallback.run
-    throw error
-  }
-  const run = search.forMs > 0 || oldCode ? await runSimulated(smallest, again).catch(orFallback) : first
+  const again = { signal, ...(oldCode && { repeats: 'never' as const, takesStacks: needsStacks(first.outcome) }) }
+  const played = shrunk.hit ? shrunk.hit.firstPlay : (fallback?.run ?? (cut ? undefined : first))
+  const replayed = (): Promise<SimulatedRun> =>
+    played || shrunk.hit ? playedAgain(smallest, played, again) : runSimulated(smallest, again)
+  const run = search.forMs > 0 || oldCode ? await replayed() : first
   if (!hasFailure(smallest, run.outcome, sought)) return undefined
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
   const stored = oldCode?.withOwnName(smallest) ?? smallest
@@ -233,10 +230,7 @@ export interface Found {
   readonly failure: RunFailure
 }
 
-/** The simulated tries that have run again with their messages. One of them may show several findings. */
-const recordings = new WeakMap<FinishedRun, SimulatedRun>()
-
-/** Makes a failed try a reproducer as it is. A simulated one that left no directory runs again, and is stored. */
+/** Makes a failed try a reproducer as it is. A simulation of the user's programs gets its trail when a command asks for it. */
 export async function exampleFrom(
   root: string,
   { finished, failure }: Found,
@@ -245,7 +239,6 @@ export async function exampleFrom(
   const { plan, run } = finished
   const asItIs = { trials: { mode: run.mode ?? 'real', root, signal: new AbortController().signal }, forMs: 0 }
   if (run.dir !== undefined) return realExample({ ...readWithoutHistory(run.dir), measured }, soughtOf(failure), asItIs)
-  const recorded = recordings.get(finished) ?? (await runSimulated(plan))
-  recordings.set(finished, recorded)
+  const recorded = finished.firstPlay && withoutTrail(finished.firstPlay)
   return simulatedExample({ plan, repeat: undefined, recorded, measured }, soughtOf(failure), asItIs)
 }

@@ -1,7 +1,16 @@
 /** The second phase of a search: makes a loop smaller, as long as it fails about as quickly and as often. */
 import { isRare } from '../../../results/findings/reproducers.ts'
 import { withSeed } from '../try-plans.ts'
-import { type Attempts, costOf, fitted, hasDrifted, isFaithful, type Measured, type Tally, untried } from './attempts.ts'
+import {
+  type Attempts,
+  costOf,
+  fitted,
+  hasDrifted,
+  isFaithful,
+  type Measured,
+  type Tally,
+  untried,
+} from './attempts.ts'
 import { canRun, type Loop } from './loop.ts'
 import { finePasses, loadPasses, mainPasses, type Pass, shorter } from './smaller.ts'
 

@@ -69,10 +69,13 @@ test.each<[string, (plan: Plan) => boolean, object]>([
 test('a plan with the cause of a stale read is not replaced by one with only its symptom', async () => {
   const readFrom = (role: string) =>
     ({ signature: `raft-kv/illegal/stale-read-from-${role}`, outcome: 'illegal', symptoms: [], explains: [] }) as const
-  const trials = changing(trialsWith(() => 'illegal'), (finished) => {
-    const failures = [readFrom(has(finished.plan, 'partition') ? 'deposed-leader' : 'follower')]
-    return { ...finished, run: { ...finished.run, failures } }
-  })
+  const trials = changing(
+    trialsWith(() => 'illegal'),
+    (finished) => {
+      const failures = [readFrom(has(finished.plan, 'partition') ? 'deposed-leader' : 'follower')]
+      return { ...finished, run: { ...finished.run, failures } }
+    },
+  )
   const { hit } = await shrink({ plan }, soughtOf(readFrom('deposed-leader')), { forMs, trials })
   expect(hit?.plan.faults).toMatchObject([{ fault: 'partition' }])
 })

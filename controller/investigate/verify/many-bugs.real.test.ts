@@ -1,4 +1,5 @@
 /** `verify` on simulated stores that have a second bug, or whose edit hides a failure instead of fixing it. */
+
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,6 +7,7 @@ import { afterAll, assert, expect, test } from 'vitest'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import { statusOf } from '../../../results/findings/findings.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
+import { readWithoutHistory } from '../../../results/store/load.ts'
 import { launch } from '../../tests/fixtures/launch.ts'
 import { withoutFaults } from '../shrink/loop.ts'
 
@@ -99,6 +101,28 @@ test('a failure that has moved gets another reproducer, and the old one still co
   expect(await typed(`verify ${term} --for 10m`)).toEqual(said(1, /^The reproducer of \S+term-went-back now passes/m))
   edit('mjs', "!existsSync('busy')", "existsSync('busy')")
   expect(await typed(`verify ${term} --for 10m`)).toEqual(said(1, /^still failing: /m))
+})
+
+test('another failure gets its trail when a report asks for it, and all open findings are verified', slow, async () => {
+  const { typed, edit, root } = project('two-bugs')
+  await typed(`${twoBugs.replace('--time 6', '--time 3')} --workload register`)
+  expect(await typed('verify')).toEqual(said(1, new RegExp(`^${termOrWorse}: The stored run still fails\\.$`, 'm')))
+  edit('mjs', "keepsTerm === 'kept' && ", '')
+  expect(await typed('verify --for 10m')).toEqual(
+    said(1, new RegExp(`One pass is no proof.*^fixed: ${termOrWorse}$.*^still failing: ${writes}$`, 'ms')),
+  )
+  const run = join(root, findingNamed(readFindings(root), writes)!.example.run!)
+  expect(readWithoutHistory(run)).toMatchObject({ outcome: { lacksTrail: true }, environment: { keepsCode: true } })
+
+  // A run that has been received is executed only by `replay`.
+  const received = join(root, 'received')
+  fs.cpSync(run, received, { recursive: true })
+  await typed('report received')
+  expect(readWithoutHistory(received).outcome?.lacksTrail).toBe(true)
+  await typed('replay received')
+  await typed(`report ${writes}`)
+  for (const { outcome } of [run, received].map((each) => readWithoutHistory(each)))
+    expect([outcome?.lacksTrail, outcome?.clues?.trail]).toEqual([undefined, expect.anything()])
 })
 
 test('a definition that no longer checks the rule is no fix', slow, async () => {

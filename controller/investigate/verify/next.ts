@@ -162,6 +162,12 @@ export function next(evidence: Evidence, leftMs: number): VerifyExperiment | Ans
   return isGone(state) && state.newer.length === 0 && missingNearby(state) <= 0 ? 'fixed' : 'undecided'
 }
 
+/** The stored run of the given reproducer. Real processes cannot repeat it, and get one try of its plan. */
+export function firstRun({ candidates: [given] }: Evidence): Runs {
+  if (given.storedSeed !== undefined) return exactly(given, 'current')
+  return { reason: 'test', code: 'current', reproducer: given.id, runsToEnd: true, times: 1 }
+}
+
 export function stateOf(evidence: Evidence, leftMs = 0): State {
   const comparison = compare(evidence)
   const [best, ...others] = evidence.candidates

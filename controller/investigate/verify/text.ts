@@ -1,6 +1,5 @@
 /** Words the experiments and the answer of a verification, for the terminal and the library. */
 import { dirname } from 'node:path'
-import type { Options } from '../../../cluster/base/settings.ts'
 import { failuresOf, withProblemNamed } from '../../../results/findings/failures.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { count, plural } from '../../../results/format/figures.ts'
@@ -23,6 +22,7 @@ import {
   stateOf,
   type VerifyExperiment,
 } from './next.ts'
+import type { Assignments } from './options.ts'
 import { ignoredError, type Reproducer } from './reproducer.ts'
 import { stallAdvice } from './stall-advice.ts'
 import { tableOf } from './table.ts'
@@ -89,6 +89,15 @@ export function experimentText(experiment: VerifyExperiment): string {
   return texts[experiment.reason]
 }
 
+/** What the first try of the current code has shown. */
+export function firstRunText({ finished, isExact, reason, result }: Made): string {
+  const run = isExact ? 'The stored run' : 'The plan of the stored run'
+  if (result === 'failed') return `${run} still fails.`
+  if (result === 'neither') return `${run} could not show the failure. ${reason}.`
+  const [other] = finished.run.failures
+  return `${run} ${other ? `no longer has this failure, but has ${other.signature}` : 'passes now'}. One pass is no proof.`
+}
+
 /** `passed   12.3 s  3 of 5 passes`. */
 export function tryText(made: Made, standing: State): string {
   const { code, finished, reason, result } = made
@@ -115,7 +124,7 @@ export function passesText(progress: Progress): string {
 }
 
 /** `--set a=1 --set b=2`. */
-export function setFlags(options: Options): string {
+export function setFlags(options: Assignments): string {
   return Object.entries(options)
     .map(([name, value]) => `--set ${quoted(`${name}=${value}`)}`)
     .join(' ')

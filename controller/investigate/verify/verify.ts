@@ -1,14 +1,15 @@
 /** `verify`: one loop that asks `next` for an experiment, announces it, and runs it, until there is an answer. */
+
 import type { Options } from '../../../cluster/base/settings.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import { deepestFirst, isSame } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
-import { runSimulated } from '../../run/simulate/simulate.ts'
+import { playedAgain } from '../../run/simulate/late-trail.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { hasKind, isFailed, isOnlyAside, kindsIn } from '../ledger/comparison.ts'
 import { writeOriginal } from '../shrink/original.ts'
-import { nowOf } from '../try-plans.ts'
+import { nowOf, withTimeLimit } from '../try-plans.ts'
 import { differences, observedBefore } from './changes.ts'
 import { type ExperimentOptions, Experiments, type Made } from './experiments.ts'
 import {
@@ -75,7 +76,7 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
   onBegin?.(experiments.evidence)
   for (const announced = new Set<string>(); ; ) {
     const step = decide()
-    if (typeof step === 'string') return resultOf(experiments, step, trials)
+    if (typeof step === 'string') return resultOf(experiments, step, { ...trials, leftMs: leftMs() })
     const isOver = (): boolean => nameOf(decide()) !== nameOf(step)
     if (!announced.has(nameOf(step))) onExperiment?.(step)
     announced.add(nameOf(step))
@@ -96,7 +97,7 @@ function nameOf(step: VerifyExperiment | Answer): string {
 async function resultOf(
   experiments: Experiments,
   answer: Answer,
-  { root, signal }: VerifyOptions['trials'],
+  { leftMs, root, signal }: VerifyOptions['trials'] & { readonly leftMs: number },
 ): Promise<Verification> {
   const { changes, evidence, given, hasDiverged, made } = experiments
   if (answer === 'fixed') experiments.storeProof()
@@ -104,10 +105,9 @@ async function resultOf(
   const used = experiments.reproducer(state.plan.id)
   const now = made.filter(({ code }) => code === 'current')
   const isOfUsed = ({ isExact, reproducer }: Made): boolean => reproducer === state.plan.id && !isExact
-  const failure = await withDirectory(now.find(isFailed)?.finished, root)
+  const failure = await withDirectory(now.find(isFailed)?.finished, root, withTimeLimit(signal, leftMs))
   if (failure?.run.dir && refutingTry(now)) writeOriginal(failure.run.dir, given.otherPlans?.[0] ?? given.plan)
-  // Only the first real try with a failure has kept its files. Storing a simulated one costs another run, so one try should
-  // serve many failures.
+  // Only the first real try with a failure has kept its files. A simulated one should show many failures.
   const richest = now.toSorted((a, b) => b.finished.run.failures.length - a.finished.run.failures.length)
   const preferred = state.mode === 'sim' ? [...richest.filter(isOfUsed), ...richest] : now
   const others = kindsIn(now, ({ isSymptom, signature }) => !isSymptom && signature !== state.named).flatMap((kind) =>
@@ -153,10 +153,18 @@ function observedOf({ observed }: Made): Made['observed'] {
   return observed
 }
 
-/** A simulated try has no files until it is repeated. */
-async function withDirectory(finished: FinishedRun | undefined, root: string): Promise<FinishedRun | undefined> {
+/** A simulated try has no files yet. The signal ends the second play that gives its trail. */
+async function withDirectory(
+  finished: FinishedRun | undefined,
+  root: string,
+  signal: AbortSignal,
+): Promise<FinishedRun | undefined> {
   if (finished?.run.mode !== 'sim') return finished
   const { plan, run } = finished
-  const { dir } = await storeSimulated(plan, await runSimulated(plan, { takesStacks: true }), { root })
+  const { dir } = await storeSimulated(
+    plan,
+    await playedAgain(plan, finished.firstPlay, { takesStacks: true, signal }),
+    { root },
+  )
   return { ...finished, run: { ...run, dir } }
 }

@@ -40,6 +40,8 @@ export interface FinishedRun {
   readonly functions?: SimulatedRun['functions']
   /** A simulated run that can be stored without another simulation. Only the first failure of a kind has it. */
   readonly recorded?: SimulatedRun
+  /** A failed try of the user's programs. It can be stored too, but without messages and trail. */
+  readonly firstPlay?: SimulatedRun
 }
 
 /** The signatures of the failures that have repeated in a new process. Further ones of these kinds are only counted. */
@@ -78,6 +80,7 @@ export async function simulate(
     ...(unrepeatedFailure && { unrepeatedFailure }),
     ...(functions && { functions }),
     ...(isRecorded && { recorded: run }),
+    ...(isTry && run.logs && { firstPlay: run }),
   }
 }
 

@@ -17,8 +17,10 @@ import { partsOf } from '../../planning/inputs/parts.ts'
 import { createDirectory, createHistory, type DirectoryOptions } from '../directory.ts'
 import { describeEnvironment } from '../environment.ts'
 import { revisionOf } from '../revision.ts'
+import { needsStacks } from './isolated.ts'
 import { archiveOfLoaded, isMovable } from './kept-code/archive.ts'
 import { keep } from './kept-code/cache.ts'
+import { allowLateTrail } from './late-trail.ts'
 import type { OldCode } from './old-code.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 
@@ -60,7 +62,9 @@ export async function storeSimulated(
   for (const event of run.events) events.add(event)
   events.close()
   stored.writeEvidence(run.evidence)
-  stored.writeOutcome(run.outcome)
+  const lacksTrail = run.isUnrepeated && needsStacks(run.outcome)
+  stored.writeOutcome({ ...run.outcome, ...(lacksTrail && { lacksTrail }) })
+  if (lacksTrail) allowLateTrail(stored.dir)
   const { messages = [], outcome } = run.messages ? run : await recordedAgain(plan, run)
   if (outcome !== run.outcome) stored.writeOutcome(outcome)
   if (messages.length > 0) stored.writeMessages(messages)

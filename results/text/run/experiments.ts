@@ -23,7 +23,9 @@ export function reproducerLines(facts: ReproducerFacts | undefined): string[] {
   if (facts === undefined) return []
   const { branch, hits, keepsSeed, tries, experiments } = facts
   return [
-    ...(tries > 0 ? [`This plan failed in ${hits} of ${plural(tries, 'try', 'tries')}${keepsSeed ? '' : ' with new seeds'}.`] : []),
+    ...(tries > 0
+      ? [`This plan failed in ${hits} of ${plural(tries, 'try', 'tries')}${keepsSeed ? '' : ' with new seeds'}.`]
+      : []),
     ...(branch
       ? [
           `With the start of this run kept, it failed in ${branch.rate.hits} of ${plural(branch.rate.tries, 'try', 'tries')}.`,

@@ -13,7 +13,19 @@ const cacheBytes = 200_000_000
 
 /** Returns the hash of the archive, or `undefined` if this user has no cache that can be written. */
 export function keep(archive: Archive, mostBytes = cacheBytes): string | undefined {
-  const bytes = packed(archive)
+  return keepBytes(packed(archive), mostBytes)
+}
+
+/** Remembers a fact about a run where its sender cannot have written it. */
+export function note(fact: string): void {
+  keepBytes(Buffer.from(fact), cacheBytes)
+}
+
+export function isNoted(fact: string): boolean {
+  return isKept(hashOf(Buffer.from(fact)))
+}
+
+function keepBytes(bytes: Uint8Array, mostBytes: number): string | undefined {
   const hash = hashOf(bytes)
   try {
     fs.mkdirSync(directory(), { recursive: true, mode: 0o700 })

@@ -1,0 +1,99 @@
+/** `faultline verify` without a name: repeats the stored run of each open finding, and then proves those that pass. */
+import { rmSync } from 'node:fs'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import { findingNamed } from '../../../results/findings/causes.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
+import { byImportance, statusOf } from '../../../results/findings/findings.ts'
+import { issueOf } from '../../../results/findings/known-issues.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { plural } from '../../../results/format/figures.ts'
+import { visible } from '../../../results/format/html.ts'
+import { DamagedRunError } from '../../../results/store/load.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
+import { type ExperimentOptions, Experiments } from '../../investigate/verify/experiments.ts'
+import { firstRun } from '../../investigate/verify/next.ts'
+import { reproducerGiven } from '../../investigate/verify/reproducer.ts'
+import { storeRates } from '../../investigate/verify/stored-rates.ts'
+import { firstRunText } from '../../investigate/verify/text.ts'
+import type { Answer } from '../../investigate/verify/verify.ts'
+import { showProgress } from '../../terminal/display.ts'
+import { storeAnswer } from '../store-findings.ts'
+
+interface AllOptions extends Pick<ExperimentOptions, 'set' | 'trials'> {
+  readonly leftMs: () => number
+  /** Verifies one finding in this share of the remaining time. */
+  readonly prove: (name: string, share: number) => Promise<Answer>
+}
+
+/** Returns the answer for each finding. Throws a `UsageError` if the directory has no findings at all. */
+export async function verifyAll(options: AllOptions): Promise<Map<string, Answer>> {
+  const { leftMs, prove, trials } = options
+  const open = openFindings(trials.root)
+  const answers = new Map<string, Answer>()
+  const passing: string[] = []
+  for (const { signature } of open) {
+    const progress = showProgress(() => `repeating the stored run of ${signature}`, progressMs)
+    const { answer, text } = await repeatOnce(signature, options).finally(progress.stop)
+    console.log(visible(`${signature}: ${text}`))
+    answers.set(signature, answer ?? 'undecided')
+    if (answer === undefined) passing.push(signature)
+  }
+  storeRates(trials.root)
+  for (const [at, name] of passing.entries()) {
+    if (trials.signal.aborted || leftMs() <= 0) break
+    console.log()
+    answers.set(name, await prove(name, 1 / (passing.length - at)))
+  }
+  // The tries of a proof may have shown a further bug, or one that an earlier proof has missed.
+  const before = (finding: Finding): string => findingNamed(open, finding.signature)?.signature ?? finding.signature
+  for (const finding of readFindings(trials.root).filter(isOpen)) {
+    const sightings = findingNamed(open, finding.signature)?.sightings ?? []
+    if (finding.sightings.length > sightings.length) answers.set(before(finding), 'still failing')
+  }
+  return answers
+}
+
+const progressMs = 20_000
+
+function openFindings(root: string): Finding[] {
+  const all = readFindings(root)
+  if (all.length === 0)
+    throw new UsageError({
+      given: `verify without a name, and no finding in ${root}`,
+      expected: 'the findings of a campaign, or the name of a run or a saved reproducer',
+      type: 'npx faultline verify latest',
+    })
+  const open = all.filter(isOpen).sort(byImportance)
+  const others = all.filter((finding) => statusOf(finding) !== 'gone').length - open.length
+  if (others > 0) console.log(`Leaving out ${plural(others, 'finding')} with a known issue or a failed setup.`)
+  console.log(
+    open.length === 0 ? 'No finding is open.' : `Repeating the runs of ${plural(open.length, 'open finding')}.`,
+  )
+  return open
+}
+
+function isOpen(finding: Finding): boolean {
+  return statusOf(finding) !== 'gone' && issueOf(finding) === undefined && outcomes[finding.outcome].exitCode === 1
+}
+
+/** Without an answer, the finding needs a proof. */
+async function repeatOnce(name: string, options: AllOptions): Promise<{ answer?: Answer; text: string }> {
+  const { root } = options.trials
+  try {
+    const reproducer = reproducerGiven(root, name)
+    const experiments = new Experiments(reproducer, options)
+    experiments.readCode()
+    await experiments.run(firstRun(experiments.evidence), { forMs: options.leftMs(), isOver: () => true })
+    const [made] = experiments.made
+    if (made === undefined) return { answer: 'undecided', text: 'No try ended in time.' }
+    const { dir } = made.finished.run
+    if (dir !== undefined) rmSync(dir, { recursive: true, force: true })
+    if (made.result !== 'failed') return { text: firstRunText(made) }
+    storeAnswer(root, [reproducer], { answer: 'still failing', changes: experiments.changes })
+    return { answer: 'still failing', text: firstRunText(made) }
+  } catch (error) {
+    // Each finding may have another definition, with other options.
+    if (!(error instanceof UsageError || error instanceof DamagedRunError)) throw error
+    return { answer: 'undecided', text: `It cannot run: ${error.message}` }
+  }
+}
