@@ -51,6 +51,9 @@ export interface Tally {
   /** The time of all tries, and that of their main phases. */
   readonly seconds: number
   readonly mainMs: number
+  /** The time that they took on this machine, and their operations that succeeded. */
+  readonly spentMs: number
+  readonly oks: number
   readonly last?: FinishedRun
   /** Of the hits that can be the reproducer, the one that shows the finding best. Its files exist until `finish`. */
   readonly best?: FinishedRun | undefined
@@ -67,6 +70,8 @@ export const untried: Tally = {
   passes: 0,
   seconds: 0,
   mainMs: 0,
+  spentMs: 0,
+  oks: 0,
 }
 
 export interface Measured {
@@ -210,7 +215,7 @@ export class Attempts {
         hurry: this.#hurry,
         onTry: (finished, isHit) => {
           this.hits += Number(isHit)
-          counting.tally = this.#counted(counting.tally, finished)
+          counting.tally = this.#counted(counting.tally, finished, this.nowMs - startMs)
         },
       },
     )
@@ -257,7 +262,7 @@ export class Attempts {
     return endingAt(this.sought.failure, plan)
   }
 
-  #counted(tally: Tally, finished: FinishedRun): Tally {
+  #counted(tally: Tally, finished: FinishedRun, spentMs: number): Tally {
     const { plan, run, mainMs = plan.durationMs } = finished
     const isHit = showing(this.sought.finding)(finished)
     const isReproduction = reproducing(this.sought)(finished)
@@ -283,6 +288,8 @@ export class Attempts {
       passes: tally.passes + Number(run.outcome === 'valid'),
       seconds: tally.seconds + run.seconds,
       mainMs: tally.mainMs + mainMs,
+      spentMs: tally.spentMs + spentMs,
+      oks: tally.oks + finished.outcome.counts.ok,
       last: finished,
       best: isReproduction && this.#isBetter(finished, tally.best) ? finished : tally.best,
     }

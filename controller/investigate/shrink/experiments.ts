@@ -16,6 +16,8 @@ import { canRun, changed, type Loop, withoutFaults, withScenarios } from './loop
 const mostTries = 12
 /** So many failures answer a simulated experiment. */
 const enoughHits = 4
+/** So do passes that the rate of the reproducer makes this unlikely: six after 10 of 10. */
+const enoughChance = 0.0002
 
 export interface Experiments {
   readonly experiments: readonly Experiment[]
@@ -42,7 +44,10 @@ export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts):
       if (each.variation.type === 'no-faults' && all.some(showsNeed)) continue
       await attempts.addSideBySide(
         each,
-        ({ hits, tries }, running) => hits >= enoughHits || tries + running >= mostTries,
+        ({ hits, passes, tries }, running) =>
+          hits >= enoughHits ||
+          tries + running >= mostTries ||
+          (hits === 0 && chanceOfPasses(passes, rate) < enoughChance),
       )
     }
   } else {

@@ -40,14 +40,14 @@ function changing(trials: Trials, change: (finished: FinishedRun) => FinishedRun
 
 test.each<[string, (plan: Plan) => boolean, object]>([
   [
-    'everything, if the system always fails',
+    'all but the 100 operations for a valid pass, if the system always fails',
     () => true,
-    { faults: [], clients: 1, durationMs: 500, system: { nodes: 3 }, workload: { options: { keys: 1, rate: 1 } } },
+    { faults: [], clients: 10, durationMs: 500, system: { nodes: 3 }, workload: { options: { keys: 1, rate: 20 } } },
   ],
   [
     'all faults but the one that matters, which becomes short and early',
     (tried) => has(tried, 'kill'),
-    { faults: [{ fault: 'kill', forMs: 100 }], clients: 1, system: { nodes: 3 } },
+    { faults: [{ fault: 'kill', forMs: 100 }], clients: 2, system: { nodes: 3 } },
   ],
   [
     'all faults but two that only fail together',
@@ -64,6 +64,15 @@ test.each<[string, (plan: Plan) => boolean, object]>([
   const { hit, rate } = await shrink({ plan }, stuck, { forMs, trials: stuckIf(isStuck) })
   expect(hit?.plan).toMatchObject(smallest)
   expect(rate).toEqual({ hits: 10, tries: 10 })
+})
+
+test('a failure that ends its run gets the lightest load, and a main phase that is long enough for a valid pass', async () => {
+  const trials = changing(
+    stuckIf(() => true),
+    (finished) => ({ ...finished, mainMs: 100 }),
+  )
+  const { hit } = await shrink({ plan }, stuck, { forMs, trials })
+  expect(hit?.plan).toMatchObject({ clients: 1, durationMs: 20_000, workload: { options: { keys: 1, rate: 5 } } })
 })
 
 test('a plan with the cause of a stale read is not replaced by one with only its symptom', async () => {
@@ -245,16 +254,16 @@ test.each<[string, (plan: Plan) => OutcomeName, object[]]>([
     'a kill',
     (tried) => (has(tried, 'kill') ? 'stuck' : 'valid'),
     [
-      { type: 'instead', fault: 'kill', replacement: 'pause', hits: 0, tries: 12, isNeeded: true },
-      { type: 'no-faults', hits: 0, tries: 12, isNeeded: true },
+      { type: 'instead', fault: 'kill', replacement: 'pause', hits: 0, tries: 6, isNeeded: true },
+      { type: 'no-faults', hits: 0, tries: 6, isNeeded: true },
     ],
   ],
   [
     'a kill and a partition',
     (tried) => (has(tried, 'kill') && has(tried, 'partition') ? 'stuck' : 'valid'),
     [
-      { type: 'instead', fault: 'kill', replacement: 'pause', hits: 0, tries: 12, isNeeded: true },
-      { type: 'without', fault: 'partition', hits: 0, tries: 12, isNeeded: true },
+      { type: 'instead', fault: 'kill', replacement: 'pause', hits: 0, tries: 6, isNeeded: true },
+      { type: 'without', fault: 'partition', hits: 0, tries: 6, isNeeded: true },
     ],
   ],
   ['a partition, if the tries without one are vacuous', (tried) => (has(tried, 'partition') ? 'stuck' : 'vacuous'), []],

@@ -83,12 +83,12 @@ const phases = {
 
 /** The shares of the time after which the first phase ends: with a loop that fails slowly, and without any. */
 const locateShares = { sim: { better: 0.2, any: 0.35 }, real: { better: 0.4, any: 0.75 } }
-/** The share of the time that is set aside for real experiments at most, and for the last phases of a simulation at least. */
-const lateShares = { experiments: 0.25, simulated: 0.3 }
+/** The share of the time that is set aside for real experiments at most, and for the rate and the branch of a rare simulation at least. */
+const lateShares = { experiments: 0.25, rare: 0.3 }
 /** The time for the fine passes. */
 const fine = { share: 0.05, leastMs: 5_000 }
 /** A slow simulation sets aside the time of so many tries, because a proof needs a rate more than a smaller plan. */
-const lateTries = { frequent: 12, rare: 30 }
+const lateTries = { frequent: 16, rare: 30 }
 /** The share of the remaining time after which a low rate leads to a branch. */
 const firstRateShare = 0.4
 /** A simulated plan gets a branch if its proof would need more passes. */
@@ -224,11 +224,13 @@ function countableTries({ loop, tally }: Measured, attempts: Attempts): Counting
   return { loop, tally: { ...tally, hits: tally.hits - 1, tries: tally.tries - 1, all, seconds } }
 }
 
-/** The share of the time that the rate and a few passes of experiments will take. */
+/** The share of the time that the rate will take, with a few real experiments. Simulated ones get what reducing has left. */
 function lateShare({ loop, tally }: Measured, attempts: Attempts, forMs: number): number {
   if (attempts.mode === 'sim') {
-    const tries = isRare(tally) ? lateTries.rare : lateTries.frequent
-    return Math.max(lateShares.simulated, (Math.ceil(tries / attempts.jobs(loop)) * attempts.passMs(loop)) / forMs)
+    const shareOf = (tries: number, ms: number): number => (Math.ceil(tries / attempts.jobs(loop)) * ms) / forMs
+    if (isRare(tally)) return Math.max(lateShares.rare, shareOf(lateTries.rare, attempts.passMs(loop)))
+    // Most tries end at their failure, but the last one begins only if it has the time to pass.
+    return shareOf(lateTries.frequent, tally.spentMs / tally.tries) + shareOf(1, attempts.passMs(loop))
   }
   const experimentsMs = (attempts.jobs(loop) === 1 ? 3 : 2) * attempts.passMs(loop)
   return attempts.rateMs({ loop, tally }) / forMs + Math.min(lateShares.experiments, experimentsMs / forMs)

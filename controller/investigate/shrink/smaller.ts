@@ -19,6 +19,20 @@ import {
 /** Lists the loops that are smaller in one respect, the smallest first. */
 export type Pass = (loop: Loop) => readonly Loop[]
 
+/**
+ * Leaves out at once what most failures do not need: liveness checks, the sweep, the calm before each scenario, and bursts
+ * of writes. All later tries are then shorter.
+ */
+export function withoutFiller(loop: Loop): Loop[] {
+  const { sweep: _sweep, ...plan } = withoutLivenessChecks(loop).plan
+  if (plan.scenarios === undefined || plan.scenarios.healthyWrites === 1) return []
+  const { calmMs: _calmMs, ...scenarios } = plan.scenarios
+  const brief = { ...loop, plan: { ...plan, scenarios: { ...scenarios, healthyWrites: 1 } } }
+  const single = (step: Step): Step => (step.step === 'write' ? { ...step, count: 1 } : step)
+  const list = scenarios.list.map((scenario) => ({ ...scenario, steps: scenario.steps.map(single) }))
+  return [withScenarios(brief, list), brief]
+}
+
 /** The faults come first, as they matter most to a reader, and real processes rarely leave time for all passes. */
 export const mainPasses: readonly Pass[] = [
   (loop) => fewer(loop.plan.scenarios?.list ?? []).map((list) => withScenarios(loop, list)),
