@@ -45,7 +45,8 @@ test('a leader without heartbeats gives a hint', { tags: ['long'] }, async () =>
 test('watching for stalls changes no byte of a run without one', { tags: ['slow'] }, async () => {
   const [plan] = plansOf('kv.yaml --nodes 3 --faults partition --time 6 --seed v3-2')
   const digestOf = async (ignoresStalls: boolean) =>
-    (await runSimulated(plan!, { repeats: 'never', isDiscarded: true, ignoresStalls })).digest
+    (await runSimulated(plan!, { repeats: 'never', isDiscarded: true, ending: { checksStalls: !ignoresStalls } }))
+      .digest
   expect(await digestOf(false)).toBe(await digestOf(true))
 })
 

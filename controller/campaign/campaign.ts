@@ -15,6 +15,7 @@ import { type CampaignRun, idOf, isPlanned } from '../../results/findings/findin
 import { isExplained } from '../../results/findings/known-issues.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { cluesOf, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
+import { failureNamed } from '../../results/findings/signatures.ts'
 import { count, plural } from '../../results/format/figures.ts'
 import { visible } from '../../results/format/html.ts'
 import { SiteWriter } from '../../results/html/campaign/write.ts'
@@ -26,8 +27,10 @@ import { longestTimerMs, nowOf, withTimeLimit } from '../investigate/try-plans.t
 import { NotSimulated } from '../planning/inputs/parts.ts'
 import { type DoRuns, doRuns, doRunsHere } from '../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
-import type { PlannedRuns } from '../run/parallel/planned-run.ts'
+import type { PlannedRun, PlannedRuns } from '../run/parallel/planned-run.ts'
 import { clustersAtOnce } from '../run/parallel/real-runs.ts'
+import type { Ending } from '../run/session/end-policy.ts'
+import { stallCpuMs } from '../run/simulate/costly-stall.ts'
 import { isIsolated } from '../run/simulate/simulate.ts'
 import { withRemedy } from '../run/simulate/trial.ts'
 import { annotate, isOnGitHub, showProgress } from '../terminal/display.ts'
@@ -166,8 +169,10 @@ export class Campaign {
     if (!round.isFirst) startTimer()
     else if (mode === 'sim') startTimer(firstRunMs)
     const longRuns = new LongRuns()
+    /** The simulated runs that have failed, and have not ended yet. */
+    const failing = new Set<string>()
     const state = (): string =>
-      `${plural(this.results.finished, 'run')}, ${count(this.#failed)} failed${longRuns.progressText()}`
+      `${plural(this.results.finished, 'run')}, ${count(this.#failed + failing.size)} failed${longRuns.progressText()}`
     const progress = mode === 'sim' ? showProgress(state) : undefined
     const print = progress?.print ?? console.log
     let pending = this.#queue.pending(budget)
@@ -189,18 +194,13 @@ export class Campaign {
           const next = mayBegin ? this.results.next() : undefined
           if (next && mode === 'sim' && !this.#options.doRuns) longRuns.update(next, 0)
           if (round.isFirst && given === 1 && mode === 'real') firstId = next?.id
-          const faultsEndMs =
-            next && next.id !== firstId && mayBeCut(next.plan) ? budget.faultsEndMs(pending) : undefined
-          // The user waits for the first failure. Later runs go on, because a frequent bug would hide all others.
-          const endsAtFailure =
-            next && !this.#hasFoundBug && (mode === 'sim' || (budget.cutsRuns && mayBeCut(next.plan)))
-          return (
-            next && {
-              ...round.waits.limited(next),
-              ...(faultsEndMs !== undefined && { faultsEndMs }),
-              ...(endsAtFailure && { endsAtFailure }),
-            }
-          )
+          if (next === undefined) return undefined
+          const afterMs = next.id !== firstId && mayBeCut(next.plan) ? budget.faultsEndMs(pending) : undefined
+          return round.waits.limited({ ...next, ending: { ...this.#endingOf(next, budget), afterMs } })
+        },
+        onFailure: (run, text) => {
+          if (failing.size === 0 && !this.#hasFoundBug) print(`${idOf(run)} ${text}`)
+          failing.add(run.id)
         },
         isAnswered: () => isOver,
         isTimeOver: () => signal.aborted || (ended > 0 && !hasTime()),
@@ -208,6 +208,7 @@ export class Campaign {
         onCutShort: (finished) => (mode === 'real' ? this.#addOpenWait(finished) : longRuns.cutShort(finished)),
         onFinished: async (finished) => {
           longRuns.end(finished.run.id)
+          failing.delete(finished.run.id)
           // With workers, this machine may be unable to start the nodes.
           const mayTest = mode === 'sim' || this.#options.doRuns === undefined
           if (
@@ -255,6 +256,26 @@ export class Campaign {
       clearTimeout(timer)
       progress?.stop()
     }
+  }
+
+  /**
+   * The user waits for the first failure. Later runs go on after theirs, because a frequent bug would hide all others. A
+   * simulation ends early only if any failure ends the campaign, which one with a known issue does not.
+   */
+  #endingOf({ mode, plan }: PlannedRun, budget: Budget): Ending {
+    const { doRuns: workers, issues, keepGoing = true, modes } = this.#options
+    if (this.#hasFoundBug) return {}
+    if (mode === 'real') return budget.cutsRuns && mayBeCut(plan) ? { atFailure: 'heal' } : {}
+    if (workers || !isIsolated(plan.system.name)) return {}
+    // A nightly campaign runs unattended, and spares its runs the monitor.
+    if (modes.includes('real')) return { stallCpuMs }
+    const { earlier, label } = this.results
+    const withIssues = [
+      ...(issues?.keys() ?? []),
+      ...earlier.flatMap(({ issue, signature }) => (issue ? signature : [])),
+    ]
+    const hasKnownIssues = withIssues.some((signature) => failureNamed({ signature }).system === label)
+    return { atFailure: keepGoing || hasKnownIssues ? 'note' : 'heal', stallCpuMs }
   }
 
   /** A run without a verdict does not count, but a pass must not hide that its cluster seemed to be stuck. */

@@ -49,16 +49,21 @@ function optionsOf(quirk: string) {
   return { system, seed: 'v2-plain-1', isSimulated: true, faults: [], durationMs: 1000, systemOptions: { quirk } }
 }
 
-test('a campaign stores no finding for a refusal that counts as a success', { tags: ['slow'] }, async () => {
-  const log = vi.spyOn(console, 'log').mockReturnValue()
-  onTestFinished(() => log.mockRestore())
-  const { signal } = new AbortController()
-  const campaign = new Campaign({ dir: root, root, signal, system, bug: undefined, jobs: 1, modes: ['sim'] })
-  await campaign.run(simulatedRuns(optionsOf('refuses'), 5))
-  expect([campaign.end(), readFindings(root)]).toEqual([3, []])
-  expect(log.mock.calls.join()).toContain('ok: { success: true }')
-  expect(readFileSync(join(root, 'summary.md'), 'utf8')).toContain('seems to misread a response')
-})
+test.for([true, false])(
+  'a campaign stores no finding for a refusal that counts as a success (keepGoing: %s)',
+  { tags: ['slow'] },
+  async (keepGoing) => {
+    const dir = mkdtempSync(join(root, 'campaign-'))
+    const log = vi.spyOn(console, 'log').mockReturnValue()
+    onTestFinished(() => log.mockRestore())
+    const { signal } = new AbortController()
+    const campaign = new Campaign({ dir, root, keepGoing, signal, system, bug: undefined, jobs: 1, modes: ['sim'] })
+    await campaign.run(simulatedRuns(optionsOf('refuses'), 5))
+    expect([campaign.end(), readFindings(root)]).toEqual([3, []])
+    expect(log.mock.calls.join()).toContain('ok: { success: true }')
+    expect(readFileSync(join(dir, 'summary.md'), 'utf8')).toContain('seems to misread a response')
+  },
+)
 
 test('a store that drops writes keeps its anomaly, and the test changes no run', { tags: ['slow'] }, async () => {
   const plan = planOf(optionsOf('drops'))

@@ -37,10 +37,10 @@ test('a store that promises progress gets the whole bound until one run has used
   const waits = new MajorityWaits(600_000)
   const run = planned(raft, 'a')
   expect(waits.learn(finished(run, 'valid', 2, 'n2'))).toBe(0)
-  expect(waits.limited(run).majorityWaitMs).toBeUndefined()
+  expect(waits.limited(run).ending?.majorityMs).toBeUndefined()
   expect(waits.learn(finished(run, 'illegal', 120))).toBe(120_000)
-  expect(waits.limited(run).majorityWaitMs).toBe(16_000)
-  expect(waits.limited(planned(raft, 'b', 'sim')).majorityWaitMs).toBeUndefined()
+  expect(waits.limited(run).ending?.majorityMs).toBe(16_000)
+  expect(waits.limited(planned(raft, 'b', 'sim')).ending?.majorityMs).toBeUndefined()
 })
 
 test.each([
@@ -49,11 +49,11 @@ test.each([
 ])('another system that %s gets one long wait', (_name, servedBy, laterMs) => {
   const waits = new MajorityWaits(240_000)
   const [first, second] = [planned(other, 'a'), planned(other, 'b')]
-  expect([first, second].map((run) => waits.limited(run).majorityWaitMs)).toEqual([60_000, undefined])
+  expect([first, second].map((run) => waits.limited(run).ending?.majorityMs)).toEqual([60_000, undefined])
   waits.learn(finished(second, 'valid', 8))
-  expect(waits.limited(second).majorityWaitMs).toBeUndefined()
+  expect(waits.limited(second).ending?.majorityMs).toBeUndefined()
   waits.learn(finished(first, 'valid', servedBy ? 30 : 60, servedBy))
-  expect(waits.limited(second).majorityWaitMs).toBe(laterMs)
+  expect(waits.limited(second).ending?.majorityMs).toBe(laterMs)
 })
 
 test.each([

@@ -26,8 +26,8 @@ export class MajorityWaits {
 
   /** Virtual time is cheap, and a simulated run must not depend on earlier ones. */
   limited(planned: PlannedRun): PlannedRun {
-    const majorityWaitMs = planned.mode === 'real' ? this.#waitMsFor(planned) : undefined
-    return majorityWaitMs === undefined ? planned : { ...planned, majorityWaitMs }
+    const majorityMs = planned.mode === 'real' ? this.#waitMsFor(planned) : undefined
+    return majorityMs === undefined ? planned : { ...planned, ending: { ...planned.ending, majorityMs } }
   }
 
   /** Returns the time for which the run has waited in vain, which later runs will not need. */

@@ -45,10 +45,10 @@ function trialsOf(modelOf: (plan: Plan) => Model, forMs = 900_000): Trials & { r
   const nowMs = (): number => 1000 * seconds.reduce((sum, each) => sum + each, 0)
   const doRuns: Trials['doRuns'] = async ({ next, onFinished }) => {
     for (let planned = next(); planned !== undefined; planned = next()) {
-      const { hurriedMs, plan: tried } = planned
+      const { ending, plan: tried } = planned
       const result = runModel({
         plan: tried,
-        hurriedMs,
+        ending,
         model: modelOf(tried),
         interruptAtUs: 1000 * (forMs - nowMs()),
       })
@@ -81,11 +81,11 @@ test.for(stalls)('the fix of %s is proved without a wait for the whole bound', a
 })
 
 test('a hurried try of a store that never serves again waits only once, and has the same failure', () => {
-  const run = (hurriedMs?: number) => {
+  const run = (boundMs?: number) => {
     let isDown = false
     const { outcome, seconds } = runModel({
       plan: { faults: plan.faults, durationMs: plan.durationMs, hasOpenRecovery: true },
-      hurriedMs,
+      ending: { boundMs },
       model: { instead: () => (isDown ? 'silent' : undefined) },
       onStart: (_system, clock) => clock.after(3_200_000, () => (isDown = true)),
     })

@@ -101,7 +101,7 @@ export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: T
       while (options.skipsLongPlans && plan !== undefined && !fits(plan)) plan = left.next().value
       if (plan === undefined || !fits(plan)) return undefined
       const id = String(++given)
-      return { id, mode, group: whileShrinking, plan, isTry: true, ...(hurry && { hurriedMs: hurry.ms }) }
+      return { id, mode, group: whileShrinking, plan, isTry: true, ...(hurry && { ending: { boundMs: hurry.ms } }) }
     },
     onFinished(ended) {
       const finished = hurry ? withoutHasteFailures(ended, hurry) : ended
@@ -166,17 +166,23 @@ export function runningToEnd(plan: Plan): Plan {
 }
 
 export function withUsualEnd(plan: Plan): Plan {
-  const { endsAtViolation: _violation, endsAtBrokenRule: _rule, hurriesAfterViolation: _hurries, ...usual } = plan
+  const {
+    endsAtViolation: _violation,
+    endsAtBrokenRule: _rule,
+    hurriesAfterViolation: _hurries,
+    endsSoonAfter: _soon,
+    ...usual
+  } = plan
   return usual
 }
 
 /** The same plan, which ends soon after this failure. Only a reproducer of a stall needs to wait one out. */
 export function endingAt(failure: Sought['failure'], plan: Plan): Plan {
-  const isAnomaly = ['read', 'write', 'anomaly'].includes(failure.layer ?? '') && !isStall(failure)
+  const isPrompt = ['read', 'write', 'anomaly', 'crash', 'rule'].includes(failure.layer ?? '') && !isStall(failure)
   return endingAtViolation({
     ...plan,
     ...(failure.outcome === 'invariant' && { endsAtBrokenRule: true }),
-    ...(isAnomaly && plan.hasOpenRecovery && { hurriesAfterViolation: true }),
+    ...(isPrompt && { endsSoonAfter: plan.endsSoonAfter ?? 'violation' }),
   })
 }
 

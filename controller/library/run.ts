@@ -20,6 +20,7 @@ import type { PlanUse } from '../planning/inputs/validate.ts'
 import { repeatablePlan } from '../planning/planner/planner.ts'
 import type { DirectoryOptions } from '../run/directory.ts'
 import { type EndedRun, runReal } from '../run/run.ts'
+import { freezingIf } from '../run/session/end-policy.ts'
 import { runSimulated } from '../run/simulate/simulate.ts'
 import { storeSimulated } from '../run/simulate/store-simulated.ts'
 import { type CheckedOptions, checkedOptions, inOptions, type RunOptions } from './options.ts'
@@ -76,7 +77,7 @@ async function runChecked(options: CheckedOptions, terminal?: Terminal): Promise
     isShown: terminal?.showsProgress ?? false,
     keepRunning: terminal?.keepsRunning ?? false,
     isLibrary: terminal === undefined,
-    failFast,
+    ending: freezingIf(failFast),
     mayTouch: yes,
     signal: signal ?? new AbortController().signal,
   })
@@ -102,7 +103,7 @@ async function simulated(
   plan: Plan,
   { failFast, ...place }: DirectoryOptions & { failFast: boolean },
 ): Promise<RunResult> {
-  const ended = await runSimulated(plan, { failFast })
+  const ended = await runSimulated(plan, { ending: freezingIf(failFast) })
   const { dir, text } = await storeSimulated(plan, ended, place)
   return { ...readSummary(dir), outcome: ended.outcome.outcome, dir, text }
 }

@@ -19,7 +19,8 @@ import type { HistorySize } from './history-limits.ts'
 import { Nodes } from './nodes.ts'
 import { type Display, showRun } from './phases.ts'
 import { revisionOf } from './revision.ts'
-import { type Watcher, watcherOf } from './session/watcher.ts'
+import type { Ending } from './session/end-policy.ts'
+import { requireWatcher } from './session/watcher.ts'
 import { auditOf, RunWire, unrecordedWarnings } from './wire.ts'
 
 export interface RunOptions extends DirectoryOptions {
@@ -31,17 +32,10 @@ export interface RunOptions extends DirectoryOptions {
   readonly isShown?: boolean
   /** Keep the cluster running after the run, until `stop` of the result is called. */
   readonly keepRunning?: boolean
-  /** Freeze the nodes and end the run as soon as the history is illegal. The cluster is then stopped in any case. */
-  readonly failFast?: boolean
+  /** A cluster that this has frozen is stopped in any case. */
+  readonly ending?: Ending | undefined
   /** The user agrees that the tester breaks a cluster that it has not started. Otherwise it asks. */
   readonly mayTouch?: boolean
-  /** See `TimeLimitsOptions`. */
-  readonly majorityWaitMs?: number | undefined
-  readonly hurriedMs?: number | undefined
-  /** The main phase and the sweep end this long after the run has begun, so that it fits into its campaign. Default: as planned. */
-  readonly faultsEndMs?: number | undefined
-  /** Runs the plan as if it had `endsAtViolation` and `hurriesAfterViolation`. Default: false. */
-  readonly endsAtFailure?: boolean | undefined
   /** Default: those of `history-limits.ts`. */
   readonly limits?: HistorySize
   /** Ends the run early. The history up to then is still checked. */
@@ -59,8 +53,6 @@ export interface PreparedRun {
   readonly traffic: RunWire
   /** Present if the messages are audited. */
   readonly audit: MessageAudit | undefined
-  /** Present with `failFast`. */
-  readonly watcher: Watcher | undefined
   readonly display: Display | undefined
   /** Releases the lock on the directory, which shows other processes that the run is in progress. */
   readonly unlock: (() => void) | undefined
@@ -72,7 +64,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
   const plan = { ...given, system: { ...given.system, options: storedOptions(given.system.options) } }
   const parts = options.parts ?? partsOf(plan)
   const { system: kind, workload } = parts
-  const watcher = options.failFast ? watcherOf(workload, plan) : undefined
+  requireWatcher(workload, plan, options.ending)
   const runtime = runtimeOf(plan.system.name, kind, 'real')
   const setup = setupOf(plan, withGuardedResults(workload), parts.faults)
   const systemVersion = asUsage(plan.system.name, () => runtime.prepare?.({ ...plan.system, options: setup.options }))
@@ -106,7 +98,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     traffic.follow(system)
     const display = options.isShown ? showRun(plan, kind) : undefined
     const nodes = new Nodes(system, stored)
-    return { plan, parts, environment, stored, clock, nodes, traffic, audit, watcher, display, unlock }
+    return { plan, parts, environment, stored, clock, nodes, traffic, audit, display, unlock }
   } catch (error) {
     unlock?.()
     throw error

@@ -45,9 +45,8 @@ const openOpsMs = 2000
 
 /** An abort of `failure` ends the run as a failure of the tester. Its reason is the cause. */
 export async function record(run: PreparedRun, options: RunOptions, failure: AbortSignal): Promise<Recording> {
-  const { parts, clock, display } = run
-  const plan = options.endsAtFailure ? { ...run.plan, endsAtViolation: true, hurriesAfterViolation: true } : run.plan
-  const { signal, limits = options.failFast || plan.endsAtViolation ? monitoredLimits : historyLimits } = options
+  const { plan, parts, clock, display } = run
+  const { ending, signal } = options
   const lag = monitorEventLoopDelay({ resolution: lagResolutionMs })
   const recorder = new Recorder(run, (what) => session.fail(what))
   const logs = new LogGrowth(run.nodes.system)
@@ -61,11 +60,9 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     clock,
     kind: parts.system,
     system: run.nodes.system,
-    failFast: run.watcher,
+    ending,
     audit: run.audit,
     comparesReplicas: true,
-    majorityWaitMs: options.majorityWaitMs,
-    hurriedMs: options.hurriedMs,
     onHistory: (event) => {
       recorder.addToHistory(event)
       limitHistory(session, event, recorder.historyBytes, limits)
@@ -84,6 +81,8 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     },
     done: ended.resolve,
   })
+  const { afterMs, at } = session.policy
+  const { limits = at.anomaly === 'ignore' ? historyLimits : monitoredLimits } = options
   let abandon: NodeJS.Timeout | undefined
   const interrupt = (): void => {
     session.interrupt()
@@ -91,8 +90,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
   }
   signal.addEventListener('abort', interrupt)
   failure.addEventListener('abort', () => session.fail(failure.reason))
-  const { faultsEndMs } = options
-  const windDown = faultsEndMs === undefined ? undefined : setTimeout(() => session.windDown(), faultsEndMs)
+  const windDown = afterMs === undefined ? undefined : setTimeout(() => session.windDown(), afterMs)
   lag.enable()
   try {
     session.start()

@@ -4,7 +4,20 @@ import { type Absence, type Exemption, isFailover, type Majority } from '../plan
 import type { Plan } from '../plan/plan.ts'
 import { failoverBoundMs, stallMs } from './bound.ts'
 
-export interface TimeLimitsOptions {
+/** The waits that the caller of a run has changed. */
+export interface Waits {
+  /**
+   * How long a campaign on real processes lets this run wait for a majority, from what earlier runs have measured. With 0,
+   * no minority is taken away. Default: the run decides.
+   */
+  readonly majorityMs?: number | undefined
+  /** Replaces the whole bound, in a try of a known stall. A slow failover lengthens it. */
+  readonly boundMs?: number | undefined
+  /** Whether a stall gets a liveness check. Runs of versions up to 0.3.0 repeat exactly only without one. Default: true. */
+  readonly checksStalls?: boolean | undefined
+}
+
+export interface TimeLimitsOptions extends Waits {
   readonly plan: Pick<Plan, 'recoveryMs' | 'hasOpenRecovery' | 'scenarios'>
   /** The time that the nodes needed to start and to serve their first requests. */
   readonly startMs: number
@@ -13,13 +26,6 @@ export interface TimeLimitsOptions {
   readonly isSimulated: boolean
   /** The promise that members catch up on an idle cluster. If it is neither made nor denied, a lag is worth a hint. */
   readonly catchesUpIdle: boolean | undefined
-  /**
-   * How long a campaign on real processes lets this run wait for a majority, from what earlier runs have measured. With 0,
-   * no minority is taken away. Default: the run decides.
-   */
-  readonly majorityWaitMs?: number | undefined
-  /** The run is a try of a known stall. This wait replaces the whole bound. A slow failover lengthens it. */
-  readonly hurriedMs?: number | undefined
   /** For how much longer TCP may be silent on healed links. */
   backoffMs(): number
 }
@@ -84,7 +90,11 @@ export class TimeLimits {
 
   /** Whether the campaign expects no failover any more. */
   get hasGivenUp(): boolean {
-    return this.#options.majorityWaitMs === 0
+    return this.#options.majorityMs === 0
+  }
+
+  get checksStalls(): boolean {
+    return this.#options.checksStalls !== false && !this.hasGivenUp
   }
 
   /** Whether a failed wait may be only a slow one. */
@@ -94,18 +104,18 @@ export class TimeLimits {
 
   /** Present if the waits for a majority end before the bound. */
   get exemption(): Exemption | undefined {
-    const { majorityWaitMs = Infinity } = this.#options
+    const { majorityMs = Infinity } = this.#options
     if (this.#failure) return { text: `the wait was cut short, as ${this.#failure}` }
-    return majorityWaitMs < this.#boundMs
+    return majorityMs < this.#boundMs
       ? { text: 'an earlier run of the campaign has waited for the whole bound' }
       : undefined
   }
 
   /** A wait that cannot fail the run is short, unless it is cheap or the campaign asks for it. */
   majorityMs({ isCalm }: Majority, { isExempt }: { readonly isExempt: boolean }): number {
-    const { backoffMs, isSimulated, majorityWaitMs } = this.#options
-    const isLong = !this.#failure && (!isExempt || (isCalm && (isSimulated || majorityWaitMs !== undefined)))
-    return Math.min(isLong ? this.#boundMs : this.stallMs, majorityWaitMs ?? Infinity) + (isExempt ? 0 : backoffMs())
+    const { backoffMs, isSimulated, majorityMs } = this.#options
+    const isLong = !this.#failure && (!isExempt || (isCalm && (isSimulated || majorityMs !== undefined)))
+    return Math.min(isLong ? this.#boundMs : this.stallMs, majorityMs ?? Infinity) + (isExempt ? 0 : backoffMs())
   }
 
   /** How long a cluster without faults may serve no request. */
@@ -148,8 +158,8 @@ export class TimeLimits {
 
   /** A system that has recovered gets its full time again. */
   sawRecovery({ hasFailed }: { readonly hasFailed: boolean }): void {
-    const { majorityWaitMs = Infinity } = this.#options
-    this.#isStuck = hasFailed && (this.#waitedMs !== undefined || majorityWaitMs < this.#boundMs)
+    const { majorityMs = Infinity } = this.#options
+    this.#isStuck = hasFailed && (this.#waitedMs !== undefined || majorityMs < this.#boundMs)
     this.#waitedMs = undefined
   }
 
@@ -167,8 +177,8 @@ export class TimeLimits {
   }
 
   get #boundMs(): number {
-    const { hurriedMs = Infinity } = this.#options
-    return Math.min(this.#wholeBoundMs, 1000 * Math.ceil(Math.max(hurriedMs, this.stallMs) / 1000))
+    const { boundMs = Infinity } = this.#options
+    return Math.min(this.#wholeBoundMs, 1000 * Math.ceil(Math.max(boundMs, this.stallMs) / 1000))
   }
 
   get #wholeBoundMs(): number {

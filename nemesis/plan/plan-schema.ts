@@ -168,6 +168,7 @@ const plan = object({
   inline: v.optional(v.array(oneOf(['system', 'workload', 'faults']))),
   sweep: v.optional(v.boolean()),
   endsAtViolation: v.optional(v.boolean()),
+  endsSoonAfter: v.optional(v.picklist(['violation', 'any-failure'])),
   endsAtBrokenRule: v.optional(v.boolean()),
   hurriesAfterViolation: v.optional(v.boolean()),
   hurriesAfterCrash: v.optional(v.boolean()),

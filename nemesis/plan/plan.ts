@@ -126,6 +126,11 @@ export interface Plan {
    */
   readonly hurriesAfterViolation?: boolean
   /**
+   * As `endsAtViolation` with `hurriesAfterViolation`, and the open ops time out at once. With `any-failure`, a broken rule
+   * also ends the main phase, after a few failovers. A simulation without a failure keeps its fingerprint.
+   */
+  readonly endsSoonAfter?: 'violation' | 'any-failure'
+  /**
    * Rotates the list of nodes by this offset before faults choose their targets. If it is present, each try of a reproducer
    * gets a random offset, so the faults do not always hit the same node. Default: no rotation.
    */

@@ -27,6 +27,8 @@ export interface FindingRow extends Sighting, RevisionRange, Pick<StoredHeadline
   readonly title?: string
   readonly cause: string
   readonly repeat?: string
+  /** See `Environment`. */
+  readonly wholeRepeat?: string
   /** Directory of the example; absent if it was not stored. */
   readonly dir?: string
   /** The faults that began in the reproducer, and its operations. */
@@ -58,9 +60,15 @@ export function rowOf(finding: Finding, root: string): FindingRow {
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
   const { title, cause, details, problemName } = ownHeadline(finding, root)
-  const { repeat, run, rate, isShrunk } = example
+  const { run, rate, isShrunk } = example
+  const environmentOf = (name: string) => storedRun(join(root, name))?.environment
+  const environment = run === undefined || isShrunk ? undefined : environmentOf(run)
+  const { repeat } = environment?.wholeRepeat ? environment : example
   const size = example.size ?? (run === undefined ? undefined : storedSize(join(root, run)))
-  const repeatOf = (name: string): string[] => [storedRun(join(root, name))?.environment.repeat ?? []].flat()
+  const repeatOf = (name: string): string[] => {
+    const other = environmentOf(name)
+    return other ? [other.wholeRepeat ?? other.repeat] : []
+  }
   const unexplained = issue === undefined ? [] : unexplainedBy(issue, last)
   return {
     signature,
@@ -73,12 +81,13 @@ export function rowOf(finding: Finding, root: string): FindingRow {
     details,
     problemName,
     ...(repeat === undefined ? {} : { repeat }),
+    ...(environment?.wholeRepeat && { wholeRepeat: environment.wholeRepeat }),
     ...(run === undefined ? {} : { dir: join(root, run) }),
     ...(size && { faults: size.faults, operations: size.operations }),
     ...(rate === undefined ? {} : { rate }),
     ...(example.branch && { branchRate: example.branch.rate }),
     ...(isShrunk !== undefined && { isShrunk }),
-    ...(run !== undefined && !isShrunk && storedRun(join(root, run))?.environment.keepsCode && { keepsCode: true }),
+    ...(environment?.keepsCode && { keepsCode: true }),
     ...(confirmation && { confirmation }),
     ...(otherRuns && { otherRuns, otherRepeats: Object.values(otherRuns).flatMap(repeatOf) }),
     ...(issue === undefined ? {} : { issue: issue.name }),

@@ -75,7 +75,8 @@ export class CuedClients implements Cues {
   readonly #idleClients: number[] = []
   readonly #idleConnections = new Map<NodeId, Connection>()
   #writes = 0
-  #open = 0
+  /** Each open op, as the function that lets it time out. */
+  readonly #open = new Set<() => void>()
   /** The keys of the last acknowledged writes, each once and the newest first. */
   #newestKeys: readonly string[] = []
   #isStopped = false
@@ -119,17 +120,23 @@ export class CuedClients implements Cues {
     this.#idleConnections.clear()
   }
 
+  /** Stops, and lets the open ops time out now. */
+  abandon(): void {
+    this.stop()
+    for (const timeOut of this.#open) timeOut()
+  }
+
   /** Stops, and calls `done` as soon as no op is open. */
   finish(done: () => void): void {
     this.stop()
-    if (this.#open === 0) done()
+    if (this.#open.size === 0) done()
     else this.#onIdle = done
   }
 
   #sendAll(node: NodeId, requests: readonly Request[], timeoutMs: number): Cued {
     const { mostOpen, system } = this.#options
     const maySend = !this.#isStopped && servingNodesOf(system).includes(node) && !isEmpty(system.memberState?.(node))
-    const sent = maySend ? requests.slice(0, mostOpen - this.#open) : []
+    const sent = maySend ? requests.slice(0, mostOpen - this.#open.size) : []
     const cued = { sent: sent.length, open: sent.length, ok: 0 }
     for (const request of sent) {
       this.#send(node, request, timeoutMs, (isOk) => {
@@ -145,16 +152,21 @@ export class CuedClients implements Cues {
     const client = this.#idleClients.pop() ?? history.addClient()
     const connection = this.#idleConnections.get(node) ?? system.connect(node)
     this.#idleConnections.delete(node)
-    this.#open++
+    const timeOut = (): void => ended({ type: 'info', error: 'time-out', contact: 'timed-out' })
+    let hasEnded = false
+    this.#open.add(timeOut)
     history.invoke(client, { ...request, node })
     const ended: Parameters<Connection['call']>[2] = (reply, response) => {
+      if (hasEnded) return
+      hasEnded = true
       // After `info`, a late response must not be taken for that to a later op.
       if (reply.type === 'info' || this.#isStopped || this.#idleConnections.has(node)) connection.close()
       else this.#idleConnections.set(node, connection)
       done(reply.type === 'ok')
       history.complete(client, reply, response)
       this.#idleClients.push(client)
-      if (--this.#open === 0) this.#onIdle?.()
+      this.#open.delete(timeOut)
+      if (this.#open.size === 0) this.#onIdle?.()
     }
     connection.call(request, timeoutMs, ended, { isDirect: true })
   }

@@ -51,6 +51,7 @@ import { withChanges } from '../../planning/inputs/read-plan.ts'
 import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import { doRuns } from '../../run/parallel/do-runs.ts'
+import { freezingIf } from '../../run/session/end-policy.ts'
 import { differences, differenceText } from '../../run/simulate/differences.ts'
 import { addTrail } from '../../run/simulate/late-trail.ts'
 import { checkNodeSupport, runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
@@ -236,10 +237,10 @@ async function simulatedAgain(
   more: SimulateOptions = {},
 ): Promise<SimulatedRun> {
   const { cutoff } = environment
-  const options = { repeats: 'never', failFast: environment.hasFailedFast === true, cutoff } as const
-  const ignoresStalls = outcome !== undefined && outcome.examinations === undefined
-  const again = await runSimulated(plan, { ...options, ...more, ignoresStalls })
-  const hasStalled = ignoresStalls && outcome.anomaly?.class === 'no progress'
+  const options = { repeats: 'never', ending: freezingIf(environment.hasFailedFast), cutoff } as const
+  const checksStalls = outcome === undefined || outcome.examinations !== undefined
+  const again = await runSimulated(plan, { ...options, ...more, ending: { ...options.ending, checksStalls } })
+  const hasStalled = !checksStalls && outcome.anomaly?.class === 'no progress'
   return hasStalled ? { ...again, outcome: (await runSimulated(plan, options)).outcome } : again
 }
 

@@ -16,6 +16,7 @@ import { repeatCommand, repeatPlan } from '../../planning/inputs/repeat.ts'
 import { seedAfter, withVariation } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { switchesFor } from '../../planning/planner/v1/planner.ts'
+import { freezingIf } from '../../run/session/end-policy.ts'
 import {
   checkSimulable,
   Interrupted,
@@ -205,14 +206,22 @@ async function watchedRun(
   { failFast }: SimulateOptions,
   signal?: AbortSignal,
 ): Promise<SimulatedRun | undefined> {
-  if (!isIsolated(plan.system.name)) return runSimulated(plan, { hashes: true, failFast, keepsMessages: true })
+  if (!isIsolated(plan.system.name))
+    return runSimulated(plan, { hashes: true, ending: freezingIf(failFast), keepsMessages: true })
   let seconds = 0
   const progress = showProgress(() => `at ${simulatedText(seconds)}`)
   const onProgress = (now: number): void => {
     seconds = now
   }
   try {
-    return await runSimulated(plan, { failFast, signal, keepsInterrupted: true, keepsMessages: true, onProgress })
+    return await runSimulated(plan, {
+      ending: { atFailure: failFast ? 'freeze' : 'note' },
+      signal,
+      keepsInterrupted: true,
+      keepsMessages: true,
+      onProgress,
+      onFailure: (text) => progress.print(`seed ${plan.seed} ${text}`),
+    })
   } catch (error) {
     if (!(error instanceof Interrupted)) throw error
     progress.print(`interrupted at ${simulatedText(seconds)}, and the run could not be stored`)

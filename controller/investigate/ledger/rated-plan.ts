@@ -62,6 +62,7 @@ export function idOf(reproducer: RatedPlan): string {
     seed,
     label: _label,
     endsAtViolation: _ends,
+    endsSoonAfter: _soon,
     hurriesAfterCrash: _hurries,
     rotation,
     world: { seed: _worldSeed, branches: _branches, ...world } = {},

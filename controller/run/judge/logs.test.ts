@@ -2,7 +2,7 @@ import type { HistoryEvent, Json } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import { workloads } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import { watcherOf } from '../session/watcher.ts'
+import { watcherIfAny } from '../session/watcher.ts'
 import { judge } from './judge.ts'
 
 type Step = readonly [f: string, value: Json, result: Json]
@@ -55,7 +55,7 @@ test.each<[string, Json, unknown]>([
   ['accepts a short poll', pairs.slice(0, 5), undefined],
   ['leaves a malformed result to the check after the run', 'x', undefined],
 ])('the monitor of --fail-fast %s', (_, polled, alarm) => {
-  const watcher = watcherOf(workloads.log, plan)
+  const watcher = watcherIfAny(workloads.log, plan)!
   for (const event of historyOf([...sends, ['poll', 0, polled]])) watcher.observe(event)
   expect(watcher.advance(1e6)).toEqual(alarm)
 })

@@ -52,7 +52,7 @@ export interface SessionResult {
     | undefined
   /** The node that led whenever one did. Absent if several nodes have led, or if no leader is known. */
   readonly onlyLeader?: NodeId
-  /** Why and when the system was frozen by `failFast`, on the history's clock. Absent if it was not. */
+  /** Why and when the system was frozen by `--fail-fast`, on the history's clock. Absent if it was not. */
   readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
 }
 

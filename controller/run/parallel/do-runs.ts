@@ -30,6 +30,8 @@ export interface RunsOptions extends RealOptions {
   readonly onFinished: (finished: FinishedRun) => unknown
   /** Gets the simulated seconds of the user's programs during a run. */
   readonly onProgress?: (planned: PlannedRun, seconds: number) => void
+  /** Gets the first failure of such a run when it occurs. */
+  readonly onFailure?: (planned: PlannedRun, text: string) => void
   /** If present, a run of the user's programs that the signal ends counts if it has failed by then. This gets the others, and the real runs that were cut short. */
   readonly onCutShort?: (finished: FinishedRun) => void
 }
@@ -113,7 +115,7 @@ export function doPlanned(planned: PlannedRuns, options: PlannedOptions, run = d
 }
 
 async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
-  const { next, onFinished, onProgress, onCutShort, isAnswered, jobs } = options
+  const { next, onFinished, onProgress, onFailure, onCutShort, isAnswered, jobs } = options
   const threads = given ?? new Threads()
   const dropped = new AbortController()
   const signal = AbortSignal.any([options.signal, dropped.signal])
@@ -125,6 +127,7 @@ async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate
           signal,
           keepsInterrupted: onCutShort !== undefined,
           onProgress: (seconds) => onProgress?.(planned, seconds),
+          onFailure: onFailure && planned.ending?.atFailure && ((text) => onFailure(planned, text)),
         })
       : threads.simulate(at, planned)
   const doOneByOne = async (at: number): Promise<void> => {

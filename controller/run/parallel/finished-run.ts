@@ -10,13 +10,12 @@ import type { CampaignRun } from '../../../results/findings/finding.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { explanationOf, storedHeadlineOf } from '../../../results/headline/headline.ts'
 import { DamagedRunError, readRun } from '../../../results/store/load.ts'
-import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
+import { isFailure, type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { hintsOf } from '../../../results/text/campaign/hints.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { numberOf } from '../../planning/inputs/seed.ts'
 import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 import type { SessionResult } from '../judge/session-result.ts'
-import { stallCpuMs } from '../simulate/costly-stall.ts'
 import { runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
 import { asWord, type PlannedRun } from './planned-run.ts'
 
@@ -50,22 +49,21 @@ const repeated = new Set<string>()
 /** Rejects with `Interrupted` if the signal ends the run, unless `keepsInterrupted` is set. */
 export async function simulate(
   planned: PlannedRun,
-  options: Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'onProgress'> = {},
+  options: Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'onProgress' | 'onFailure'> = {},
 ): Promise<FinishedRun> {
-  const { isTry, plan } = planned
+  const { isTry } = planned
   const signaturesOf = (outcome: Outcome): string[] =>
-    kindsOf(failuresOf(labelOf(plan), outcome)).map(({ signature }) => signature)
+    kindsOf(failuresOf(labelOf(planned.plan), outcome)).map(({ signature }) => signature)
   const repeats = (outcome: Outcome): boolean => signaturesOf(outcome).some((each) => !repeated.has(each))
-  const run = await runSimulated(plan, {
+  const { plan, run } = await simulateWithEnding(planned, {
     ...options,
     repeats: isTry ? 'never' : repeats,
     isDiscarded: true,
-    ...(planned.endsAtFailure && options.keepsInterrupted && { stallCpuMs }),
     coversFunctions: !isTry,
   })
   for (const each of isTry ? [] : signaturesOf(run.outcome)) repeated.add(each)
   const coveragePoints = coveragePointsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
-  const finished = finishedRun(planned, run.outcome, {
+  const finished = finishedRun({ ...planned, plan }, run.outcome, {
     seconds: run.seconds,
     ...(run.codeFingerprint && { codeFingerprint: run.codeFingerprint }),
     situations: coveragePoints,
@@ -82,6 +80,21 @@ export async function simulate(
     ...(isRecorded && { recorded: run }),
     ...(isTry && run.logs && { firstPlay: run }),
   }
+}
+
+/** Returns the run with the plan that repeats it exactly. So an early end becomes a field of the plan, if it has taken place. */
+async function simulateWithEnding(
+  { plan: whole, ending = {} }: PlannedRun,
+  options: SimulateOptions,
+): Promise<{ readonly plan: Plan; readonly run: SimulatedRun }> {
+  const { atFailure, ...limits } = ending
+  if (atFailure !== 'heal') return { plan: whole, run: await runSimulated(whole, { ...options, ending }) }
+  const plan: Plan = { ...whole, endsSoonAfter: 'any-failure' }
+  const run = await runSimulated(plan, { ...options, ending: limits })
+  if (!run.hasNoticedFailure) return { plan: whole, run }
+  if (outcomes[run.outcome.outcome].exitCode === 1 || run.isUnrepeated) return { plan, run }
+  // The judge has not upheld the failure, so the rest of the plan has yet to be tested.
+  return { plan: whole, run: await runSimulated(whole, { ...options, ending: limits, onFailure: undefined }) }
 }
 
 /** Adds what became of the faults of a run. */

@@ -5,6 +5,7 @@ import type { CoverageItem } from '../../../results/analysis/coverage/coverage.t
 import type { Tally } from '../../../results/analysis/coverage/tally.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
+import type { Ending } from '../session/end-policy.ts'
 
 /** One run, ready to be done on any machine. */
 export interface PlannedRun {
@@ -20,14 +21,7 @@ export interface PlannedRun {
   readonly repeat?: string
   /** The campaign has added options, so the seed alone draws another plan. Default: false. */
   readonly isSteered?: boolean
-  /** How long a run on real processes waits for a majority. See `MajorityWaits`. */
-  readonly majorityWaitMs?: number
-  /** How long a try of a known stall waits on real processes. See `controller/investigate/stalls.ts`. */
-  readonly hurriedMs?: number
-  /** See `RunOptions`. */
-  readonly faultsEndMs?: number
-  /** See `RunOptions`. A simulation keeps its history, and stops only in a stall: see `costly-stall.ts`. */
-  readonly endsAtFailure?: boolean
+  readonly ending?: Ending
 }
 
 /** Runs in order. Their plans are drawn when they are needed, as there may be millions of them. */

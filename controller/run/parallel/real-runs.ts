@@ -87,10 +87,7 @@ async function finishReal(planned: PlannedRun, options: RealOptions): Promise<Fi
   const startMs = performance.now()
   const { outcome, dir, systemVersion, codeFingerprint, evidence, shortened, spent } = await runReal(planned.plan, {
     ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),
-    majorityWaitMs: planned.majorityWaitMs,
-    hurriedMs: planned.hurriedMs,
-    endsAtFailure: planned.endsAtFailure,
-    faultsEndMs: planned.faultsEndMs,
+    ending: planned.ending,
     root,
     signal,
     ...consent,

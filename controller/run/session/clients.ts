@@ -118,6 +118,7 @@ export class Clients {
 
   /** Lets the open ops time out now. */
   abandon(): void {
+    this.cues.abandon()
     this.#interpreter?.abandon()
   }
 

@@ -12,7 +12,9 @@ export interface FailFastOptions {
   readonly clock: Clock
   /** Time 0 of the history. */
   readonly startUs: number
-  /** Called once, soon after the history has become illegal. */
+  /** Without a timer, the owner must call `poll`. */
+  readonly hasTimer: boolean
+  /** Called once, soon after the history has become illegal, and perhaps by a client. */
   readonly onAlarm: (alarm: Alarm) => void
 }
 
@@ -28,11 +30,12 @@ export class FailFast {
   /** The nodes that are known to be paused or dead. */
   readonly #halted = new Set<NodeId>()
   #hasAlarm = false
+  #nextPollUs = 0
   #cancelWatch: Cancel = () => undefined
 
   constructor(options: FailFastOptions) {
     this.#options = options
-    this.#watch()
+    if (options.hasTimer) this.#watch()
   }
 
   observe(event: HistoryEvent): void {
@@ -65,6 +68,15 @@ export class FailFast {
     this.#cancelWatch()
   }
 
+  /** Does the work of the timer, if that is due. */
+  poll(): void {
+    const { watcher, clock, hasTimer, startUs } = this.#options
+    const nowUs = clock.monotonicUs() - startUs
+    if (hasTimer || this.#hasAlarm || nowUs < this.#nextPollUs) return
+    this.#nextPollUs = nowUs + watchMs * 1000
+    this.#raise(watcher.advance(nowUs))
+  }
+
   /** Passes the time to the watcher regularly, so that it also finds violations while no op begins or ends. */
   #watch(): void {
     const { watcher, clock, startUs } = this.#options
@@ -75,7 +87,6 @@ export class FailFast {
   #raise(alarm: Alarm | undefined): void {
     if (alarm === undefined || this.#hasAlarm) return
     this.#hasAlarm = true
-    // Not synchronously, because this may have been called by a client.
-    this.#options.clock.after(0, () => this.#options.onAlarm(alarm))
+    this.#options.onAlarm(alarm)
   }
 }

@@ -95,8 +95,8 @@ describe('the calm cluster loses its largest minority', () => {
   test.each<[string, ModelRun, number]>([
     ['without a promise', { kind: {} }, 8],
     ['without a promise, in simulation', { kind: {}, isSimulated: true }, 120],
-    ['as the campaign asks', { kind: {}, majorityWaitMs: 60_000 }, 60],
-    ['with a promise, after another run has used the bound', { majorityWaitMs: 10_000 }, 10],
+    ['as the campaign asks', { kind: {}, ending: { majorityMs: 60_000 } }, 60],
+    ['with a promise, after another run has used the bound', { ending: { majorityMs: 10_000 } }, 10],
   ])('a wait that cannot fail the run is limited %s', (_name, run, seconds) => {
     const { absences, outcome } = runModel({ ...run, plan: checked, model: withoutFailover })
     const { fromUs, toUs } = absences[0]!
@@ -118,7 +118,7 @@ describe('the calm cluster loses its largest minority', () => {
   })
 
   test('no node is taken away once the campaign has given up', () => {
-    expect(runModel({ plan: checked, model: withoutFailover, majorityWaitMs: 0 }).evidence).toEqual([])
+    expect(runModel({ plan: checked, model: withoutFailover, ending: { majorityMs: 0 } }).evidence).toEqual([])
   })
 
   test('an interrupt ends the wait and its fault', () => {
@@ -247,7 +247,10 @@ describe('a node that needs long to catch up', () => {
       { plan: { faults: [{ ...fault('wipe', '', 1000, 500), target: { pick: 'follower', draw: 0 } }] } },
     ],
     ['in the recovery', { plan: { faults: restart() } }],
-    ['after another run of the campaign has used the bound', { plan: { faults: restart() }, majorityWaitMs: 8000 }],
+    [
+      'after another run of the campaign has used the bound',
+      { plan: { faults: restart() }, ending: { majorityMs: 8000 } },
+    ],
   ])('has the whole bound %s', (_name, run) => {
     const { outcome, shortened } = runModel({ ...run, model: slow(110), plan: { ...run.plan, hasOpenRecovery: true } })
     expect([outcome.outcome, shortened]).toEqual(['valid', undefined])

@@ -47,8 +47,6 @@ export interface LivenessChecksOptions extends FinalReadsOptions {
   readonly events: readonly SystemEvent[]
   readonly baseline: Baseline | undefined
   readonly audit?: MessageAudit | undefined
-  /** Only the plan's liveness checks take place, as in versions up to 0.3.0. Default: false. */
-  readonly ignoresStalls?: boolean | undefined
   endMain(reason: string): void
 }
 
@@ -68,7 +66,7 @@ export class LivenessChecks {
   #undecided: Majority | undefined
 
   constructor(options: LivenessChecksOptions) {
-    const { baseline, clients, ignoresStalls, kind, parts, timeLimits } = options
+    const { baseline, clients, kind, parts, timeLimits } = options
     const { workload } = parts
     const hasMajorities = baseline?.hasOneLeader !== false && !isSharded(reignsOf(options.events))
     // A Raft store may have failed the baseline only because its commit index travels with the next entry.
@@ -85,7 +83,7 @@ export class LivenessChecks {
       catchesUp: baseline?.behind.length && mayLagByOne ? undefined : !baseline?.behind.length,
       exemptionFor: (absence) => this.#exemptionFor(absence),
     })
-    this.#checksStalls = !ignoresStalls && hasMajorities && !!promisedProgress(kind) && !timeLimits.hasGivenUp
+    this.#checksStalls = timeLimits.checksStalls && hasMajorities && !!promisedProgress(kind)
     this.#nextWatchUs = this.#checksStalls ? 0 : Infinity
   }
 

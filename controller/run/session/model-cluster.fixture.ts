@@ -34,7 +34,7 @@ export interface Model {
   readonly isBare?: boolean
 }
 
-export interface ModelRun extends Pick<SessionOptions, 'majorityWaitMs' | 'hurriedMs' | 'isSimulated' | 'audit'> {
+export interface ModelRun extends Pick<SessionOptions, 'ending' | 'isSimulated' | 'audit'> {
   readonly model?: Model
   readonly plan?: Partial<Plan>
   readonly workloadOptions?: Readonly<Record<string, number>>

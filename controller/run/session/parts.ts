@@ -12,6 +12,7 @@ import { Schedule } from '../../../nemesis/schedule.ts'
 import { isAcknowledgedWrite } from '../../../nemesis/triggers.ts'
 import { History } from '../../../workloads/clients/history.ts'
 import { Clients } from './clients.ts'
+import type { EndPolicy } from './end-policy.ts'
 import { FinalReads } from './final-reads.ts'
 import { LivenessChecks } from './liveness-checks.ts'
 import { RecoveryCheck } from './recovery-check.ts'
@@ -37,6 +38,7 @@ export interface Startup {
 }
 
 export interface PartsOptions extends SessionOptions, Startup {
+  readonly policy: EndPolicy
   readonly random: Random
   readonly state: Readonly<SessionState>
   readonly leaders: LeaderTracker
@@ -78,11 +80,10 @@ export function createParts(options: PartsOptions): SessionParts {
   })
   const probes = probesFor(options, baseline)
   const timeLimits = new TimeLimits({
+    ...options.policy,
     plan,
     isSimulated,
     startMs: options.startMs,
-    majorityWaitMs: options.majorityWaitMs,
-    hurriedMs: options.hurriedMs,
     timeoutMs: probes.timeoutMs,
     catchesUpIdle: kind.promises?.catchesUpIdle,
     backoffMs: () => remainingBackoffMs(events, clock.monotonicUs() - startUs),

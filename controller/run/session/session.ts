@@ -14,6 +14,7 @@ import type { History } from '../../../workloads/clients/history.ts'
 import { withGuardedClients } from '../../../workloads/definition/guard.ts'
 import { atEveryNode } from '../../../workloads/generators/every-node.ts'
 import type { Alarm, SessionResult } from '../judge/session-result.ts'
+import { type EndPolicy, endPolicyOf } from './end-policy.ts'
 import { EventLog } from './event-log.ts'
 import type { FailFast } from './fail-fast.ts'
 import { FinalChecks } from './final-checks.ts'
@@ -22,10 +23,11 @@ import { pollMs } from './recovery-check.ts'
 import { requestStatuses, resultOf, trafficSince } from './result.ts'
 import { recoveryMsOf } from './slow-operations.ts'
 import type { Phase, SessionOptions, SessionState } from './state.ts'
-import { Violations } from './violations.ts'
+import { type FirstFailure, Violations } from './violations.ts'
 
 export class Session {
   readonly leaders = new LeaderTracker()
+  readonly policy: EndPolicy
   readonly #options: SessionOptions
   readonly #state: SessionState
   readonly #log: EventLog
@@ -57,6 +59,7 @@ export class Session {
     })
     const plan = { ...options.plan, recoveryMs: recoveryMsOf(options.plan, options.kind) }
     this.#options = { ...options, plan, parts: { ...options.parts, workload } }
+    this.policy = endPolicyOf(plan, options.ending)
     this.#state = {
       phase: 'start',
       startUs: clock.monotonicUs(),
@@ -67,6 +70,7 @@ export class Session {
     this.#log = new EventLog(options.onSystem)
     this.#violations = new Violations({
       ...this.#options,
+      policy: this.policy,
       state: this.#state,
       events: this.#log.events,
       timeLimits: () => this.#parts?.timeLimits,
@@ -175,6 +179,15 @@ export class Session {
     )
   }
 
+  get firstFailure(): FirstFailure | undefined {
+    return this.#violations.first
+  }
+
+  /** A simulation calls this between its events. A timer would change the fingerprint of a run that passes. */
+  poll(): void {
+    if (this.phase !== 'over') this.#failFast?.poll()
+  }
+
   /** Whether a crash or an anomaly is certain by now. Checks the whole history, and does not change the run. */
   hasFailed(): boolean {
     return this.#violations.areCertain(this.history?.events ?? [])
@@ -250,7 +263,7 @@ export class Session {
     )
     state.cancelWait = schedule.after(plan.durationMs * 1000, () => this.#endMain())
     // The first election may have broken a rule already.
-    if (plan.endsAtBrokenRule) this.#violations.endIfRuleIsBroken()
+    this.#violations.checkReports()
   }
 
   #connect(startup: Startup, random: Random): SessionParts & { readonly checks: FinalChecks } {
@@ -259,6 +272,7 @@ export class Session {
     this.#parts = createParts({
       ...shared,
       ...startup,
+      policy: this.policy,
       random,
       events: this.#log.events,
       onHistory: (event) => {
@@ -284,8 +298,9 @@ export class Session {
   #endMain(): void {
     this.#heal()
     this.#parts?.clients.endMain()
-    if (this.#parts?.recoveryCheck.hasProbes) this.#parts.clients.stop()
-    else this.#leaveMain()
+    if (!this.#parts?.recoveryCheck.hasProbes) this.#leaveMain()
+    else if (this.policy.abandonsOps && this.#state.hasViolation) this.#parts.clients.abandon()
+    else this.#parts.clients.stop()
   }
 
   #heal(): void {

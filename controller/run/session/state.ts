@@ -5,8 +5,8 @@ import type { Random } from '../../../cluster/base/random.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import type { SessionResult } from '../judge/session-result.ts'
+import type { Ending } from './end-policy.ts'
 import type { FinalReadsOptions } from './final-reads.ts'
-import type { Watcher } from './watcher.ts'
 
 export type Phase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'liveness' | 'over'
 
@@ -15,16 +15,10 @@ export interface SessionOptions extends FinalReadsOptions {
   readonly onHistory: (event: HistoryEvent) => void
   readonly onSystem: (event: SystemEvent) => void
   readonly onPhase: (phase: Phase) => void
-  /** Checks the history during the run. As soon as it is illegal, freeze all nodes and end the run. */
-  readonly failFast?: Watcher | undefined
+  readonly ending?: Ending | undefined
   /** Listens to the messages of the system. The session passes the events on to it, and may end at a violation. */
   readonly audit?: MessageAudit | undefined
   readonly isSimulated?: boolean
-  /** See `TimeLimitsOptions`. */
-  readonly majorityWaitMs?: number | undefined
-  readonly hurriedMs?: number | undefined
-  /** See `LivenessChecksOptions`. */
-  readonly ignoresStalls?: boolean | undefined
   /** Draws the operations. Default: the stream of the plan's seed. */
   readonly random?: Random | undefined
   readonly done: (result: SessionResult) => void

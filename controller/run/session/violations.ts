@@ -1,7 +1,4 @@
-/**
- * Ends a run early at an illegal history, a crash or a broken rule. With `--fail-fast`, the session freezes the nodes.
- * Otherwise the plan says whether the main phase ends, and the later phases follow as usual.
- */
+/** Notices an illegal history, a crash or a broken rule during a run, and reacts as its `EndPolicy` says. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Death } from '../../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
@@ -9,11 +6,13 @@ import type { TimeLimits } from '../../../nemesis/liveness/time-limits.ts'
 import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import { checkRules, mayBreakRule } from '../judge/rules/rules.ts'
 import type { Alarm } from '../judge/session-result.ts'
+import type { EndPolicy, Reaction } from './end-policy.ts'
 import { FailFast } from './fail-fast.ts'
 import type { SessionOptions, SessionState } from './state.ts'
 import { watcherIfAny } from './watcher.ts'
 
 export interface ViolationsOptions extends SessionOptions {
+  readonly policy: EndPolicy
   readonly state: SessionState
   /** The events of the system so far, on the history's clock. */
   readonly events: readonly SystemEvent[]
@@ -23,10 +22,21 @@ export interface ViolationsOptions extends SessionOptions {
   readonly freeze: (alarm: Alarm) => void
 }
 
-/** A run with an open pace goes on for so many failovers after a broken rule, so that the clients can see the harm. */
+export interface FirstFailure {
+  /** A clause, such as `n1 had crashed`. */
+  readonly reason: string
+  /** On the history's clock. */
+  readonly timeUs: number
+  /** The key of an anomaly. */
+  readonly key?: string | undefined
+}
+
+/** The delay of `heal soon`. */
 const harmFailovers = 2
 
 export class Violations {
+  /** Absent until a failure has been noticed. */
+  first: FirstFailure | undefined
   readonly #options: ViolationsOptions
   #ruleBrokenAtStart: string | undefined
 
@@ -35,22 +45,32 @@ export class Violations {
     options.audit?.subscribe(({ isProven, rule, timeUs }) => isProven && this.#onBrokenRule(rule, timeUs))
   }
 
-  /** Begins to check the history during the run. Returns `undefined` if an illegal one does not end it. */
+  /** Begins to check the history during the run. Returns `undefined` if the policy or the workload rules that out. */
   watchHistory(): FailFast | undefined {
-    const { clock, failFast, freeze, parts, plan, state, system } = this.#options
-    const watcher = failFast ?? (plan.endsAtViolation ? watcherIfAny(parts.workload, plan) : undefined)
-    const onAlarm = failFast ? freeze : () => this.#endAtViolation('the history had become illegal')
-    return watcher && new FailFast({ watcher, system, clock, startUs: state.startUs, onAlarm })
+    const { clock, freeze, isSimulated, parts, plan, policy, state, system } = this.#options
+    const reaction = policy.at.anomaly
+    const watcher = reaction === 'ignore' ? undefined : watcherIfAny(parts.workload, plan)
+    const onAlarm = (alarm: Alarm): void => {
+      const reason = 'the history had become illegal'
+      this.first ??= { reason, timeUs: alarm.time, key: 'key' in alarm ? alarm.key : undefined }
+      // Not synchronously, because this may have been called by a client.
+      if (reaction === 'freeze') clock.after(0, () => freeze(alarm))
+      if (reaction === 'heal') clock.after(0, () => this.#endAtViolation(reason))
+    }
+    const hasTimer = policy.hasTimer || !isSimulated
+    return watcher && new FailFast({ watcher, system, clock, startUs: state.startUs, hasTimer, onAlarm })
   }
 
   /** Must be called with each event of the system, after it was added to `events`. */
   observe(event: SystemEvent): void {
-    const { events, timeLimits, plan, state } = this.#options
+    const { events, timeLimits, policy, state } = this.#options
     if (event.type === 'node-dead' && isCertainCrash(event, events)) {
-      if (plan.hurriesAfterCrash) timeLimits()?.sawCrash()
-      if (plan.endsAtViolation) this.#endAtViolation(`${event.node} had crashed`)
+      const reason = `${event.node} had crashed`
+      this.#note(reason)
+      if (policy.isBriefAfter.crash) timeLimits()?.sawCrash()
+      if (policy.at.crash === 'heal') this.#endAtViolation(reason)
     }
-    if (plan.endsAtBrokenRule && state.phase === 'main' && mayBreakRule(event)) this.endIfRuleIsBroken()
+    if (state.phase === 'main' && mayBreakRule(event)) this.checkReports()
   }
 
   areCertain(history: readonly HistoryEvent[]): boolean {
@@ -61,30 +81,44 @@ export class Violations {
     return watcher?.advance(clock.monotonicUs() - state.startUs) !== undefined
   }
 
-  endIfRuleIsBroken(): void {
-    const { events, kind } = this.#options
+  /** Checks the rules on the reports so far, and takes up a rule that was broken during the start. */
+  checkReports(): void {
+    const { events, kind, policy } = this.#options
+    if (policy.at.ruleInReports === 'ignore') return
     const rule = this.#ruleBrokenAtStart ?? checkRules(events, kind.protocol).broken[0]?.name
-    if (rule !== undefined) this.#endMain(`the rule ${rule} had been broken`)
+    if (rule !== undefined) this.#reactToRule(rule, policy.at.ruleInReports)
   }
 
   #onBrokenRule(rule: string, timeUs: number): void {
-    const { clock, failFast, freeze, plan, state } = this.#options
+    const { clock, freeze, policy, state, timeLimits } = this.#options
     if (state.phase === 'start') this.#ruleBrokenAtStart ??= rule
     if (state.phase === 'start' || state.phase === 'over') return
-    const reason = `the rule ${rule} had been broken`
-    const timeLimits = this.#options.timeLimits()
-    timeLimits?.sawBrokenRule()
+    timeLimits()?.sawBrokenRule()
+    this.#reactToRule(rule, policy.at.ruleInMessages)
     // Not synchronously, because a node is sending the message.
-    if (failFast) clock.after(0, () => freeze({ rule, time: timeUs - state.startUs }))
-    else if (plan.endsAtBrokenRule && state.phase === 'main') this.#endMain(reason)
-    else if (plan.hasOpenPace && plan.endsAtBrokenRule !== false && timeLimits && state.phase === 'main')
+    if (policy.at.ruleInMessages === 'freeze') clock.after(0, () => freeze({ rule, time: timeUs - state.startUs }))
+  }
+
+  #reactToRule(rule: string, reaction: Reaction): void {
+    const { clock, state } = this.#options
+    const timeLimits = this.#options.timeLimits()
+    const reason = `the rule ${rule} had been broken`
+    this.#note(reason)
+    if (state.phase !== 'main') return
+    if (reaction === 'heal') this.#endMain(reason)
+    if (reaction === 'heal soon' && timeLimits)
       clock.after(harmFailovers * timeLimits.failoverMs * 1000, () => this.#endMain(reason))
+  }
+
+  #note(reason: string): void {
+    const { clock, state } = this.#options
+    this.first ??= { reason, timeUs: clock.monotonicUs() - state.startUs }
   }
 
   /** Only linearizability holds at every moment. Early final reads of a set or a log could miss writes that are on their way. */
   #endAtViolation(reason: string): void {
-    const { parts, plan, state, timeLimits } = this.#options
-    const hurries = plan.hurriesAfterViolation && plan.hasOpenRecovery && keyValueModelOf(parts.workload) !== undefined
+    const { parts, policy, state, timeLimits } = this.#options
+    const hurries = policy.isBriefAfter.violation && keyValueModelOf(parts.workload) !== undefined
     if (hurries && state.phase === 'main') {
       state.hasBriefRecovery = true
       timeLimits()?.sawViolation()

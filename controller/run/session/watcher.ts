@@ -9,6 +9,7 @@ import { guaranteeOf, keyValueModelOf } from '../../../workloads/definition/guar
 import { WorkloadError } from '../../../workloads/definition/guard.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import type { Alarm } from '../judge/session-result.ts'
+import type { Ending } from './end-policy.ts'
 
 /** Times are in µs. */
 export interface Watcher {
@@ -16,10 +17,9 @@ export interface Watcher {
   advance(timeUs: number): Alarm | undefined
 }
 
-/** Throws a `UsageError` if the workload has no monitor. */
-export function watcherOf(workload: Workload, plan: Plan): Watcher {
-  const watcher = watcherIfAny(workload, plan)
-  if (watcher !== undefined) return watcher
+/** Throws a `UsageError` if the run is to freeze at an anomaly, and its workload has no monitor. */
+export function requireWatcher(workload: Workload, plan: Plan, ending: Ending | undefined): void {
+  if (ending?.atFailure !== 'freeze' || watcherIfAny(workload, plan)) return
   throw new UsageError({
     given: [setting('fail-fast'), ` with the workload '${workload.name}'`],
     expected: 'a workload for a key-value store or a log, which shows anomalies during the run',

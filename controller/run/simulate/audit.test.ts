@@ -36,7 +36,7 @@ test('a bug that clients do not see is named from the messages, and the audit do
 })
 
 test('--fail-fast and the tries of a search end at the violation', { tags: ['slow'] }, async () => {
-  const frozen = await runSimulated(buggy, { failFast: true })
+  const frozen = await runSimulated(buggy, { ending: { atFailure: 'freeze' } })
   const shortened = await runSimulated({ ...buggy, endsAtBrokenRule: true })
   expect([frozen.outcome.outcome, shortened.outcome.outcome]).toEqual(['invariant', 'invariant'])
   expect(frozen.outcome.notes[0]).toMatch(/^--fail-fast: a message broke the rule leader-contradicts-itself at/)

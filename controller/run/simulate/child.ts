@@ -13,6 +13,7 @@ import {
   frameReader,
   isLast,
   type Job,
+  type Notice,
   type ObserverCall,
   type Request,
   type Response,
@@ -64,7 +65,7 @@ async function perform(request: Request): Promise<Response> {
   return 'responsesOf' in request ? { findings: await testInSimulation(request.responsesOf) } : simulate(request)
 }
 
-async function simulate({ plan, isObserved, knownLoops, ...options }: Job): Promise<Response> {
+async function simulate({ plan, announcesFailure, isObserved, knownLoops, ...options }: Job): Promise<Response> {
   const observed: ObserverCall[] = []
   const before = process.cpuUsage()
   const responseWith = ({ responses, ...run }: SimulatedRun): Extract<Response, { run: unknown }> => {
@@ -81,6 +82,7 @@ async function simulate({ plan, isObserved, knownLoops, ...options }: Job): Prom
   const run = await simulateHere(plan, {
     ...options,
     hashes: true,
+    ...(announcesFailure && { onFailure: (failure) => send({ failure }) }),
     ...(isObserved && {
       onTrace: (...trace) => observed.push({ trace }),
       onSystem: (event) => observed.push({ event }),
@@ -119,12 +121,12 @@ function receive(): Request | undefined {
   for (;;) {
     const chunk = Buffer.alloc(65_536)
     const bytes = readSync(channelFd, chunk)
-    const job = bytes === 0 ? undefined : read(chunk.subarray(0, bytes))
+    const [job] = read(chunk.subarray(0, bytes))
     if (bytes === 0 || job !== undefined) return job
   }
 }
 
-function send(response: Response): void {
-  const frame = frameOf(response)
+function send(message: Response | Notice): void {
+  const frame = frameOf(message)
   for (let at = 0; at < frame.length; ) at += writeSync(channelFd, frame, at)
 }

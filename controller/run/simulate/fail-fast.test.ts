@@ -11,7 +11,7 @@ test('a run of nodes with a bug is frozen within a second after the first violat
   tags: ['slow'],
 }, async () => {
   const whole = await runSimulated(buggy)
-  const { outcome, history, events, frozen } = await runSimulated(buggy, { failFast: true })
+  const { outcome, history, events, frozen } = await runSimulated(buggy, { ending: { atFailure: 'freeze' } })
   expect([whole.outcome.outcome, outcome.outcome]).toEqual(['illegal', 'illegal'])
   const { alarm, timeUs } = frozen!
   expect(alarm).toMatchObject({ isExact: true, key: outcome.anomaly!.key })
@@ -37,7 +37,7 @@ test.each(['register', 'append'])(
   { tags: ['slow'] },
   async (workload) => {
     const plan = planOf({ workload, isVaried: true, durationMs: 8_000, seed: '7', isSimulated: true })
-    const [plain, watched] = [await runSimulated(plan), await runSimulated(plan, { failFast: true })]
+    const [plain, watched] = [await runSimulated(plan), await runSimulated(plan, { ending: { atFailure: 'freeze' } })]
     expect(watched.history).toEqual(plain.history)
     expect(watched.events).toEqual(plain.events)
     expect(watched.outcome.outcome).toBe(plain.outcome.outcome)

@@ -5,6 +5,11 @@ test('a reader returns each message with its last byte, also if the header is sp
   const read = frameReader()
   for (const message of [{ refusal: 'the first one' }, { findings: [] }]) {
     const results = [...frameOf(message)].map((byte) => read(Uint8Array.of(byte)))
-    expect([results.pop(), new Set(results)]).toEqual([message, new Set([undefined])])
+    expect([results.pop(), results.flat()]).toEqual([[message], []])
   }
+})
+
+test('a notice and its response may share a chunk', () => {
+  const messages = [{ failure: 'early' }, { findings: [] }]
+  expect(frameReader()(Buffer.concat(messages.map(frameOf)))).toEqual(messages)
 })

@@ -9,8 +9,9 @@ import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 
 export interface Job {
   readonly plan: Plan
-  readonly failFast: boolean
-  readonly ignoresStalls: boolean | undefined
+  readonly ending: SimulateOptions['ending']
+  /** Whether a `Notice` may precede the response. */
+  readonly announcesFailure?: boolean
   readonly isDiscarded: boolean | undefined
   readonly keepsMessages: boolean | undefined
   readonly takesStacks: boolean | undefined
@@ -19,7 +20,6 @@ export interface Job {
   readonly isObserved: boolean
   readonly inspect: Inspection | undefined
   readonly locates?: SimulateOptions['locates']
-  readonly stallCpuMs?: number | undefined
   readonly cutoff: Cutoff | undefined
   /** The endless loops that earlier runs have found. */
   readonly knownLoops: readonly EndlessLoop[]
@@ -47,6 +47,11 @@ export type Response =
   | { readonly refusal: string; readonly facts?: Omit<Refusal, 'why'> }
   | { readonly usage: UsageFacts }
 
+/** Describes the first failure of a run that is still in progress. */
+export interface Notice {
+  readonly failure: string
+}
+
 /** Whether the process exits after this response. */
 export function isLast(response: Response): boolean {
   return 'run' in response ? response.isLast : !('findings' in response)
@@ -54,23 +59,29 @@ export function isLast(response: Response): boolean {
 
 const headerBytes = 4
 
-export function frameOf(message: Request | Response): Uint8Array {
+export function frameOf(message: Request | Response | Notice): Uint8Array {
   const body = serialize(message)
   const header = Buffer.alloc(headerBytes)
   header.writeUInt32BE(body.length)
   return Buffer.concat([header, body])
 }
 
-/** Returns a function that takes the chunks of a stream. The other side sends one message at a time. */
-export function frameReader<Message>(): (chunk: Uint8Array) => Message | undefined {
+/** Returns a function that takes the chunks of a stream, and returns the messages that each one completes. */
+export function frameReader<Message>(): (chunk: Uint8Array) => Message[] {
   let chunks: Uint8Array[] = []
   let bytes = 0
   return (chunk) => {
     chunks.push(chunk)
     bytes += chunk.length
-    if (bytes < headerBytes || bytes < headerBytes + Buffer.concat(chunks, headerBytes).readUInt32BE()) return undefined
-    const frame = Buffer.concat(chunks)
-    ;[chunks, bytes] = [[], 0]
-    return deserialize(frame.subarray(headerBytes))
+    const messages: Message[] = []
+    while (bytes >= headerBytes) {
+      const end = headerBytes + Buffer.concat(chunks, headerBytes).readUInt32BE()
+      if (bytes < end) break
+      const all = Buffer.concat(chunks)
+      messages.push(deserialize(all.subarray(headerBytes, end)))
+      chunks = [Buffer.from(all.subarray(end))]
+      bytes -= end
+    }
+    return messages
   }
 }

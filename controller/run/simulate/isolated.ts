@@ -37,14 +37,14 @@ const costly = 'the run took too long to be repeated in a new process'
  * `Interrupted` as soon as the signal is aborted, unless `keepsInterrupted` is set and the run responds.
  */
 export async function simulateIsolated({ plan, flags }: Isolated, options: SimulateOptions): Promise<SimulatedRun> {
-  const { onTrace, onSystem, failFast = false, ignoresStalls, inspect, isDiscarded, cutoff, signal } = options
+  const { onTrace, onSystem, ending, inspect, isDiscarded, cutoff, signal } = options
   const { repeats = ({ outcome }: Outcome) => isFailure(outcome), keepsInterrupted, onProgress } = options
   const { coversFunctions = false, keepsMessages, locates, takesStacks } = options
   const isObserved = onTrace !== undefined || onSystem !== undefined
   const job = {
     plan,
-    failFast,
-    ignoresStalls,
+    // A repetition stops at the cutoff of the first run, however long it takes.
+    ending: { ...ending, stallCpuMs: undefined },
     inspect,
     locates,
     isDiscarded,
@@ -60,7 +60,7 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
     simulator = new Simulator(flags)
     return simulator.simulate(again, { signal, onProgress })
   }
-  const first = await simulator.simulate({ ...job, stallCpuMs: options.stallCpuMs }, options)
+  const first = await simulator.simulate({ ...job, ending, announcesFailure: options.onFailure !== undefined }, options)
   const isWanted = typeof repeats === 'string' ? repeats === 'always' : repeats(first.run.outcome)
   const wantsStacks = needsStacks(first.run.outcome)
   const lacksStacks = wantsStacks && !isDiscarded && !takesStacks

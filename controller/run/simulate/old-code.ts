@@ -11,6 +11,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { reasonOf } from '../../../results/store/disk.ts'
 import { readRun } from '../../../results/store/load.ts'
 import { olderCodeFile, type RunWithoutHistory, shortCommit } from '../../../results/store/run.ts'
+import { freezingIf } from '../session/end-policy.ts'
 import { differences, differenceText } from './differences.ts'
 import { type Archive, baseOf, mirrorOf, unpacked } from './kept-code/archive.ts'
 import { isKept, keptAs } from './kept-code/cache.ts'
@@ -60,7 +61,7 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
   const source = sourceOf(run, options)
   if (source === undefined) return undefined
   const { name } = run.plan.system
-  const { cutoff, hasFailedFast: failFast = false } = run.environment
+  const { cutoff, hasFailedFast } = run.environment
   try {
     const archive = source.read()
     if (archive === undefined) return undefined
@@ -71,7 +72,7 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
     const named = (plan: Plan, as: string): Plan => ({ ...plan, system: { ...plan.system, name: as } })
     const again = await runSimulated(named(run.plan, copy), {
       repeats: 'never',
-      failFast,
+      ending: freezingIf(hasFailedFast),
       cutoff,
       signal: options.signal,
     })

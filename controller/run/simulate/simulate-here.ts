@@ -19,12 +19,14 @@ import { logErrorsOf, simulatedLines } from '../judge/log-errors.ts'
 import { withResponders } from '../judge/responses.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 import type { SessionResult } from '../judge/session-result.ts'
+import type { Ending } from '../session/end-policy.ts'
 import { Session } from '../session/session.ts'
-import { watcherOf } from '../session/watcher.ts'
+import { requireWatcher } from '../session/watcher.ts'
 import { withSetupWarnings } from '../setup-warnings.ts'
 import { auditOf, RunWire, wireTo } from '../wire.ts'
 import { Branches } from './branches.ts'
 import { watchStall } from './costly-stall.ts'
+import { earlyFailureText } from './early-failure.ts'
 import { sharedFileNotes } from './shared-file.ts'
 
 /** A simulated run in memory. `storeSimulated` writes its directory. */
@@ -53,6 +55,8 @@ export interface SimulatedRun extends SessionResult {
   readonly cpuSeconds?: number
   /** Present if the run has ended at a moment that its plan does not determine. */
   readonly cutoff?: Cutoff
+  /** The session has noticed a failure before the judge, and may have ended early for it. */
+  readonly hasNoticedFailure?: boolean
   /** The signal has cut the run short, or there was no time to repeat its failure in a new process. */
   readonly isUnrepeated?: boolean
   /** The callback that began the action of `locates`, on the simulation's clock. */
@@ -75,10 +79,9 @@ export interface SimulateOptions extends Observers {
   readonly keepsMessagesAt?: readonly number[]
   /** Record the messages, and keep them also if the run is valid. Default: false. */
   readonly keepsMessages?: boolean | undefined
-  /** Freeze the nodes and end the run as soon as the history is illegal. */
-  readonly failFast?: boolean
-  /** Add no liveness check in a stall, as versions up to 0.3.0 did. Their stored runs then repeat exactly. Default: false. */
-  readonly ignoresStalls?: boolean | undefined
+  readonly ending?: Ending | undefined
+  /** Gets a line on the first failure when it occurs. The plan or `ending` says which failures are looked for. */
+  readonly onFailure?: ((text: string) => void) | undefined
   /** The run will not be stored, so it needs no messages and no logs. They take a sixth of its time. Default: false. */
   readonly isDiscarded?: boolean | undefined
   /** When a run of the user's programs is repeated in a new process, and compared. Default: if it fails. */
@@ -89,8 +92,6 @@ export interface SimulateOptions extends Observers {
   readonly keepsInterrupted?: boolean | undefined
   /** Gets the simulated seconds of a run of the user's programs, about twice a second. */
   readonly onProgress?: ((seconds: number) => void) | undefined
-  /** Stops a failed run of the user's programs when a stall has taken this much processor time. Default: never. */
-  readonly stallCpuMs?: number | undefined
   /** That of an earlier run of the same plan, which this one repeats exactly. */
   readonly cutoff?: Cutoff | undefined
   /** Simulate only until `startUs` is known, or until an action on the history's clock, which needs `takesStacks`. */
@@ -107,13 +108,12 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     onTrace,
     onSystem,
     hashes = false,
-    failFast = false,
-    ignoresStalls,
+    ending,
+    onFailure,
     repeats,
     signal,
     keepsInterrupted,
     onProgress,
-    stallCpuMs,
     cutoff: knownCutoff,
     onAbandoned,
     isDiscarded,
@@ -124,6 +124,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   } = options
   const parts = partsOf(plan)
   const { system: kind, workload } = parts
+  requireWatcher(workload, plan, ending)
   const hash = hashes ? new Digest() : undefined
   const { seed = plan.seed, branches: planned, ...world } = plan.world ?? {}
   let historyMs = (): number => -1
@@ -168,22 +169,28 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     clock,
     audit,
     isSimulated: true,
-    ignoresStalls,
+    ending,
     random: branches?.random(plan.seed),
     comparesReplicas: kind.isBlackBox,
     onHistory: () => undefined,
     onSystem: (event) => onSystem?.(event),
     onPhase: () => undefined,
-    failFast: failFast ? watcherOf(workload, plan) : undefined,
     done: (ended) => {
       result = ended
     },
   })
+  const { stallCpuMs } = session.policy
   const isStallCostly = stallCpuMs === undefined ? undefined : watchStall(session, stallCpuMs)
   historyMs = () => (session.startUs === undefined ? -1 : (clock.monotonicUs() - session.startUs) / 1000)
   const act = locates === 'start' ? undefined : locates
   let isLocating = locates !== undefined
+  let isAnnounced = false
   const isOver = (): boolean => {
+    session.poll()
+    if (!isAnnounced && session.firstFailure && session.history) {
+      isAnnounced = true
+      onFailure?.(earlyFailureText(session.firstFailure, workload, session.history.events))
+    }
     if (isLocating && historyMs() > Math.max(0, act?.timeUs ?? 0) / 1000) {
       isLocating = false
       clock.after(0, () => session.abort())
@@ -243,6 +250,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
       startUs: startUs ?? 0,
       digest: hash?.text() ?? '',
       ...(cutoff && { cutoff }),
+      ...(session.firstFailure && { hasNoticedFailure: true }),
       ...(located && { located }),
       ...(simulation.wasInspected?.() && { wasInspected: true }),
       ...(simulation.functions && { functions: simulation.functions() }),

@@ -9,11 +9,21 @@ import { fileURLToPath } from 'node:url'
 import { scratchVariables } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { type EndlessLoop, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
-import { channelFd, frameOf, frameReader, isLast, type Job, type Request, type Response, watchdogFd } from './frames.ts'
+import {
+  channelFd,
+  frameOf,
+  frameReader,
+  isLast,
+  type Job,
+  type Notice,
+  type Request,
+  type Response,
+  watchdogFd,
+} from './frames.ts'
 import type { SimulateOptions } from './simulate-here.ts'
 
 export type Simulated = Extract<Response, { run: unknown }>
-export type Watching = Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'onProgress'>
+export type Watching = Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'onProgress' | 'onFailure'>
 
 /** The signal of a simulation was aborted before its end. */
 export class Interrupted extends Error {}
@@ -60,7 +70,7 @@ export class Simulator {
   readonly #child: ChildProcess
   readonly #channel: Socket
   readonly #watchdog: Socket
-  #onProgress: Watching['onProgress']
+  #watching: Watching = {}
   #errors = ''
   #showsErrors = false
   #respond: (response: Response) => void = () => undefined
@@ -77,11 +87,13 @@ export class Simulator {
     if (!errors || !channel || !watchdog) throw new Error('the simulating process has no pipes')
     this.#channel = channel
     this.#watchdog = watchdog
-    watchdog.on('data', (lines) => this.#onProgress?.(Number(String(lines).trim().split('\n').at(-1))))
-    const read = frameReader<Response>()
+    watchdog.on('data', (lines) => this.#watching.onProgress?.(Number(String(lines).trim().split('\n').at(-1))))
+    const read = frameReader<Response | Notice>()
     channel.on('data', (chunk: Buffer) => {
-      const response = read(chunk)
-      if (response) this.#respond(response)
+      for (const message of read(chunk)) {
+        if ('failure' in message) this.#watching.onFailure?.(message.failure)
+        else this.#respond(message)
+      }
     })
     for (const socket of [channel, watchdog]) socket.on('error', () => undefined) // The exit of the process is reported.
     errors.on('data', (chunk) => {
@@ -110,7 +122,8 @@ export class Simulator {
     idle.push(this)
   }
 
-  async send(request: Request, { signal, keepsInterrupted, onProgress }: Watching): Promise<Response> {
+  async send(request: Request, watching: Watching): Promise<Response> {
+    const { signal, keepsInterrupted } = watching
     const { seed } = 'plan' in request ? request.plan : request.responsesOf
     this.hasCoverage ??= 'plan' in request && request.coversFunctions === true
     let timer: NodeJS.Timeout | undefined
@@ -119,7 +132,7 @@ export class Simulator {
       this.#watchdog.write('stop')
       timer = setTimeout(() => this.close(), stopMs)
     }
-    this.#onProgress = onProgress
+    this.#watching = watching
     signal?.addEventListener('abort', interrupt)
     for (const handle of [this.#channel, this.#child]) handle.ref()
     const response = await new Promise<Response>((resolve) => {
@@ -130,7 +143,7 @@ export class Simulator {
     for (const handle of [this.#channel, this.#child]) handle.unref()
     signal?.removeEventListener('abort', interrupt)
     clearTimeout(timer)
-    this.#onProgress = undefined
+    this.#watching = {}
     if (isLast(response) || timer !== undefined) this.close()
     if ('run' in response || 'findings' in response) return response
     if (signal?.aborted) throw new Interrupted()

@@ -17,6 +17,7 @@ import { partsOf } from '../../planning/inputs/parts.ts'
 import { createDirectory, createHistory, type DirectoryOptions } from '../directory.ts'
 import { describeEnvironment } from '../environment.ts'
 import { revisionOf } from '../revision.ts'
+import { freezingIf } from '../session/end-policy.ts'
 import { needsStacks } from './isolated.ts'
 import { archiveOfLoaded, isMovable } from './kept-code/archive.ts'
 import { keep } from './kept-code/cache.ts'
@@ -36,7 +37,10 @@ export async function storeSimulated(
   run: SimulatedRun,
   options: StoreOptions,
 ): Promise<TextReport & { dir: string }> {
-  const { oldCode, repeat, repeatsPlanFile = repeat === undefined } = options
+  // No seed draws an early end, so only the stored plan repeats such a run.
+  const wholeRepeat = plan.endsSoonAfter && !options.repeatsPlanFile ? options.repeat : undefined
+  const repeat = wholeRepeat ? undefined : options.repeat
+  const { oldCode, repeatsPlanFile = repeat === undefined } = options
   const { system, workload } = partsOf(plan)
   const revision = oldCode ? oldCode.run.environment.revision : revisionOf(plan.system.name, system, options.root)
   const definition = oldCode ? oldCode.run.environment.definition : system.fieldHashes
@@ -47,13 +51,14 @@ export async function storeSimulated(
     ...(codeFingerprint && { codeFingerprint }),
     ...(definition && { definition }),
     repeatsPlanFile,
+    ...(wholeRepeat && { wholeRepeat }),
     ...(run.frozen && { hasFailedFast: true }),
     ...(run.cutoff && { cutoff: run.cutoff }),
     ...(run.logs && { fingerprint: run.digest }),
     ...(run.cpuSeconds && { speed: Number((run.seconds / run.cpuSeconds).toPrecision(2)) }),
     ...keptCode(plan, run, oldCode),
   }
-  const stored = createDirectory(plan, environment, options)
+  const stored = createDirectory(plan, environment, { ...options, repeat })
   if (run.logs) writeLogs(join(stored.dir, 'logs'), run.logs)
   const history = createHistory(stored, plan, workload)
   for (const event of run.history) history.add(event)
@@ -104,7 +109,7 @@ async function recordedAgain(plan: Plan, run: SimulatedRun): Promise<Pick<Simula
   // An interrupted run has no time left for that, and a costly storm is played only once.
   if (outcome.outcome === 'valid' || run.isUnrepeated) return run
   const keepsMessagesAt = failureTimes(outcome, events, endOfRun(run)).map((timeUs) => startUs + timeUs)
-  const again = await runSimulated(plan, { keepsMessagesAt, failFast: frozen !== undefined })
+  const again = await runSimulated(plan, { keepsMessagesAt, ending: freezingIf(frozen !== undefined) })
   const { reproducer } = outcome
   return { ...again, outcome: { ...again.outcome, ...(reproducer && { reproducer }) } }
 }

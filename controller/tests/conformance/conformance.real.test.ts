@@ -6,6 +6,7 @@ import type { kvWorkloads } from '../../../workloads/index.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { type EndedRun, runReal } from '../../run/run.ts'
+import { freezingIf } from '../../run/session/end-policy.ts'
 
 /** Tests the tester on real processes: a correct system must always pass, and a wrong one must always fail. */
 const root = mkdtempSync(join(tmpdir(), 'faultline-conformance-'))
@@ -17,7 +18,7 @@ function run(planOptions: PlanOptions, { failFast = false } = {}): Promise<Ended
     root,
     repeat: 'test',
     signal,
-    failFast,
+    ending: freezingIf(failFast),
   })
 }
 

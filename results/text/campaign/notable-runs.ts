@@ -17,7 +17,9 @@ const maxCommands = 20
 
 /** The failed simulations without files. A finding stores its reproducer, and one run for each of its other failures. */
 export function unstoredFailures({ findings = [], runs }: Listed): CampaignRun[] {
-  const stored = new Set(findings.flatMap(({ dir, repeat }) => (dir === undefined ? [] : (repeat ?? []))))
+  const stored = new Set(
+    findings.flatMap(({ dir, repeat, wholeRepeat }) => (dir === undefined ? [] : (wholeRepeat ?? repeat ?? []))),
+  )
   for (const repeat of findings.flatMap(({ otherRepeats = [] }) => otherRepeats)) stored.add(repeat)
   return plannedFailures(runs).filter(({ dir, repeat = '' }) => dir === undefined && !stored.has(repeat))
 }

@@ -1,0 +1,23 @@
+/** Describes a failure while its simulation still runs. The final reads may give it another name. */
+import type { HistoryEvent } from 'porcupine-ts/formats'
+import { masked } from '../../../cluster/base/secrets.ts'
+import { moment } from '../../../results/format/figures.ts'
+import { visible } from '../../../results/format/html.ts'
+import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
+import type { Workload } from '../../../workloads/definition/workload.ts'
+import { decideKeyValue } from '../judge/key-value.ts'
+import type { FirstFailure } from '../session/violations.ts'
+
+/** The simulation waits for the explanation, so a key with more events gets none. */
+const mostEvents = 2000
+
+export function earlyFailureText(
+  { key, reason, timeUs }: FirstFailure,
+  workload: Workload,
+  history: readonly HistoryEvent[],
+): string {
+  const model = key === undefined ? undefined : keyValueModelOf(workload)
+  const events = history.filter((event) => event.key === key)
+  const anomaly = model && events.length <= mostEvents ? decideKeyValue(model, events).anomaly : undefined
+  return visible(masked(`failed at ${moment(timeUs)} (not yet repeated): ${anomaly?.sentence ?? reason}`))
+}
