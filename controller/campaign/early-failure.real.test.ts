@@ -32,7 +32,7 @@ const data = {}
 let reads = 0
 require('node:http').createServer((request, response) => {
   const [, key, value] = request.url.split('/')
-  const read = key === 'k0' && !value ? ++reads : 0
+  const read = /^k[0-9]/.test(key) && !value ? ++reads : 0
   if (value) data[key] = Number(value)
   if (read === 25 && bugs.includes('crashes')) throw new Error('late bug')
   response.end(JSON.stringify({ value: read === 5 && bugs.includes('lies') ? -7 : data[key] }))
@@ -74,6 +74,7 @@ test('an anomaly is printed before its run ends, and the printed plan repeats th
   expect([exitCode, types]).toEqual([1, ['anomaly']])
   expect(out).toMatch(/^seed \S+ failed at \S+ s \(not yet repeated\): .*-7.*\nseed \S+ +illegal/m)
   expect(out).not.toContain('not stored')
+  expect(out).toMatch(/^ +[\d.]+ +n1 responds +\[.*store.cjs:\d+\]$/m)
   expect(stored.outcome?.recovery?.servedMs).toBeDefined()
   const plan = readPlan(/repeat +npx faultline simulate --plan (\S+)/.exec(out)![1]!, { mode: 'sim', set: {} })
   expect((await runSimulated(plan, { repeats: 'never' })).digest).toBe(stored.environment.fingerprint)

@@ -52,7 +52,8 @@ test.each([1, 2, 5, 14, 300])('%i findings fit into 25 rows, and each is named o
     const omitted = Number(/and (\d+) more finding/.exec(lines.join())?.[1] ?? 0)
     expect(lines.filter((line) => /^(new|seen again) /.test(line))).toHaveLength(length - omitted)
     expect(lines).toContain('page        results/campaigns/b/index.html')
-    expect(lines.at(-1)).toBe('  npx faultline verify store/illegal/cause-999')
+    expect(lines.at(-1)).toBe('  npx faultline shrink store/illegal/cause-999')
+    expect(lines.join('\n')).not.toMatch(/^(tested|injected|not covered) |faultline verify/m)
   }
 })
 

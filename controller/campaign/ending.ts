@@ -1,7 +1,7 @@
-/** The last lines that a campaign prints. They fit on one screen, and the page has everything that they leave out. */
+/** The last lines that a campaign prints. Apart from one trail, they fit on one screen, and the page has everything that they leave out. */
 import { join } from 'node:path'
 import pc from 'picocolors'
-import { findingTitle, nextSteps } from '../../results/findings/advice.ts'
+import { findingTitle, type NextStep, nextSteps } from '../../results/findings/advice.ts'
 import { idOf } from '../../results/findings/finding.ts'
 import { revisionsText } from '../../results/findings/revisions.ts'
 import {
@@ -22,6 +22,7 @@ import {
 import { count, plural, shortened } from '../../results/format/figures.ts'
 import { visible } from '../../results/format/html.ts'
 import { clueLines } from '../../results/headline/clues.ts'
+import { trailLines } from '../../results/headline/trail.ts'
 import { siteFiles } from '../../results/html/campaign/files.ts'
 import { blindSpotLines } from '../../results/text/campaign/blind-spots.ts'
 import { caveatsOf } from '../../results/text/campaign/caveats.ts'
@@ -78,17 +79,15 @@ export function endingText(ending: Ending, columns = process.stdout.columns || N
 function linesWithoutFindings(ending: Ending, layout: Layout): Line[] {
   const { summary, dir } = ending
   const { findings = [] } = summary
+  const stillOpen = findings.find((row) => isStillOpen(row, summary))
   const linesWith = (gaps: number, listed: number): Line[] => [
     ...resultLines(ending, layout),
-    ...overviewLines(summary, layout, { gaps, hasOpen: false, isOver: summary.incomplete === undefined }),
+    ...overviewLines(summary, layout, gaps),
     ...hintLines(summary, layout, false),
     ...findings.slice(0, listed).map((row) => layout.heading(row)),
     ...omittedLines(findings.slice(listed), summary),
     { text: labelled('page', join(dir, siteFiles.index)) },
-    ...commandLines(
-      findings.find((row) => isStillOpen(row, summary)),
-      ending.root,
-    ),
+    ...commandLines(stillOpen ? nextSteps(stillOpen, ending.root) : []),
   ]
   const fits = (lines: readonly Line[]): boolean =>
     layout.heightOf(lines) <= (summary.passed && !summary.stillOpen ? maxLinesOfPass : maxLines)
@@ -104,31 +103,32 @@ function linesWithFindings(ending: Ending, layout: Layout): Line[] {
   const { summary, root } = ending
   const { findings = [] } = summary
   const open = findings.filter(isOpen).sort((a, b) => Number(a.status === 'known') - Number(b.status === 'known'))
+  const [first] = open
   const closed = findings.filter((row) => !isOpen(row))
-  const head = [
-    ...resultLines(ending, layout),
-    ...overviewLines(summary, layout, { gaps: 1, hasOpen: true, isOver: summary.incomplete === undefined }),
-    ...hintLines(summary, layout, true),
-  ]
+  const head = [...resultLines(ending, layout), ...unauditedLines(summary, layout), ...hintLines(summary, layout, true)]
   const foot = [
     { text: '' },
     { text: labelled('page', join(ending.dir, siteFiles.index)) },
-    ...commandLines(open[0], root),
+    ...commandLines(first ? nextSteps(first, root).slice(0, 1) : []),
   ]
   const room = maxLines - layout.heightOf([...head, ...foot])
   const shown = [...open, ...closed.slice(0, maxClosed)]
-  const bodyWith = (listed: number, detailed: number): Line[] => [
+  const bodyWith = (listed: number, detailed: number, trail: readonly string[] = []): Line[] => [
     { text: '' },
     ...(kindsText(findings) === '' ? [] : [{ text: layout.oneLine(kindsText(findings)) }]),
     ...shown
       .slice(0, listed)
-      .flatMap((row, at) => [layout.heading(row), ...(at < detailed ? detailLines(row, layout) : [])]),
+      .flatMap((row, at) => [
+        layout.heading(row),
+        ...(at < detailed ? detailLines(row, layout, at === 0 ? trail : []) : []),
+      ]),
     ...omittedLines([...open, ...closed].slice(listed), summary),
   ]
   // Naming each finding matters more than describing one.
   const listed = mostThatFit(shown.length, (each) => layout.heightOf(bodyWith(each, 0)) <= room)
   const detailed = mostThatFit(open.length, (each) => layout.heightOf(bodyWith(listed, each)) <= room)
-  return [...head, ...bodyWith(listed, detailed), ...foot]
+  const trail = trailLines((first && cluesOf(first)?.trail) ?? [])
+  return [...head, ...bodyWith(listed, detailed, trail), ...foot]
 }
 
 function mostThatFit(total: number, fits: (count: number) => boolean): number {
@@ -221,37 +221,38 @@ function vacuousLines({ findings = [], runs, tooFewResults }: CampaignSummary, l
   ]
 }
 
-/** The overview with so many gaps. Beside open findings, the rules of the audit that were off come first: they might have named the cause. */
-function overviewLines(summary: CampaignSummary, layout: Layout, { gaps: most, hasOpen, isOver }: Shown): Line[] {
+/** The rules of the audit that were off might have named the cause of a finding. */
+function unauditedLines({ blindSpots }: CampaignSummary, layout: Layout): Line[] {
+  return blindSpotLines(blindSpots)
+    .slice(0, layout.isTerminal ? 1 : maxBlindSpots)
+    .map((text, at) => ({
+      text: layout.oneLine(labelled(at === 0 ? 'not audited' : '', text), blindSpotLength),
+      colour: pc.yellow,
+    }))
+}
+
+/** The overview with so many gaps. */
+function overviewLines(summary: CampaignSummary, layout: Layout, most: number): Line[] {
+  const isOver = summary.incomplete === undefined
   const { amounts, comparison, faultsText, gaps, hasSurvived, subject } = overviewOf(summary, { isOver })
   if (summary.coverage === undefined) return []
   const row = (label: string, text: string, minLength = 0): Line[] =>
     text === '' ? [] : [{ text: layout.oneLine(labelled(label, text), minLength) }]
-  const unaudited = hasOpen ? blindSpotLines(summary.blindSpots).slice(0, layout.isTerminal ? 1 : maxBlindSpots) : []
   const [shown, others] = [gaps.slice(0, most), gaps.slice(most, gapsAtMost)]
-  const uncovered =
-    unaudited.length > 0
-      ? unaudited.flatMap((text, at) => row(at === 0 ? 'not audited' : '', text, blindSpotLength))
-      : [
-          ...shown.flatMap(({ text, fix }, at) => [
-            ...row(at === 0 ? 'not covered' : '', text),
-            ...row('', `  ${fix}`, blindSpotLength),
-          ]),
-          // Without room for their remedies, the other gaps share a line.
-          ...row(most === 0 ? 'not covered' : '', hasOpen ? '' : others.map(({ text }) => text).join(' ')),
-        ]
+  const uncovered = [
+    ...shown.flatMap(({ text, fix }, at) => [
+      ...row(at === 0 ? 'not covered' : '', text),
+      ...row('', `  ${fix}`, blindSpotLength),
+    ]),
+    // Without room for their remedies, the other gaps share a line.
+    ...row(most === 0 ? 'not covered' : '', others.map(({ text }) => text).join(' ')),
+  ]
   return [
     ...row('tested', `${subject && `${subject}: `}${amounts.join(', and ')}`, maxColumns),
     ...row(hasSurvived ? 'survived' : 'injected', faultsText),
     ...uncovered.map((line) => ({ ...line, colour: pc.yellow })),
     ...row('earlier', comparison),
   ]
-}
-
-interface Shown {
-  readonly gaps: number
-  readonly hasOpen: boolean
-  readonly isOver: boolean
 }
 
 /** The first hint, and the number of the others. Beside open findings, only a warning about the setup is worth its room. */
@@ -272,7 +273,7 @@ function firstOf(label: string, texts: readonly string[], most: number): string[
   return [...texts.slice(0, most), ...more].map((text, at) => labelled(at === 0 ? label : '', text))
 }
 
-function detailLines(row: FindingRow, layout: Layout): Line[] {
+function detailLines(row: FindingRow, layout: Layout, trail: readonly string[]): Line[] {
   const others = otherTexts(row)
   // The output of a program is the whole error of a setup. For other failures it is left to the report.
   const [sentences = ''] = row.outcome === 'harness' ? [detailsOf(row)] : detailsOf(row).split('\n')
@@ -288,6 +289,7 @@ function detailLines(row: FindingRow, layout: Layout): Line[] {
     findingTitle(row),
     layout.cut(sentences, detailsLength),
     ...clueLines({ sources: cluesOf(row)?.sources.slice(0, 1) ?? [] }).map(({ text }) => text),
+    ...trail.map((line) => `  ${line}`),
     ...firstOf('also', others, layout.isTerminal ? maxOthers : others.length),
     ...facts.flatMap(([label, text]) => (text ? labelled(label, text) : [])),
   ].flatMap((text) => layout.paragraph(`  ${text}`))
@@ -298,10 +300,8 @@ function omittedLines(rows: readonly FindingRow[], summary: CampaignSummary): Li
   return rows.length === 0 ? [] : [{ text: `and ${plural(rows.length, 'more finding')} on the page (${open} open)` }]
 }
 
-function commandLines(first: FindingRow | undefined, root: string): Line[] {
-  if (first === undefined) return []
-  const steps = nextSteps(first, root).flatMap(({ command, purpose }) => [`${purpose}:`, `  ${command}`])
-  return steps.map((text) => ({ text }))
+function commandLines(steps: readonly NextStep[]): Line[] {
+  return steps.flatMap(({ command, purpose }) => [{ text: `${purpose}:` }, { text: `  ${command}` }])
 }
 
 function labelled(label: string, text: string): string {

@@ -6,7 +6,7 @@ import { wasPrinted } from '../../cluster/base/warnings.ts'
 import { sourceLine } from '../../results/headline/clues.ts'
 import { explanationOf, type Judged } from '../../results/headline/headline.ts'
 import type { Clues } from '../../results/store/clues.ts'
-import { lookOf, type OutcomeName } from '../../results/store/outcome.ts'
+import { lookOf, type OutcomeName, outcomes } from '../../results/store/outcome.ts'
 import { type Paragraph, paragraphText } from '../../results/text/run/text.ts'
 import { printWorkflowCommand } from './streams.ts'
 
@@ -66,12 +66,28 @@ export function coloured(
   const textsOf = (wanted: Paragraph['role']): string[] =>
     paragraphs.filter(({ role }) => role === wanted).map((paragraph) => wrapped(paragraphText(paragraph)))
   return [
-    ...textsOf('statistics').map(pc.dim),
+    ...[...textsOf('statistics'), ...textsOf('notes')].map(pc.dim),
     ...textsOf('evidence'),
     ...textsOf('headline').map(toneOf(outcome)),
     ...textsOf('trail'),
     ...textsOf('commands'),
   ].join('\n\n')
+}
+
+/**
+ * The report of a run that has just ended. After a failure, its background and its statistics stay in the files. A pipe
+ * still gets the statistics, because programs read their labels.
+ */
+export function endOfRunText(
+  report: readonly Paragraph[],
+  outcome: OutcomeName,
+  isTerminal = process.stdout.isTTY,
+): string {
+  if (outcomes[outcome].exitCode !== 1) return coloured(report, outcome, isTerminal)
+  const brief = report
+    .filter(({ role }) => !isTerminal || role !== 'statistics')
+    .map(({ role, lines }) => ({ role, lines: lines.filter(({ isBackground }) => !isBackground) }))
+  return coloured(brief, outcome, isTerminal)
 }
 
 /** A warning that remains must not be dim, so its paragraph counts as evidence. */

@@ -56,7 +56,7 @@ import { differences, differenceText } from '../../run/simulate/differences.ts'
 import { addTrail } from '../../run/simulate/late-trail.ts'
 import { checkNodeSupport, runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated, writeLogs } from '../../run/simulate/store-simulated.ts'
-import { coloured, showProgress } from '../../terminal/display.ts'
+import { endOfRunText, showProgress } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { durationOption, jobCount, setOption, whole } from '../options.ts'
 import { OtherFindings } from '../store-findings.ts'
@@ -249,7 +249,7 @@ async function simulateChanged({ run, changes }: Replayed, { root }: ReplayOptio
   const plan = runnablePlan(run.plan, 'sim', changes)
   const simulated = await runSimulated(plan)
   const { outcome } = simulated.outcome
-  console.log(coloured((await storeSimulated(plan, simulated, { root })).paragraphs, outcome))
+  console.log(endOfRunText((await storeSimulated(plan, simulated, { root })).paragraphs, outcome))
   if (outcome === 'valid' && run.outcome && isFailure(run.outcome.outcome)) printVerifyHint(run, changes, root)
   return outcomes[outcome].exitCode
 }

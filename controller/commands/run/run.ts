@@ -6,7 +6,7 @@ import { run } from '../../library/run.ts'
 import { defaults } from '../../planning/inputs/options.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import type { EndedRun } from '../../run/run.ts'
-import { annotateRun, coloured } from '../../terminal/display.ts'
+import { annotateRun, endOfRunText } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { safeJson } from '../../terminal/safe-output.ts'
 import {
@@ -88,7 +88,7 @@ async function runInTerminal(options: RunCommandOptions): Promise<number> {
     plan === undefined ? planOptionsFrom(options) : { plan, without: options.without, systemOptions: options.set }
   const onEnded = async (ended: EndedRun, { system }: Plan): Promise<void> => {
     if (json) return void process.stdout.write(safeJson(`${JSON.stringify(ended.summary, undefined, 2)}\n`))
-    console.log(`\n${coloured(ended.paragraphs, ended.outcome.outcome)}`)
+    console.log(`\n${endOfRunText(ended.paragraphs, ended.outcome.outcome)}`)
     annotateRun(ended.outcome)
     const addresses = Object.entries(ended.addresses)
     if (addresses.length === 0) return

@@ -26,7 +26,7 @@ import {
 } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { traceTable } from '../../run/simulate/trace-table.ts'
-import { annotateRun, coloured, showProgress } from '../../terminal/display.ts'
+import { annotateRun, endOfRunText, showProgress } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import {
   addCampaign,
@@ -195,7 +195,7 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
       `${run.seconds.toFixed(1)} simulated seconds, ${run.steps.toLocaleString('en-US')} events, fingerprint ${run.digest}\n`,
     ),
   )
-  console.log(coloured(paragraphs, outcome))
+  console.log(endOfRunText(paragraphs, outcome))
   annotateRun(run.outcome)
   return outcomes[outcome].exitCode
 }

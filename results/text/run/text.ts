@@ -29,9 +29,9 @@ const barWidth = 40
 const textWidth = 34
 
 export interface Paragraph {
-  readonly role: 'headline' | 'trail' | 'evidence' | 'statistics' | 'commands'
-  /** `warning` is the warning of the setup that a line repeats. */
-  readonly lines: readonly { readonly text: string; readonly warning?: string }[]
+  readonly role: 'headline' | 'trail' | 'evidence' | 'statistics' | 'notes' | 'commands'
+  /** `warning` is the warning of the setup that a line repeats. `isBackground`: the line says nothing about the failure itself. */
+  readonly lines: readonly { readonly text: string; readonly warning?: string; readonly isBackground?: boolean }[]
 }
 
 export interface TextReport {
@@ -48,7 +48,10 @@ export function reportText(run: LoadedRun): string {
 export function textReportOf(run: LoadedRun): TextReport {
   const { outcome } = run
   const headline = headlineOf(outcome)
-  const line = (text: string) => ({ text: escapeWorkflowCommands(visible(text)) })
+  const line = (text: string) => ({
+    text: escapeWorkflowCommands(visible(text)),
+    ...(text === outcome?.anomaly?.weaker?.text && { isBackground: true }),
+  })
   const paragraph = (role: Paragraph['role'], texts: readonly string[]): Paragraph => ({ role, lines: texts.map(line) })
   const evidence = [
     violationLines(outcome ?? {}).slice(1),
@@ -73,7 +76,7 @@ export function textReportOf(run: LoadedRun): TextReport {
       'statistics',
       factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
     ),
-    { role: 'statistics', lines: notes },
+    { role: 'notes', lines: notes },
     paragraph('commands', [
       `report  ${join(run.dir, 'report.html')}`,
       `repeat  ${run.environment.repeat}`,
