@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { join, relative, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { asOneCommand } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
@@ -14,7 +14,7 @@ import {
   hasOtherCommit,
   isLastStep,
   isOnlyMark,
-  unbuiltProgram,
+  unbuiltCode,
 } from '../../investigate/bisect/checkout.ts'
 import { type JudgedCommit, judgeCommit } from '../../investigate/bisect/judge-commit.ts'
 import { readReproducer } from '../../investigate/verify/reproducer-file.ts'
@@ -60,7 +60,8 @@ async function step(): Promise<void> {
       `${process.cwd()} does not have the commit to test. Bisect there, with checkouts, or run save in ${bisection.top}.`,
     )
   const { system, workload } = saved.plan
-  for (const file of [system.name, workload.name].filter(isDefinitionFile)) {
+  const definitions = [system.name, workload.name].filter(isDefinitionFile)
+  for (const file of definitions) {
     const remove = bisection && borrowFile(file, bisection)
     if (remove) {
       process.once('exit', remove)
@@ -72,14 +73,17 @@ async function step(): Promise<void> {
   const judged = await judgeCommit(saved, { root, signal, jobs: 'auto' })
   const { mark } = judged
   if (!bisection || mark === 'skip' || !isOnlyMark(mark, bisection)) return answer(judged)
-  const code = storeCodeOf(system)
-  const unbuilt = code && unbuiltProgram(code, bisection)
+  const { files = [], programs = [] } = storeCodeOf(system) ?? {}
+  const ofStore = files.filter((path) => !definitions.some((file) => resolve(file) === path))
+  const { module, program } = unbuiltCode({ files: ofStore, programs }, bisection)
+  const isLast = isLastStep(mark, bisection)
+  const unbuilt = program ?? (isLast ? module : undefined)
   if (unbuilt === undefined) return answer(judged)
   console.log(
-    `warning: all steps have run the same ${visible(relative('.', unbuilt))}, which git does not track and no build has written. ` +
+    `warning: all steps ${program ? 'have' : 'may have'} run the same ${visible(relative('.', unbuilt))}, which git does not track and no build has written. ` +
       "Put the whole build in quotes after the script, as in 'npm ci && npm run build'.",
   )
-  if (!isLastStep(mark, bisection)) return answer(judged)
+  if (!isLast) return answer(judged)
   stop(
     `each step was ${mark}, perhaps with the same code. Start again with a build. If none is needed, run git bisect ${mark}.`,
   )

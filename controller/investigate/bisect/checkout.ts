@@ -4,6 +4,7 @@ import { dirname, extname, join, relative, resolve } from 'node:path'
 import { git } from '../../../cluster/base/git.ts'
 import { statsOf } from '../../../cluster/definitions/project/list-files.ts'
 import type { StoreCode } from '../../../cluster/interfaces/system-kind.ts'
+import { compiled, scripts } from '../../../cluster/runtimes/code/code-files.ts'
 
 export interface Bisection {
   /** The top of its checkout. */
@@ -46,8 +47,14 @@ export function borrowFile(file: string, { origin, top }: Bisection): (() => voi
   return () => rmSync(created, { recursive: true, force: true })
 }
 
-/** A program that no checkout changes, and that no build has written since the bisection began. */
-export function unbuiltProgram({ files, programs }: StoreCode, { startedAtMs, top }: Bisection): string | undefined {
+/**
+ * Code that no checkout changes, and that no build has written since the bisection began. The nodes surely run `program`.
+ * They may load `module`, as a tracked `bin/kv.js` loads `dist/main.js`.
+ */
+export function unbuiltCode(
+  { files, programs }: Pick<StoreCode, 'files' | 'programs'>,
+  { startedAtMs, top }: Bisection,
+): Record<'program' | 'module', string | undefined> {
   const names = git(top, 'ls-files', '-z', '--recurse-submodules')?.split('\0') ?? []
   const tracked = new Set(names.map((name) => join(top, name)))
   const built = files.filter((path) => !tracked.has(path) && (statsOf(path)?.ctimeMs ?? 0) > startedAtMs)
@@ -55,17 +62,22 @@ export function unbuiltProgram({ files, programs }: StoreCode, { startedAtMs, to
   const own = programs.filter(isOwn)
   const [candidates, outputs] = own.length > 0 ? [own, built.filter(isOwn)] : [programs, built]
   // An incremental build may write only another module.
-  return candidates.find((path) => !tracked.has(path) && !outputs.some((each) => extname(each) === extname(path)))
+  const isUnbuilt = (path: string): boolean =>
+    !tracked.has(path) && !outputs.some((each) => extname(each) === extname(path))
+  const modules = files.filter((path) => isOwn(path) && (scripts.test(path) || compiled.test(path)))
+  const hasBuilt = built.some((path) => modules.includes(path) || programs.includes(path))
+  return { program: candidates.find(isUnbuilt), module: hasBuilt ? undefined : modules.find(isUnbuilt) }
 
   function isOwn(path: string): boolean {
-    return path.startsWith(`${top}/`) && !path.includes('/node_modules/')
+    return path.startsWith(`${top}/`) && !/\/(node_modules|site-packages)\//.test(path)
   }
 }
 
-/** Whether each step so far has had this mark. The one opposite mark is that of an end, which git takes on trust. */
+/** Whether each step so far has had this mark. Git takes the marks of the ends on trust, and `start` may name several. */
 export function isOnlyMark(mark: 'good' | 'bad', { top }: Bisection): boolean {
   const opposite = mark === 'good' ? /^# bad: /gm : /^# good: /gm
-  return (git(top, 'bisect', 'log')?.match(opposite)?.length ?? 0) <= 1
+  const [ofStart = '', later = ''] = git(top, 'bisect', 'log')?.split(/^git bisect start/m) ?? []
+  return (later.match(opposite)?.length ?? 0) <= (ofStart.match(opposite) ? 0 : 1)
 }
 
 /** Whether git would name a commit after this mark. */
