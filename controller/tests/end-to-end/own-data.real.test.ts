@@ -8,7 +8,7 @@ import { run } from '../../library/run.ts'
 
 const store = `const fs = require('node:fs')
 const folder = require('node:path').resolve(process.env.IN_NODE ? '.' : __dirname, 'data')
-if (process.env.WIPES) fs.rmdirSync(folder)
+if (process.env.WIPES) process.env.CACHE_DIR ? fs.rmSync(folder, { recursive: true }) : fs.rmdirSync(folder)
 fs.mkdirSync(folder, { recursive: true })
 const path = folder + '/journal'
 const lines = () => fs.existsSync(path) ? fs.readFileSync(path, 'utf8').split('\\n').slice(0, -1) : []
@@ -58,6 +58,11 @@ withNamespaces.for([
 withNamespaces('a node that cannot remove its folder gets advice (needs namespaces)', async () => {
   const { text } = await project('DATA_DIR=./data\nWIPES=1').run()
   expect(text).toContain('an overlay protects your folder data')
+})
+
+test('a node may remove and create its cache', async () => {
+  const { setupWarnings, verdict } = await project('CACHE_DIR=./data\nWIPES=1').run()
+  expect([verdict, setupWarnings]).toEqual(['valid', [expect.stringMatching(/^data\/journal in your project changed/)]])
 })
 
 test('without namespaces, the first change stops the run', async () => {

@@ -74,8 +74,11 @@ function userFilesOfNode(definition: InProject, node: DefinedNode): UserFiles {
     if (!statsOf(path)?.isDirectory() || isSharedFolder(path) || needed.some((each) => isWithin(each, path))) return []
     // A full path in the definition says that the nodes shall use the folder.
     if (isAbsolute(value) && written.includes(value)) return []
+    // A program may remove its cache, which an overlay would prevent.
+    const isCache = /CACHE/i.test(name)
+    if (isCache && purpose === 'output') return []
     const isOfMachine = source === exported && !isInProject(path)
-    if (isOfMachine && (purpose === 'input' || /CACHE/i.test(name) || !isWritable(path))) return []
+    if (isOfMachine && (purpose === 'input' || isCache || !isWritable(path))) return []
     if (!isInProject(path) && /^\/(dev(?!\/shm)|proc|sys|run)(\/|$)/.test(path)) return []
     const isOverridden = (inStart[name] ?? value) !== value
     const isCode = purpose !== 'data' && bases.includes(path)
