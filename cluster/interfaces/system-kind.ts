@@ -139,8 +139,8 @@ export function reportsLeaders({ reports }: SystemKind): boolean {
 }
 
 export interface StoreCode {
-  /** A hash of the names and contents of `files`. */
-  readonly digest: string
+  /** A hash of the names and contents of `files`. The name of the definition's file does not count. */
+  digest(definition: string): string
   readonly files: readonly string[]
   /** The binaries and scripts among them that the commands name. */
   readonly programs: readonly string[]

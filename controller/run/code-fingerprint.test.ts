@@ -198,6 +198,28 @@ test('an edit during a run does not remain hidden as output', { tags: ['slow'] }
   expect(new Set(seen).size).toBe(5)
 })
 
+test('programs that are written during a run do not remain hidden either', { tags: ['slow'] }, async () => {
+  const dir = project(script, { 'main.js': '', 'flags.sh': '' })
+  const seen = [await fingerprintIn(dir)]
+  await runWriting(dir, { 'flags.sh': '1', 'log.wasm': '1' })
+  seen.push(await runWriting(dir, {}))
+  write(dir, { 'log.wasm': '2' })
+  seen.push(await fingerprintIn(dir))
+  expect(new Set(seen).size).toBe(3)
+})
+
+test('a new name is an edit, except that of the definition', async () => {
+  const dir = project(script, { 'main.js': '', 'config.off': '' })
+  const first = await fingerprintIn(dir)
+  const name = join(dir, 'renamed.mjs')
+  const afterRenaming = (from: string, to: string) => {
+    fs.renameSync(join(dir, from), join(dir, to))
+    return asOneCommand(async () => codeFingerprintOf({ ...systemIn(dir), name }, 'real'))
+  }
+  expect(await afterRenaming('store.mjs', 'renamed.mjs')).toBe(first)
+  expect(await afterRenaming('config.off', 'config.json')).not.toBe(first)
+})
+
 test.each(['> out.txt', '| cat | tee out.json'])(
   'the output of `faultline %s` is no edit',
   { tags: ['slow'] },

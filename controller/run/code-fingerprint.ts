@@ -23,7 +23,7 @@ export function codeFingerprintOf(
 ): string | undefined {
   if (kind.source === 'faultline') return hashOf([builtInDigest(mode), kind.fieldHashes])
   const code = storeCodeOf(system, kind)
-  return code && projectMark + hashOf([code.digest, kind.fieldHashes])
+  return code && projectMark + hashOf([code.digest(system.name), kind.fieldHashes])
 }
 
 export function storeCodeOf(

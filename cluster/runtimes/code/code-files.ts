@@ -52,9 +52,9 @@ export class CodeFiles {
   }
 }
 
-/** Depends on the names and contents of the files, but not on their directories. */
-export function digestOf(hashes: ReadonlyMap<string, string>): string {
-  const lines = Array.from(hashes, ([path, hash]) => `${basename(path)} ${hash}`)
+/** Depends on the names and contents of the files, but not on their directories, nor on the name of `unnamed`. */
+export function digestOf(hashes: ReadonlyMap<string, string>, unnamed?: string): string {
+  const lines = Array.from(hashes, ([path, hash]) => `${path === unnamed ? '' : basename(path)} ${hash}`)
   return createHash('sha256').update(lines.sort().join('\n')).digest('hex')
 }
 

@@ -75,8 +75,14 @@ export function codeOf(versions: readonly Version[], count: number, directory: s
   const project = isKnown ? new ProjectCode({ ...reach, folders: [...folders] }) : undefined
   const stamp = project?.stamp()
   const hashes = new Map([...(project?.hashes() ?? []), ...files.hashes])
+  const digests = new Map<string, string>()
   const code = project && {
-    digest: digestOf(hashes),
+    digest(definition: string): string {
+      const path = realPathOf(definition)
+      const digest = digests.get(path) ?? digestOf(hashes, path)
+      digests.set(path, digest)
+      return digest
+    },
     files: [...hashes.keys()],
     programs: [...files.hashes.keys()].filter((path) => !configuration.test(basename(path))),
     noteOutput: (startedAtMs: number) => project.noteOutput(startedAtMs),

@@ -6,7 +6,7 @@
  * 2. A file that appears or changes during a real run is output, and is noted as such for later commands. Sources and
  *    configuration files that existed before are never output.
  * 3. The user may have made that change. So a file that existed before counts again after a command whose nodes left it alone.
- *    It also counts again if it changes between runs, and so does a new source or file of settings.
+ *    It also counts again if it changes between runs, and so does a new program or file of settings.
  */
 import { basename, join, relative } from 'node:path'
 import { remembered } from '../../base/scratch.ts'
@@ -80,7 +80,8 @@ export class ProjectCode {
       if (isUntouched && entry?.isOutput) removeNote(path)
       if (isUntouched || facts.ctimeMs < startedAtMs || (note && note.mtimeMs === undefined)) continue
       if (entry && (isWrittenByHand(path) || contentOf(path, facts) === entry.hash)) continue
-      writeNote({ path, hash: entry?.hash, mtimeMs: entry || mayBeWrittenByHand(path) ? facts.mtimeMs : undefined })
+      const mayBeEdit = entry !== undefined || mayBeWrittenByHand(path) || isCode(path, facts)
+      writeNote({ path, hash: entry?.hash, mtimeMs: mayBeEdit ? facts.mtimeMs : undefined })
     }
   }
 }
@@ -114,11 +115,14 @@ function filesIn({ builds, compiles, folders }: Reach): [string, FileFacts][] {
 function contentOf(path: string, facts: FileFacts): string | undefined {
   try {
     if (/\.(ya?ml|sh)$/.test(path) && /^faultline-reproducer:/m.test(headOf(path, 65_536))) return undefined
-    const isCode = isSource(path) || compiled.test(path) || (facts.mode & 0o100) !== 0
-    return isCode || facts.size <= mostBytes ? hashOf(path, stampOf(facts)) : String(facts.size)
+    return isCode(path, facts) || facts.size <= mostBytes ? hashOf(path, stampOf(facts)) : String(facts.size)
   } catch {
     return undefined
   }
+}
+
+function isCode(path: string, { mode }: FileFacts): boolean {
+  return isSource(path) || compiled.test(path) || (mode & 0o100) !== 0
 }
 
 function isSource(path: string): boolean {
@@ -126,7 +130,7 @@ function isSource(path: string): boolean {
 }
 
 function isWrittenByHand(path: string): boolean {
-  return isSource(path) || configuration.test(basename(path))
+  return isSource(path) || path.endsWith('.sh') || configuration.test(basename(path))
 }
 
 function mayBeWrittenByHand(path: string): boolean {
