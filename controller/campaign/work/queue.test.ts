@@ -85,6 +85,14 @@ test('a later campaign completes a rate for which a short one had only two tries
   expect(stored().example.rate?.hits).toBeGreaterThan(5)
 })
 
+test('a lucky rate is measured again before a search can use up the time', { tags: ['slow'] }, async () => {
+  await storeWith({ rate: { hits: 2, tries: 2 } })
+  const { run } = stored().example
+  await simulate(8_000)
+  expect(stored().example.run).toBe(run)
+  expect(stored().example.rate?.tries).toBeGreaterThan(5)
+})
+
 test('a reproducer is measured although its search was interrupted', { tags: ['slow'] }, async () => {
   let calls = 0
   await simulate(600_000, (runs) => (calls++ === 0 ? Promise.reject(new Interrupted()) : doRunsHere(runs)))

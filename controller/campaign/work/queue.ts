@@ -22,11 +22,11 @@ import type { CampaignFindings } from './campaign-findings.ts'
 import { confirm, confirmByRun } from './confirm.ts'
 import { FailedRuns } from './failed-runs.ts'
 import { recheck, retest } from './retest.ts'
-import { measure, shrink } from './shrink.ts'
+import { measure, measureFirst, shrink } from './shrink.ts'
 import type { Part, Results, Task, TaskName } from './task.ts'
 
 /** The most urgent task comes first. A recheck may show that a finding is new, and needs to be shrunk. */
-const tasks: readonly Task[] = [confirmByRun, confirm, recheck, shrink, measure, retest]
+const tasks: readonly Task[] = [confirmByRun, confirm, recheck, measureFirst, shrink, measure, retest]
 
 /** The longest time between two lines of progress, if the output is no terminal. */
 const progressMs = 60_000

@@ -7,7 +7,7 @@ import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { isSeen, statusOf } from '../../../results/findings/findings.ts'
 import { isNamedAfter } from '../../../results/findings/grouping.ts'
-import { hasFirmRate, isPoor } from '../../../results/findings/reproducers.ts'
+import { failsOften, hasFirmRate, isPoor } from '../../../results/findings/reproducers.ts'
 import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { newSeedPrefix, storeMeasurement } from '../../investigate/ledger/rates.ts'
@@ -71,6 +71,12 @@ export const measure: Task = {
     storeMeasurement(trials.root, { finding, mode: 'sim', plan }, { tries })
     return []
   },
+}
+
+/** A lucky rate such as 2 of 2 would outrank the result of a search, which may leave no time to correct it. */
+export const measureFirst: Task = {
+  ...measure,
+  isDue: (finding, part) => failsOften(finding.example) && measure.isDue(finding, part),
 }
 
 function unshrunkText({ signature }: Finding, { forMs, leftMs }: Turn): string {
