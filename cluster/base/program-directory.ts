@@ -1,8 +1,9 @@
 /** Finds a place for the small programs that faultline writes. Hardened machines mount the temporary directory `noexec`. */
 import { randomUUID } from 'node:crypto'
-import { accessSync, constants, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { accessSync, constants, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { makeDirectory } from './make-directory.ts'
 import { userDirectory } from './user-directories.ts'
 
 /** The temporary directory, or else the user's cache. Returns `undefined` if neither allows programs. */
@@ -13,7 +14,7 @@ export function programDirectory(): string | undefined {
 function allowsPrograms(directory: string): boolean {
   const file = join(directory, `faultline-${randomUUID()}`)
   try {
-    mkdirSync(directory, { recursive: true, mode: 0o700 })
+    makeDirectory(directory, 0o700)
     writeFileSync(file, '', { mode: 0o700 })
     try {
       accessSync(file, constants.X_OK)

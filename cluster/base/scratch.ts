@@ -4,9 +4,10 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createHash, randomUUID } from 'node:crypto'
-import { accessSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { accessSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
+import { makeDirectory } from './make-directory.ts'
 
 /** Only the child processes of a command have this variable. */
 export const scratchVariable = 'FAULTLINE_SCRATCH'
@@ -67,7 +68,7 @@ export function scratchFolder(key: unknown): string {
   // A child that outlives a killed command must not create the directory again.
   accessSync(scratchPath())
   const folder = join(scratchPath(), nameFor(key))
-  mkdirSync(folder, { recursive: true, mode: 0o700 })
+  makeDirectory(folder, 0o700)
   return folder
 }
 
@@ -100,7 +101,7 @@ export function writeWhole(file: string, content: string): void {
 /** The directory holds secrets of `.env` and of scripts. If this process dies first, a shell sees its input end, and removes it. */
 function createOwnDirectory(): void {
   if (inherited !== undefined) return
-  mkdirSync(scratchPath(), { recursive: true, mode: 0o700 })
+  makeDirectory(scratchPath(), 0o700)
   if (remover !== undefined) return
   const script = 'trap "" HUP INT TERM; read -r _; command -p rm -rf "$1"; command -p sleep 1; command -p rm -rf "$1"'
   remover = spawn('/bin/sh', ['-c', script, 'faultline-remover', scratchPath()], {

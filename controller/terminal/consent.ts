@@ -1,8 +1,9 @@
 /** Asks before the tester touches a cluster that it has not started, unless this user has already agreed. */
 import { createHash, scryptSync } from 'node:crypto'
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline/promises'
+import { makeDirectory } from '../../cluster/base/make-directory.ts'
 import { fillEnvironment } from '../../cluster/base/placeholders.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
 import { stateDirectory } from '../../cluster/runtimes/already-running/open-faults.ts'
@@ -34,7 +35,7 @@ export async function requireConsent(name: string, warning: string | undefined, 
       type: `npx faultline check-system ${quoted(name)} --yes`,
     })
   }
-  mkdirSync(dirname(file), { recursive: true })
+  makeDirectory(dirname(file))
   writeFileSync(file, `${warning}\n`)
 }
 

@@ -3,9 +3,10 @@
  * a run can be repeated even if it crashes at once.
  */
 
-import { existsSync, mkdirSync, renameSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, parse, resolve } from 'node:path'
 import { encodeEvent, encodeHeader, type HistoryEvent, type Json } from 'porcupine-ts/formats'
+import { makeDirectory } from '../../cluster/base/make-directory.ts'
 import { masked } from '../../cluster/base/secrets.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
@@ -94,20 +95,15 @@ export function writeMessages(dir: string, messages: readonly StoredMessage[]): 
   )
 }
 
-/** Creates `root` and its parents one by one, as Node's recursive `mkdir` may loop for ever if it cannot create one. */
+/** Creates `root` and its parents. Throws a `UsageError` if that fails. */
 export function createRoot(root: string): void {
   const path = resolve(root)
-  const isCreated = (): boolean => existsSync(path) && statSync(path).isDirectory()
-  if (isCreated()) return
   try {
-    if (!existsSync(dirname(path))) createRoot(dirname(path))
-    mkdirSync(path)
+    const outermost = makeDirectory(path)
     // Only a new folder is hidden from git. `results` itself and existing folders may hold the user's files.
-    if (basename(dirname(path)) === dirname(defaultRoot)) writeFileSync(join(path, '.gitignore'), '*\n')
+    for (let each = path; outermost !== undefined && each.startsWith(outermost); each = dirname(each))
+      if (basename(dirname(each)) === dirname(defaultRoot)) writeFileSync(join(each, '.gitignore'), '*\n')
   } catch (cause) {
-    if (cause instanceof UsageError) throw cause
-    // Another command may have been quicker.
-    if (isCreated()) return
     throw new UsageError(
       {
         given: `a root that cannot be created: ${path}`,

@@ -2,9 +2,10 @@
  * Decides which files of its project a node finds in its own directory: the `.env` files of a Node.js program, and those in
  * `projectFiles`. Other files may be data from an earlier start by hand, which a new node must not see.
  */
-import { existsSync, lstatSync, mkdirSync, readdirSync, statSync, symlinkSync } from 'node:fs'
+import { existsSync, lstatSync, readdirSync, statSync, symlinkSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, normalize } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
+import { makeDirectory } from '../../base/make-directory.ts'
 import type { SystemDefinition } from '../definition.ts'
 import { possiblePaths } from '../shell-text.ts'
 import { nodeProgram } from './project-paths.ts'
@@ -76,7 +77,7 @@ export function envFilesOf(definition: InProject, commands: Commands, files: Rea
 export function linkProjectFiles(files: ReadonlyMap<string, string>, directory: string): void {
   for (const [name, source] of files) {
     const path = join(directory, name)
-    mkdirSync(dirname(path), { recursive: true })
+    makeDirectory(dirname(path))
     if (lstatSync(path, { throwIfNoEntry: false }) === undefined) symlinkSync(source, path)
   }
 }

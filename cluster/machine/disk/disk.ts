@@ -2,10 +2,11 @@
  * A node's files on the real disk, in one flat directory. Operations run strictly in the order of their calls. The tester
  * can make them slow or let them fail.
  */
-import { existsSync, mkdirSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { appendFile, open, readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { makeDirectory } from '../../base/make-directory.ts'
 import type { Disk, Done } from '../../interfaces/program/env.ts'
 import { SyncRecord } from './sync-record.ts'
 
@@ -29,7 +30,7 @@ export type DiskEffect = 'slowed' | 'failed'
 /** Opens the disk in `directory`, which is created if it is absent. */
 export function realDisk(directory: string, options: RealDiskOptions = {}): Disk {
   const { recordsSyncs = false, fault = (): DiskState => ({}), onFault = () => {} } = options
-  mkdirSync(directory, { recursive: true })
+  makeDirectory(directory)
   const record = recordsSyncs ? new SyncRecord(directory) : undefined
   let last: Promise<void> = Promise.resolve()
 

@@ -8,7 +8,6 @@ import {
   closeSync,
   existsSync,
   fsyncSync,
-  mkdirSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -19,6 +18,7 @@ import {
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { makeDirectory } from '../../base/make-directory.ts'
 import { UsageError } from '../../base/usage.ts'
 import { userDirectory } from '../../base/user-directories.ts'
 import { fieldsOf } from '../../machine/processes/process-tree.ts'
@@ -58,7 +58,7 @@ export function stateDirectory(name: string): string {
 
 /** Returns a function that must be called when the fault has ended. */
 export function writeDown(fault: OpenFault): () => void {
-  mkdirSync(stateDirectory('faults'), { recursive: true })
+  makeDirectory(stateDirectory('faults'))
   const path = join(stateDirectory('faults'), `${processName(process.pid)} ${randomUUID()}.json`)
   writeFileSync(path, JSON.stringify(fault), { flag: 'wx', mode: 0o600, flush: true })
   const directory = openSync(stateDirectory('faults'), 'r')

@@ -2,9 +2,10 @@
  * A cluster that already runs. The tester sends operations to its nodes, breaks them by the commands of the definition,
  * and observes what these commands did.
  */
-import { appendFileSync, mkdirSync } from 'node:fs'
+import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Clock } from '../../base/clock.ts'
+import { makeDirectory } from '../../base/make-directory.ts'
 import { ClientConnection } from '../../definitions/clients/client-connection.ts'
 import { nodeAccess } from '../../definitions/clients/node-access.ts'
 import { NodeMonitor } from '../../definitions/clients/node-monitor.ts'
@@ -110,7 +111,7 @@ export class RunningSystem implements System {
         return observe(fault, { outages: this.#faults.outages, signals, delays, elections: this.#elections })
       },
     }
-    mkdirSync(logDirectory, { recursive: true })
+    makeDirectory(logDirectory)
     this.#log(`the keys of this run begin with ${prefix}`)
   }
 

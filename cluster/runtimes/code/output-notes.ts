@@ -1,7 +1,8 @@
 /** Remembers which files are the output of nodes or of faultline. Each such file has a note in the user's cache. */
-import { constants, lstatSync, mkdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
+import { constants, lstatSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { makeDirectory } from '../../base/make-directory.ts'
 import { nameFor, writeWhole } from '../../base/scratch.ts'
 import { userDirectory } from '../../base/user-directories.ts'
 import { entriesOf, realPathOf, statsOf } from '../../definitions/project/list-files.ts'
@@ -17,7 +18,7 @@ export interface OutputNote {
 export function writeNote(note: OutputNote): void {
   for (const folder of noteFolders()) {
     try {
-      mkdirSync(folder, { recursive: true, mode: 0o700 })
+      makeDirectory(folder, 0o700)
       writeWhole(join(folder, nameFor(note.path)), JSON.stringify(note))
       return
     } catch {

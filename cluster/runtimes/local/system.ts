@@ -1,11 +1,11 @@
 /** A system whose nodes are child processes on this machine. */
 
 import assert from 'node:assert/strict'
-import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../base/clock.ts'
 import { setDeadline } from '../../base/clock.ts'
+import { makeDirectory } from '../../base/make-directory.ts'
 import { UsageError } from '../../base/usage.ts'
 import { type Controls, clientLinks, type Link, peerLinks } from '../../interfaces/controls.ts'
 import { CrashAtStart, isCrashAtStart } from '../../interfaces/crashes.ts'
@@ -141,8 +141,8 @@ class ProcessSystem implements System {
   async #begin(): Promise<void> {
     const { clock, createRunner, hasFrames = false, needsProxies = true, startsInOrder, traffic } = this.#options
     const { nodes } = this
-    mkdirSync(this.#directory, { recursive: true })
-    mkdirSync(this.#logDirectory, { recursive: true })
+    makeDirectory(this.#directory)
+    makeDirectory(this.#logDirectory)
     const log = join(this.#logDirectory, 'link-proxies.log')
     const ports = await new Promise<NodePorts>((resolve) => {
       if (!needsProxies) return resolve({})

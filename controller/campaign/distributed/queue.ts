@@ -1,11 +1,12 @@
 /** The queue that spreads a campaign over several machines: jobs of pg-boss, in a PostgreSQL database. */
 
 import { randomBytes } from 'node:crypto'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import type PgBoss from 'pg-boss'
+import { makeDirectory } from '../../../cluster/base/make-directory.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { writeReport } from '../../../results/html/write-report.ts'
 import { reasonOf, wrapStoreError } from '../../../results/store/disk.ts'
@@ -153,7 +154,7 @@ export function receiveRun(root: string, { name, files }: PackedRun): string {
     for (const [file, text] of Object.entries(contents)) {
       const path = join(dir, file)
       if (!path.startsWith(`${dir}/`)) throw new Error(`a file outside of the run: ${file}`)
-      mkdirSync(dirname(path), { recursive: true })
+      makeDirectory(dirname(path))
       writeFileSync(path, text)
     }
   })

@@ -1,7 +1,8 @@
 /** `faultline save FINDING|RUN FILE`: writes a reproducer as a regression test, or as a script for `git bisect run`. */
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { Command } from 'commander'
+import { makeDirectory } from '../../../cluster/base/make-directory.ts'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
@@ -85,7 +86,7 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
   const saved = { ...reproducer, plan: runnable(plan), otherPlans: isScript ? [] : otherPlans.map(runnable), rate }
   const text = isScript ? bisectScript(reproducerText(saved, basename(file))) : reproducerText(saved, file)
   wrapStoreError(file, () => {
-    mkdirSync(dirname(file), { recursive: true })
+    makeDirectory(dirname(file))
     writeFileSync(file, text)
     if (isScript) chmodSync(file, 0o755)
   })

@@ -1,8 +1,9 @@
 /** `faultline init`: writes a commented system definition to start from. */
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { basename, dirname, extname, isAbsolute, join, relative, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Command } from 'commander'
+import { makeDirectory } from '../../../cluster/base/make-directory.ts'
 import { packageRoot } from '../../../cluster/base/package-root.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { quoted } from '../../../results/format/shell.ts'
@@ -51,7 +52,7 @@ function initHost(file: string): void {
       type: 'npx faultline init --host other-folder/my-raft.yaml',
     })
   }
-  mkdirSync(dirname(file), { recursive: true })
+  makeDirectory(dirname(file))
   for (const [path, text] of files) writeFileSync(path, text)
   console.log(
     `Created ${paths.join(', ')}.\n` +

@@ -1,7 +1,8 @@
 /** Checks that a step of a bisection runs the code of the commit that git has asked about. */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, extname, join, relative, resolve } from 'node:path'
 import { git } from '../../../cluster/base/git.ts'
+import { makeDirectory } from '../../../cluster/base/make-directory.ts'
 import { statsOf } from '../../../cluster/definitions/project/list-files.ts'
 import type { StoreCode } from '../../../cluster/interfaces/system-kind.ts'
 import { compiled, scripts } from '../../../cluster/runtimes/code/code-files.ts'
@@ -42,7 +43,7 @@ export function borrowFile(file: string, { origin, top }: Bisection): (() => voi
   const path = resolve(file)
   const text = existsSync(path) ? undefined : git(top, 'cat-file', 'blob', `${origin}:${relative(top, path)}`)
   if (text === undefined) return undefined
-  const created = mkdirSync(dirname(path), { recursive: true }) ?? path
+  const created = makeDirectory(dirname(path)) ?? path
   writeFileSync(path, text)
   return () => rmSync(created, { recursive: true, force: true })
 }

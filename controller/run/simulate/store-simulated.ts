@@ -1,7 +1,7 @@
 /** Writes the directory of a simulated run. */
 
-import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { makeDirectory } from '../../../cluster/base/make-directory.ts'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
@@ -91,7 +91,7 @@ function keptCode(
 }
 
 export function writeLogs(dir: string, logs: NonNullable<SimulatedRun['logs']>): void {
-  mkdirSync(dir, { recursive: true })
+  makeDirectory(dir)
   for (const [name, text] of Object.entries(logs)) writeAtomically(dir, `${name}.log`, masked(text))
 }
 

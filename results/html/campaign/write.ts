@@ -2,8 +2,9 @@
  * Writes the static site of a campaign: `index.html`, a page for each finding, and copies of the most useful reports. No
  * link leaves the site, so it stays whole when it is uploaded alone, and when runs are pruned.
  */
-import { lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, type Stats } from 'node:fs'
+import { lstatSync, readdirSync, readFileSync, rmSync, type Stats } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
+import { makeDirectory } from '../../../cluster/base/make-directory.ts'
 import { findingTitle } from '../../findings/advice.ts'
 import type { Finding } from '../../findings/finding.ts'
 import { isOpen } from '../../findings/rows.ts'
@@ -61,7 +62,7 @@ export class SiteWriter {
     const root = this.#root
     const findings = shownFindings(summary, stored)
     const folder = join(this.#dir, siteFiles.folder)
-    wrapStoreError(folder, () => mkdirSync(folder, { recursive: true }))
+    wrapStoreError(folder, () => makeDirectory(folder))
     const members = findings.flatMap((finding) => namesOfRuns(finding).map((run) => ({ run, row: finding.row })))
     const byRun = Map.groupBy(members, ({ run }) => run)
     const linksOf = (run: string, from: string): ReportLink[] => [

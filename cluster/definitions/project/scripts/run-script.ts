@@ -6,10 +6,11 @@
  * Later it only repeats its exit code. Steps that set variables, change the directory or test something always run.
  */
 
-import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { quote } from 'shlex'
 import { DefinitionError } from '../../../base/definition-error.ts'
+import { makeDirectory } from '../../../base/make-directory.ts'
 import { remembered, scratchFolder } from '../../../base/scratch.ts'
 import { buildGeneration } from '../turns/last-build.ts'
 import { buildInTurn, projectOf, useProject } from '../turns/turns.ts'
@@ -72,7 +73,7 @@ export function lastCommandOf(scripts: readonly Script[], given: Given, options:
   const key = rewritten.map(({ directory, text }) => [directory, text])
   const built = remembered(['build', key], () => {
     const standIn = join(scratchFolder(['node', key]), basename(options.nodeDirectory))
-    mkdirSync(standIn, { recursive: true })
+    makeDirectory(standIn)
     const env = withPathReplaced(given.env, { from: options.nodeDirectory, to: standIn })
     const names = builds.flatMap(({ directory, words }) => namesReadBy(words, directory))
     const read = names.filter((name) => name in env)

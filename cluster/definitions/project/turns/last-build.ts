@@ -3,9 +3,10 @@
  * that failed halfway. Each build therefore leaves a note in the user's cache.
  */
 import { randomUUID } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { makeDirectory } from '../../../base/make-directory.ts'
 import { nameFor, scratchFolder, writeWhole } from '../../../base/scratch.ts'
 import { userDirectory } from '../../../base/user-directories.ts'
 
@@ -15,7 +16,7 @@ export function noteBuild(project: string, recipe: unknown = randomUUID(), stamp
   writeFileSync(join(ownNotes(project), note), '')
   for (const file of notePaths(project)) {
     try {
-      mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
+      makeDirectory(dirname(file), 0o700)
       writeWhole(file, `${note} ${stamp}`)
       return
     } catch {

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import * as v from 'valibot'
+import { makeDirectory } from '../../../../cluster/base/make-directory.ts'
 import type { Plan } from '../../../../nemesis/plan/plan.ts'
 
 /** The limit for the text of all files. Dependencies are left out first. */
@@ -93,7 +94,7 @@ export function mirrorOf({ files, links }: Archive, base: string): string {
   const placeOf = (path: string): string => join(mirror, resolve(base, path))
   const paths = [...Object.keys(files), ...Object.keys(links)].map((path) => resolve(base, path))
   const directories = new Set(paths.flatMap(ancestorsOf))
-  for (const dir of directories) fs.mkdirSync(placeOf(dir), { recursive: true })
+  for (const dir of directories) makeDirectory(placeOf(dir))
   for (const [path, text] of Object.entries(files)) if (text !== null) fs.writeFileSync(placeOf(path), text)
   for (const [link, target] of Object.entries(links)) fs.symlinkSync(placeOf(target), placeOf(link))
   const withCode = new Set(paths.map(dirname))

@@ -5,6 +5,7 @@
 import { createHash, randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
 import { join } from 'node:path'
+import { makeDirectory } from '../../../../cluster/base/make-directory.ts'
 import { userDirectory } from '../../../../cluster/base/user-directories.ts'
 import { type Archive, packed, unpacked } from './archive.ts'
 
@@ -28,7 +29,7 @@ export function isNoted(fact: string): boolean {
 function keepBytes(bytes: Uint8Array, mostBytes: number): string | undefined {
   const hash = hashOf(bytes)
   try {
-    fs.mkdirSync(directory(), { recursive: true, mode: 0o700 })
+    makeDirectory(directory(), 0o700)
     const draft = join(directory(), randomUUID())
     fs.writeFileSync(draft, bytes, { mode: 0o600 })
     fs.renameSync(draft, fileOf(hash))
