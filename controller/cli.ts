@@ -3,6 +3,7 @@ import { Command, CommanderError } from 'commander'
 import pc from 'picocolors'
 import { asOneCommand } from '../cluster/base/scratch.ts'
 import { type Usage, UsageError } from '../cluster/base/usage.ts'
+import { WaitInterrupted } from '../cluster/definitions/project/turns/wait-limit.ts'
 import { noteRedirections } from '../cluster/runtimes/code/output-notes.ts'
 import { reasonOf } from '../results/store/disk.ts'
 import { outcomes } from '../results/store/outcome.ts'
@@ -10,6 +11,7 @@ import { DamagedRunError, StoreError } from '../results/store/store.ts'
 import { helpLayout, loadCommand } from './commands/help.ts'
 import { commands } from './commands/index.ts'
 import { usageIn, usageOf } from './commands/parse-error.ts'
+import { watchCommand } from './commands/waiting.ts'
 import { allowUserModules } from './planning/inputs/user-modules.ts'
 import { version } from './run/environment.ts'
 import { exitAfterOutput } from './terminal/streams.ts'
@@ -80,12 +82,18 @@ for (const name of Object.hasOwn(commands, typed) ? [typed] : all) {
   program.addCommand(name === 'check' ? added.helpOption(false) : added)
 }
 
+let stopWatching: (() => void) | undefined
+program.hook('preAction', (_program, command) => {
+  stopWatching = watchCommand(command)
+})
+
 try {
   if (typed !== 'node') noteRedirections(['.'])
   await asOneCommand(() => program.parseAsync())
 } catch (error) {
   process.exitCode = explain(error)
 }
+stopWatching?.()
 isCommandOver = true
 // Code that has thrown may leave timers or sockets open, which would keep the process running.
 if (hasUncaughtError) exitAfterOutput()
@@ -118,6 +126,10 @@ function explain(error: unknown): number {
       type: 'npx faultline report NAME, with the name of another run',
     })
     return exitUsage
+  }
+  if (error instanceof WaitInterrupted) {
+    console.error(error.message)
+    return outcomes.unknown.exitCode
   }
   if (error instanceof StoreError) {
     console.error(`${pc.red('harness:')} ${reasonOf(error)}`)

@@ -7,6 +7,7 @@ import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
 import { UsageError } from '../../cluster/base/usage.ts'
+import { warn } from '../../cluster/base/warnings.ts'
 import type { Refusal } from '../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { removeRun } from '../../results/catalog/prune.ts'
@@ -29,6 +30,7 @@ import { type DoRuns, doRuns, doRunsHere } from '../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
 import type { PlannedRun, PlannedRuns } from '../run/parallel/planned-run.ts'
 import { clustersAtOnce } from '../run/parallel/real-runs.ts'
+import { WaitInterrupted } from '../run/project-turn.ts'
 import type { Ending } from '../run/session/end-policy.ts'
 import { stallCpuMs } from '../run/simulate/costly-stall.ts'
 import { isIsolated } from '../run/simulate/simulate.ts'
@@ -239,7 +241,7 @@ export class Campaign {
           isOver ||= broken >= mostBrokenRuns && !Number.isFinite(planned.count)
           isOver ||= !keepGoing && isFailure(run.outcome) && !isExplained(run, this.results.findings())
           if (text !== undefined && isFailure(run.outcome)) {
-            await this.#queue.save()
+            await this.#queue.save(budget)
             this.#write() // A campaign that is killed now still shows the reproducer.
           }
           // With a time limit, the examples cannot wait until the end.
@@ -250,7 +252,9 @@ export class Campaign {
       if (signal.aborted) for (const line of longRuns.stoppedLines({ isFirst })) print(line)
       return !isOver && ended > 0 && !hasTime() && this.results.left > 0
     } catch (error) {
-      this.fail(error)
+      // A part that never got its turn must not pass.
+      if (error instanceof WaitInterrupted && round.isFirst && ended === 0) this.#problems.add(error.message)
+      else this.fail(error)
       return false
     } finally {
       clearTimeout(timer)
@@ -308,6 +312,7 @@ export class Campaign {
     if (error instanceof NotSimulated) this.results.unrepeatedFailure ??= error.refusal.unrepeatedFailure
     if (error instanceof StoreError) this.#report(error)
     else if (error instanceof NotSimulated && this.#options.modes.includes('real')) this.giveUpSimulation(error.refusal)
+    else if (error instanceof WaitInterrupted) warn(error.message)
     else this.#crash ??= error
   }
 

@@ -15,7 +15,7 @@ import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { DamagedRunError, StoreError, writeOutcome } from '../../results/store/store.ts'
 import { systemNamed } from '../planning/inputs/parts.ts'
 import { misreadNotes } from '../run/judge/notes.ts'
-import { inProjectTurn } from '../run/project-turn.ts'
+import { inProjectTurn, WaitInterrupted } from '../run/project-turn.ts'
 import { testOnProcesses } from '../run/responses/own-cluster.ts'
 import { type Finding, firstMisread } from '../run/responses/verdicts.ts'
 import { Interrupted, testResponsesIsolated } from '../run/simulate/isolated.ts'
@@ -82,7 +82,7 @@ export class ResponseTests {
       )
     } catch (error) {
       // A test that cannot run must not cost the finding.
-      if (error instanceof Interrupted || error instanceof SimulationRefused || error instanceof UsageError) return []
+      if ([Interrupted, WaitInterrupted, SimulationRefused, UsageError].some((kind) => error instanceof kind)) return []
       throw error
     }
   }

@@ -8,6 +8,10 @@ export interface Entry {
   readonly common?: string
   /** Arguments that follow the name of the command, shown at the end of its help. */
   readonly examples?: readonly string[]
+  /** It is idle until it gets a request, so it has no heartbeat. */
+  readonly isServer?: true
+  /** Its standard output is meant for a file or a program, so its heartbeat goes to standard error. */
+  readonly printsData?: true
   load(): Promise<Command>
 }
 
@@ -39,6 +43,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     },
     worker: {
       summary: 'execute runs for a campaign on another machine',
+      isServer: true,
       load: async () => (await import('./run/worker.ts')).workerCommand(),
     },
   },
@@ -55,6 +60,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     },
     list: {
       summary: 'list systems, workloads, faults and their options',
+      printsData: true,
       load: async () => (await import('./setup/list.ts')).listCommand(),
     },
     heal: {
@@ -85,17 +91,20 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     },
     issue: {
       summary: 'print a bug report in Markdown',
+      printsData: true,
       load: async () => (await import('./investigate/issue.ts')).issueCommand(),
     },
   },
   'Check recorded data': {
     check: {
       summary: 'check histories from faultline or other tools',
+      printsData: true,
       load: async () => (await import('./recorded/check.ts')).checkCommand(),
     },
     audit: {
       summary: "check Raft's invariants in traces or logs",
       examples: ['latest', 'n1.log n2.log n3.log'],
+      printsData: true,
       load: async () => (await import('./recorded/audit.ts')).auditCommand(),
     },
   },
@@ -104,14 +113,17 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       summary: 'list stored runs',
       common: '--outcome --system --since --json',
       examples: ['--outcome illegal,stuck --since 7d'],
+      printsData: true,
       load: async () => (await import('./results/runs.ts')).runsCommand(),
     },
     serve: {
       summary: 'browse runs and campaigns in a web browser',
+      isServer: true,
       load: async () => (await import('./results/serve.ts')).serveCommand(),
     },
     report: {
       summary: 'regenerate the report of a run',
+      printsData: true,
       load: async () => (await import('./results/report.ts')).reportCommand(),
     },
     prune: {
@@ -124,6 +136,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     node: {
       summary: 'start a single node',
       common: '--id --client --peer --peers',
+      isServer: true,
       load: async () => (await import('./built-in-store/node.ts')).nodeCommand(),
     },
     zoo: {

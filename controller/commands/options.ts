@@ -326,7 +326,7 @@ export const settings = [
 ]
 
 /** What may exceed the `--for` of a campaign. */
-export const beyondLimit = `The first real run and simulations of built-in nodes finish, the first simulation of Node.js programs gets at least ${firstRunMs / 1000} s, and a failure is still checked and stored`
+export const beyondLimit = `The first real run and simulations of built-in nodes finish, the first simulation of Node.js programs gets at least ${firstRunMs / 1000} s, and a failure is still checked and keeps at least its plan`
 
 /** Writing the summaries and exiting take about this long. */
 const exitMs = 500

@@ -19,6 +19,7 @@ import { randomSeed } from '../planning/inputs/seed.ts'
 import type { PlanUse } from '../planning/inputs/validate.ts'
 import { repeatablePlan } from '../planning/planner/planner.ts'
 import type { DirectoryOptions } from '../run/directory.ts'
+import { WaitInterrupted } from '../run/project-turn.ts'
 import { type EndedRun, runReal } from '../run/run.ts'
 import { freezingIf } from '../run/session/end-policy.ts'
 import { runSimulated } from '../run/simulate/simulate.ts'
@@ -52,6 +53,7 @@ export async function run(options: RunOptions = {}, terminal?: Terminal): Promis
     const text = escapeWorkflowCommands([result.text, ...notes].join('\n'))
     return { ...result, notes: [...result.notes, ...notes], text }
   } catch (error) {
+    if (error instanceof WaitInterrupted) throw error.asUsage()
     throw error instanceof UsageError ? inOptions(error) : error
   }
 }

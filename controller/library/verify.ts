@@ -12,6 +12,7 @@ import { readReproducer } from '../investigate/verify/reproducer-file.ts'
 import { verificationText } from '../investigate/verify/text.ts'
 import { type Answer, usualVerifyMs, verify as verifyReproducer } from '../investigate/verify/verify.ts'
 import { doRunsHere, type RunsOptions } from '../run/parallel/do-runs.ts'
+import { WaitInterrupted } from '../run/project-turn.ts'
 import { checkedAgainst, inOptions, schemas } from './options.ts'
 
 export interface VerifyOptions {
@@ -55,6 +56,7 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
     const result = await collectingWarnings(warnings, () => asOneCommand(() => verifyChecked(options)))
     return { ...result, text: escapeWorkflowCommands([result.text, ...[...new Set(warnings)].map(masked)].join('\n')) }
   } catch (error) {
+    if (error instanceof WaitInterrupted) throw error.asUsage()
     throw error instanceof UsageError ? inOptions(error) : error
   }
 }

@@ -4,6 +4,7 @@
  */
 import { fileURLToPath } from 'node:url'
 import { packageRoot } from '../../cluster/base/package-root.ts'
+import { WaitInterrupted } from '../../cluster/definitions/project/turns/wait-limit.ts'
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import type { StoreCode } from '../../cluster/interfaces/system-kind.ts'
 import { CodeFiles, digestOf } from '../../cluster/runtimes/code/code-files.ts'
@@ -32,7 +33,8 @@ export function storeCodeOf(
 ): StoreCode | undefined {
   try {
     return kind.code?.(options)
-  } catch {
+  } catch (error) {
+    if (error instanceof WaitInterrupted) throw error
     return undefined // The run itself reports a failed build, or a file that it cannot read.
   }
 }

@@ -90,11 +90,29 @@ describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
     const cwd = project()
     const first = faultline(cwd, 'run --time 110', { MARKS: 'yes', VITEST_WORKER_ID: '1' })
     await expect.poll(() => servingIn(cwd), timeLimit).toBeDefined()
-    const second = () => faultline(cwd, 'run --time 2', { MARKS: 'yes', VITEST_WORKER_ID: '2' })
+    const second = () => faultline(cwd, 'run --time 2', { MARKS: 'yes', VITEST_WORKER_ID: '2', TMUX_PANE: '%99' })
     const { all, exitCode } = await second().child
     expect([exitCode, buildsIn(cwd), first.child.exitCode], all).toEqual([0, 1, null])
     writeFileSync(join(cwd, 'kv.mjs'), `${store}\n// An edit.`)
     await expect.poll(second().output, timeLimit).toContain('Waiting for a run')
+  })
+
+  test('a command that waits for a run ends at its time limit, and at the first signal', async () => {
+    const cwd = project()
+    const first = faultline(cwd, 'run --time 110 --clients 1', { MARKS: 'yes' })
+    await expect.poll(() => servingIn(cwd), timeLimit).toBeDefined()
+    for (const line of ['simulate --for 1s', 'campaign --for 1s'])
+      expect(await faultline(cwd, line).child).toMatchObject({
+        exitCode: 2,
+        all: expect.stringContaining('Stopped while'),
+      })
+    for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+      const { child, output } = faultline(cwd, 'run')
+      await expect.poll(output, timeLimit).toContain('Waiting for a run')
+      child.kill(signal)
+      expect(await child).toMatchObject({ signal })
+    }
+    expect([buildsIn(cwd), first.child.exitCode]).toEqual([1, null])
   })
 
   test('simulations stay valid while another command builds, and leave the environment alone', async () => {

@@ -4,14 +4,14 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import { type SystemPart, systemNamed } from '../planning/inputs/parts.ts'
 import { codeFingerprintOf } from './code-fingerprint.ts'
 
-export { WaitInterrupted } from '../../cluster/definitions/project/turns/turns.ts'
+export { WaitInterrupted } from '../../cluster/definitions/project/turns/wait-limit.ts'
 
 interface Options {
   readonly kind?: SystemPart | undefined
   readonly signal?: AbortSignal | undefined
 }
 
-/** Rejects with `WaitInterrupted` if the signal is aborted during a wait. */
+/** Rejects with `WaitInterrupted` if the signal or the time limit of the command ends a wait. */
 export async function inProjectTurn<Result>(
   { system }: Plan,
   { kind = systemNamed(system.name), signal }: Options,

@@ -8,6 +8,7 @@ import { fillEnvironment } from '../../cluster/base/placeholders.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
 import { stateDirectory } from '../../cluster/runtimes/already-running/open-faults.ts'
 import { quoted } from '../../results/format/shell.ts'
+import { withoutHeartbeat } from './heartbeat.ts'
 
 export interface Consent {
   /** The user has typed `--yes`. */
@@ -49,7 +50,7 @@ function fingerprintOf(warning: string): string {
 async function saysYes(): Promise<boolean> {
   if (!process.stdin.isTTY) return false
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  const answer = await terminal.question('Continue? [y/N] ')
+  const answer = await withoutHeartbeat(terminal.question('Continue? [y/N] '))
   terminal.close()
   return /^y(es)?$/i.test(answer.trim())
 }

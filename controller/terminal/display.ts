@@ -19,21 +19,20 @@ export interface ProgressLine {
 
 const terminalMs = 1_000
 const firstPlainMs = 10_000
+/** Shorter than the silence before a heartbeat, which says less. */
+const usualPlainMs = 20_000
 /** A line that is longer than the terminal is wide must not wrap, or it could not be cleared. */
 const unwrapped = (line: string): string => `\x1b[?7l${line}\x1b[?7h`
 
-/**
- * Without a terminal, new lines are printed, after 10 s and then ever more rarely, up to one each `plainMs`: the log of a
- * night needs few.
- */
-export function showProgress(line: () => string, plainMs = 600_000): ProgressLine {
+/** Without a terminal, a new line is printed after 10 s, and then each `plainMs`. */
+export function showProgress(line: () => string, plainMs = usualPlainMs): ProgressLine {
   const { isTTY } = process.stdout
   let timer: NodeJS.Timeout
   const printAfter = (ms: number): void => {
     timer = setTimeout(() => {
       if (isTTY) process.stdout.write(`\r\x1b[K${unwrapped(line())}`)
       else console.log(line())
-      printAfter(isTTY ? terminalMs : Math.min(plainMs, ms * 2))
+      printAfter(isTTY ? terminalMs : plainMs)
     }, ms)
   }
   printAfter(isTTY ? terminalMs : Math.min(plainMs, firstPlainMs))

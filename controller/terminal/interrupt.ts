@@ -16,14 +16,21 @@ export interface Interrupt {
  */
 const sameMs = 100
 
-/** Each command calls this once. */
-export function interruptSignal(): Interrupt {
+const signals = ['SIGINT', 'SIGTERM'] as const
+let hasSignal = false
+
+/**
+ * Each command calls this once. With `isAfterPlanning`, signals end the process at once until the caller first awaits
+ * something. Its planning may block the thread for a build, and leaves nothing to clean up.
+ */
+export function interruptSignal({ isAfterPlanning = false } = {}): Interrupt {
   const controller = new AbortController()
   const waiting = new Set<() => void>()
   let count = 0
   let lastMs = Number.NEGATIVE_INFINITY
   let isTerminated = false
   const onSignal = (signal: NodeJS.Signals): void => {
+    hasSignal = true
     isTerminated ||= signal === 'SIGTERM'
     const nowMs = performance.now()
     const isSame = nowMs - lastMs < sameMs
@@ -36,10 +43,28 @@ export function interruptSignal(): Interrupt {
     // The third Ctrl-C ends the process at once. The nodes die with it.
     if (count === 3) process.exit(130)
   }
-  process.on('SIGINT', onSignal)
-  process.on('SIGTERM', onSignal)
+  const listen = (): void => {
+    for (const signal of signals) process.on(signal, onSignal)
+  }
+  if (isAfterPlanning) queueMicrotask(listen)
+  else listen()
   return {
     signal: controller.signal,
     next: () => (isTerminated ? Promise.resolve() : new Promise((resolve) => waiting.add(resolve))),
+  }
+}
+
+export function isInterrupted(): boolean {
+  return hasSignal
+}
+
+/** No listener can run while `wait` blocks the thread, so Ctrl-C and SIGTERM end the process at once during that time. */
+export function withDefaultSignals(wait: () => void): void {
+  const removed = signals.flatMap((signal) => process.listeners(signal).map((listener) => ({ signal, listener })))
+  for (const { signal, listener } of removed) process.off(signal, listener)
+  try {
+    wait()
+  } finally {
+    for (const { signal, listener } of removed) process.on(signal, listener)
   }
 }

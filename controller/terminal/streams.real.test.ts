@@ -35,3 +35,28 @@ test.for([
     ${after}`)
   expect([exitCode, stdout.length, stderr.length]).toEqual([7, 4e6, 4e6])
 })
+
+test('a blocked command has a heartbeat, and SIGTERM ends its wait', slow, async () => {
+  const child = runScript(`
+    import { startHeartbeat } from ${urlOf('heartbeat.ts')}
+    import { interruptSignal, withDefaultSignals } from ${urlOf('interrupt.ts')}
+    interruptSignal()
+    withDefaultSignals(() => {
+      startHeartbeat('stderr', 10)
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60_000)
+    })`)
+  child.stderr.once('data', () => child.kill('SIGTERM'))
+  expect(await child).toMatchObject({
+    signal: 'SIGTERM',
+    stdout: '',
+    stderr: expect.stringMatching(/^still working after \d+ s/),
+  })
+})
+
+test('a command that waits for the user has no heartbeat', slow, async () => {
+  const ended = await runScript(`
+    import { startHeartbeat, withoutHeartbeat } from ${urlOf('heartbeat.ts')}
+    withoutHeartbeat(new Promise(() => setTimeout(() => {}, 300)))
+    startHeartbeat('stdout', 10)`)
+  expect(ended).toMatchObject({ exitCode: 0, stdout: '' })
+})

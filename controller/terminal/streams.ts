@@ -1,6 +1,7 @@
 /** Standard output and standard error, below `console`: what may pass through them, and when they have been written. */
 import { StringDecoder } from 'node:string_decoder'
 import { escapeWorkflowCommands } from '../../results/format/html.ts'
+import { noteOutput } from './heartbeat.ts'
 
 let isOwnCommand = false
 
@@ -11,6 +12,7 @@ export function guardStream(stream: Pick<NodeJS.WritableStream, 'write'>): void 
   /** The end of the last chunk, if the next one may complete a command with it. */
   let begun = ''
   stream.write = (chunk: string | Uint8Array, ...others: unknown[]): boolean => {
+    noteOutput()
     const text = begun + (typeof chunk === 'string' ? chunk : decoder.write(chunk))
     const escaped = (isOwnCommand ? text : escapeWorkflowCommands(text)).slice(begun.length)
     begun = /(:|##?)$/.exec(text.slice(-2))?.[0] ?? ''

@@ -7,6 +7,7 @@ import { isAbsolute } from 'node:path'
 import type { DefinedNode, SystemDefinition } from '../definition.ts'
 import { assignPorts, definedNodes, fixedPorts } from '../nodes.ts'
 import { commandsOf, startOf } from './node-start.ts'
+import { WaitInterrupted } from './turns/wait-limit.ts'
 
 const mostNodes = 9
 const maxConfigurationSize = 65_536
@@ -55,7 +56,8 @@ function describedNodes(
         tokens: [...texts, ...[...words, ...files.values()].map(configurationIn)].join(' ').split(/[^\w.-]+/),
       }
     })
-  } catch {
+  } catch (error) {
+    if (error instanceof WaitInterrupted) throw error
     return undefined
   }
 }

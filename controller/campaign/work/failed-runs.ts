@@ -8,11 +8,18 @@ import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { exampleIn } from '../../../results/findings/findings.ts'
 import { isNamedAfter } from '../../../results/findings/grouping.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
-import { runSimulated } from '../../run/simulate/simulate.ts'
+import { WaitInterrupted } from '../../run/project-turn.ts'
+import { Interrupted, isIsolated, runSimulated } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 
 export interface FailedRun extends FinishedRun {
   readonly failure: RunFailure
+}
+
+interface Place {
+  readonly root: string
+  /** Ends the simulations that storing a run needs. */
+  readonly signal: AbortSignal
 }
 
 export class FailedRuns {
@@ -62,29 +69,35 @@ export class FailedRuns {
       .sort((a, b) => a.run.seconds - b.run.seconds)[0]
   }
 
-  /** Makes the first run of a finding its reproducer. Throws a `StoreError`. */
-  async storedAsItIs(finding: Finding, root: string): Promise<Example | undefined> {
+  /** Makes the first run of a finding its reproducer. After the signal, that may be its plan alone. Throws a `StoreError`. */
+  async storedAsItIs(finding: Finding, place: Place): Promise<Example | undefined> {
     const first = this.firstOf(finding)
-    const run = first && (await this.#store(first, root))
+    const run = first && (await this.#store(first, place))
     return first && { ...exampleIn(first.run, first.failure), ...(run && { run }), plan: first.plan, isShrunk: false }
   }
 
   /** The name of a stored run with this failure. Throws a `StoreError`. */
-  async storedWith(signature: string, root: string): Promise<string | undefined> {
+  async storedWith(signature: string, place: Place): Promise<string | undefined> {
     const first = this.#firstWithKind.get(causeOf(signature))
-    return first && this.#store(first, root)
+    return first && this.#store(first, place)
   }
 
   /** A simulated run may have to be repeated for its files. */
-  async #store({ run, plan, recorded }: FinishedRun, root: string): Promise<string | undefined> {
+  async #store({ run, plan, recorded }: FinishedRun, place: Place): Promise<string | undefined> {
     const { id, mode, repeat, dir = this.#stored.get(id) } = run
     if (mode !== 'sim' || (dir !== undefined && existsSync(dir))) return dir && basename(dir)
-    const stored = await storeSimulated(plan, recorded ?? (await runSimulated(plan, { takesStacks: true })), {
-      root,
-      ...(repeat && { repeat }),
-    })
-    this.#stored.set(id, stored.dir)
-    return basename(stored.dir)
+    // A built-in store is simulated in a moment, so its run is always stored.
+    const signal = isIsolated(plan.system.name) ? place.signal : undefined
+    if (signal?.aborted && !recorded) return undefined
+    try {
+      const simulated = recorded ?? (await runSimulated(plan, { takesStacks: true, signal }))
+      const stored = await storeSimulated(plan, simulated, { root: place.root, repeat, signal })
+      this.#stored.set(id, stored.dir)
+      return basename(stored.dir)
+    } catch (error) {
+      if (error instanceof Interrupted || error instanceof WaitInterrupted) return undefined
+      throw error
+    }
   }
 }
 

@@ -10,11 +10,12 @@ import { isSeen } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { hasName } from '../../../results/findings/relation.ts'
 import { StoreError } from '../../../results/store/disk.ts'
-import { keepingOthers, type Trials } from '../../investigate/try-plans.ts'
+import { keepingOthers, type Trials, withTimeLimit } from '../../investigate/try-plans.ts'
 import type { CampaignSettings } from '../../investigate/verify/options.ts'
 import { rateEvents } from '../../investigate/verify/stored-rates.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import { WaitInterrupted } from '../../run/project-turn.ts'
 import { Interrupted } from '../../run/simulate/simulate.ts'
 import { showProgress } from '../../terminal/display.ts'
 import type { Budget } from './budget.ts'
@@ -27,9 +28,6 @@ import type { Part, Results, Task, TaskName } from './task.ts'
 
 /** The most urgent task comes first. A recheck may show that a finding is new, and needs to be shrunk. */
 const tasks: readonly Task[] = [confirmByRun, confirm, recheck, measureFirst, shrink, measure, retest]
-
-/** The longest time between two lines of progress, if the output is no terminal. */
-const progressMs = 60_000
 
 export interface QueueOptions extends CampaignSettings, Pick<Trials, 'root' | 'signal' | 'nowMs' | 'jobs'> {
   readonly modes: readonly Mode[]
@@ -70,9 +68,9 @@ export class WorkQueue {
   }
 
   /** Stores the failures so far, and a run for each kind that has none. They are then known even if the campaign is killed. */
-  save(): Promise<void> {
+  save(budget: Budget): Promise<void> {
     // Runs end side by side, and two of them must not both store a first run.
-    const save = (): Promise<void> => this.#save()
+    const save = (): Promise<void> => this.#save(budget)
     this.#saved = this.#saved.then(save, save)
     return this.#saved
   }
@@ -86,7 +84,7 @@ export class WorkQueue {
   /** Does all tasks that are due, also those for the findings that their tries discover. */
   async work(budget: Budget): Promise<void> {
     for (;;) {
-      await this.save()
+      await this.save(budget)
       await this.#host.onIdle?.()
       const [item] = this.#due(this.#partOf(budget))
       if (item === undefined) break
@@ -125,10 +123,7 @@ export class WorkQueue {
     const part = this.#partOf(budget)
     const startMs = performance.now()
     let subject = `${task.doing} ${finding.signature}`
-    const progress = showProgress(
-      () => `${subject}, after ${Math.round((performance.now() - startMs) / 1000)} s`,
-      progressMs,
-    )
+    const progress = showProgress(() => `${subject}, after ${Math.round((performance.now() - startMs) / 1000)} s`)
     const addRun = (finished: FinishedRun): void => {
       const line = this.#host.addRun(finished)
       if (line !== undefined) progress.print(line)
@@ -161,22 +156,23 @@ export class WorkQueue {
     this.#record(events)
   }
 
-  async #save(): Promise<void> {
+  async #save({ leftMs }: Budget): Promise<void> {
     const { results } = this.#host
     const seen = results.findings().filter(isSeen)
     if (seen.length === 0) return
     const events: FindingEvent[] = [{ type: 'failed', campaign: results.soFar() }]
-    const { root } = this.#options
+    const { root, signal } = this.#options
+    const place = { root, signal: leftMs > 0 ? withTimeLimit(signal, leftMs) : AbortSignal.abort() }
     const tolerate = (error: unknown): undefined => this.#tolerate(error)
     for (const finding of seen) {
       const { signature, sightings, otherRuns = {} } = finding
       const example = finding.example.run
         ? undefined
-        : await this.failedRuns.storedAsItIs(finding, root).catch(tolerate)
+        : await this.failedRuns.storedAsItIs(finding, place).catch(tolerate)
       if (example) events.push({ type: 'reproduced', signature, example })
       for (const kind of Object.keys(sightings.at(-1)?.others ?? {})) {
         if (hasName(kind, ...Object.keys(otherRuns)) || findingNamed(seen, kind)) continue
-        const run = await this.failedRuns.storedWith(kind, root).catch(tolerate)
+        const run = await this.failedRuns.storedWith(kind, place).catch(tolerate)
         if (run !== undefined) events.push({ type: 'illustrated', signature, kind, run })
       }
     }
@@ -194,7 +190,7 @@ export class WorkQueue {
   /** After these errors, the finding keeps the reproducer that it has. Throws all others. */
   #tolerate(error: unknown): undefined {
     if (error instanceof StoreError || error instanceof NotSimulated) this.#host.onError(error)
-    else if (!(error instanceof Interrupted)) throw error
+    else if (!(error instanceof Interrupted || error instanceof WaitInterrupted)) throw error
   }
 
   #partOf({ mode, leftMs }: Budget): Part {

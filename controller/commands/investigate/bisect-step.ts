@@ -20,6 +20,7 @@ import { type JudgedCommit, judgeCommit } from '../../investigate/bisect/judge-c
 import { readReproducer } from '../../investigate/verify/reproducer-file.ts'
 import { allowUserModules } from '../../planning/inputs/user-modules.ts'
 import { storeCodeOf } from '../../run/code-fingerprint.ts'
+import { WaitInterrupted } from '../../run/project-turn.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { exitAfterOutput } from '../../terminal/streams.ts'
 import { handleUncaught } from '../../terminal/uncaught.ts'
@@ -48,7 +49,7 @@ process.once('exit', () => progress.kill())
 try {
   await asOneCommand(step)
 } catch (error) {
-  if (!(error instanceof UsageError)) throw error
+  if (!(error instanceof UsageError || error instanceof WaitInterrupted)) throw error
   answer({ mark: 'skip', reason: error.message })
 }
 

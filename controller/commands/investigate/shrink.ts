@@ -95,7 +95,14 @@ async function shrinkRun(given: string, options: ShrinkOptions, runner: Runner):
   let work = mode === 'sim' ? 'repeating the failed run' : 'starting'
   const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${work}`, progressMs)
   const others = new OtherFindings(root, sought.finding, progress.print)
-  const trials: Trials = { mode, root, jobs, signal: interruptSignal().signal, isKept: others.isKept, ...runner }
+  const trials: Trials = {
+    mode,
+    root,
+    jobs,
+    signal: interruptSignal({ isAfterPlanning: true }).signal,
+    isKept: others.isKept,
+    ...runner,
+  }
   const search: ShrinkSearch = {
     trials,
     forMs: (options.for ?? findingMs(mode, plan.system.name)) - (performance.now() - startMs),

@@ -81,7 +81,7 @@ export function verifyCommand(runner: Runner = {}): Command {
     async (given: string | undefined, options: VerifyCommandOptions) => {
       const { root, yes, jobs = 'auto' as const } = options
       const doRuns = (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } })
-      const trials = { root, jobs, signal: interruptSignal().signal, doRuns, ...runner }
+      const trials = { root, jobs, signal: interruptSignal({ isAfterPlanning: true }).signal, doRuns, ...runner }
       const call = { trials, yes, set: storedOptions(options.set), forMs: timeLeft(options.for) }
       const { answer, step } = await (given === undefined ? verifyOpen(call) : verifyOne(given, call))
       if (step) console.log(`${wrapped(visible(`${step.purpose}:`))}\n  ${visible(step.command)}`)

@@ -10,6 +10,7 @@ import { workloads } from '../../../workloads/index.ts'
 import { asWorkloadUsage } from '../../planning/inputs/parts.ts'
 import { checkRun } from '../../run/judge/check-run.ts'
 import { ownModel } from '../../run/judge/history-header.ts'
+import { withoutHeartbeat } from '../../terminal/heartbeat.ts'
 
 const helpOfRuns = `
 Runs of faultline
@@ -29,7 +30,7 @@ export function checkCommand(): Command {
     .allowUnknownOption()
     .action(async () => {
       const words = process.argv.slice(3)
-      process.exitCode = await runWatched(words, 'faultline check')
+      process.exitCode = await withoutHeartbeat(runWatched(words, 'faultline check'))
       process.exitCode ??= await check(words, {
         out: (text) => process.stdout.write(text),
         err: (text) => process.stderr.write(text),

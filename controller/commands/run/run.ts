@@ -7,6 +7,7 @@ import { defaults } from '../../planning/inputs/options.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import type { EndedRun } from '../../run/run.ts'
 import { annotateRun, endOfRunText } from '../../terminal/display.ts'
+import { withoutHeartbeat } from '../../terminal/heartbeat.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { safeJson } from '../../terminal/safe-output.ts'
 import {
@@ -83,7 +84,7 @@ export function runCommand(): Command {
 
 async function runInTerminal(options: RunCommandOptions): Promise<number> {
   const { plan, root, failFast, yes, json = false, quiet = false, keepRunning = false } = options
-  const interrupt = interruptSignal()
+  const interrupt = interruptSignal({ isAfterPlanning: true })
   const settings =
     plan === undefined ? planOptionsFrom(options) : { plan, without: options.without, systemOptions: options.set }
   const onEnded = async (ended: EndedRun, { system }: Plan): Promise<void> => {
@@ -96,7 +97,7 @@ async function runInTerminal(options: RunCommandOptions): Promise<number> {
     console.log(`\nThe cluster is still running. Press Ctrl-C to stop it.${statusPath ? ' Try:' : ''}`)
     for (const [node, address] of addresses)
       console.log(statusPath ? `  curl ${address}${statusPath}   # ${node}` : `  ${node}: ${address}`)
-    await interrupt.next()
+    await withoutHeartbeat(interrupt.next())
   }
   const { outcome } = await run(
     { ...settings, root, failFast, yes, signal: interrupt.signal },

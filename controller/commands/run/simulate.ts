@@ -172,7 +172,7 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
     console.log(await traceTable(plan, { fromS: from, untilS: until }))
     return 0
   }
-  const signal = isIsolated(plan.system.name) ? interruptSignal().signal : undefined
+  const signal = isIsolated(plan.system.name) ? interruptSignal({ isAfterPlanning: true }).signal : undefined
   const run = await watchedRun(plan, options, signal)
   if (run === undefined) return outcomes.vacuous.exitCode
   // A changed plan is repeated from the directory of its run.

@@ -16,6 +16,7 @@ import type { TextReport } from '../../../results/text/run/text.ts'
 import { partsOf } from '../../planning/inputs/parts.ts'
 import { createDirectory, createHistory, type DirectoryOptions } from '../directory.ts'
 import { describeEnvironment } from '../environment.ts'
+import { WaitInterrupted } from '../project-turn.ts'
 import { revisionOf } from '../revision.ts'
 import { freezingIf } from '../session/end-policy.ts'
 import { needsStacks } from './isolated.ts'
@@ -23,13 +24,15 @@ import { archiveOfLoaded, isMovable } from './kept-code/archive.ts'
 import { keep } from './kept-code/cache.ts'
 import { allowLateTrail } from './late-trail.ts'
 import type { OldCode } from './old-code.ts'
-import { runSimulated, type SimulatedRun } from './simulate.ts'
+import { Interrupted, runSimulated, type SimulatedRun } from './simulate.ts'
 
 interface StoreOptions extends DirectoryOptions, Pick<Environment, 'repeatsPlanFile'> {
   /** The run had this code instead of today's. */
   readonly oldCode?: OldCode | undefined
   /** The report opens with the failure of this finding. Default: with the worst one. */
   readonly finding?: FindingName
+  /** Ends the repetition that records the messages. The run is then stored without them. */
+  readonly signal?: AbortSignal | undefined
 }
 
 export async function storeSimulated(
@@ -70,7 +73,7 @@ export async function storeSimulated(
   const lacksTrail = run.isUnrepeated && needsStacks(run.outcome)
   stored.writeOutcome({ ...run.outcome, ...(lacksTrail && { lacksTrail }) })
   if (lacksTrail) allowLateTrail(stored.dir)
-  const { messages = [], outcome } = run.messages ? run : await recordedAgain(plan, run)
+  const { messages = [], outcome } = run.messages ? run : await recordedAgain(plan, run, options)
   if (outcome !== run.outcome) stored.writeOutcome(outcome)
   if (messages.length > 0) stored.writeMessages(messages)
   if (isFailure(run.outcome.outcome)) writeRegression(stored.dir, plan, run.outcome)
@@ -104,12 +107,21 @@ function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }:
 }
 
 /** Repeats a run that has not recorded its messages. They may add to its cause. */
-async function recordedAgain(plan: Plan, run: SimulatedRun): Promise<Pick<SimulatedRun, 'messages' | 'outcome'>> {
+async function recordedAgain(
+  plan: Plan,
+  run: SimulatedRun,
+  { signal }: StoreOptions,
+): Promise<Pick<SimulatedRun, 'messages' | 'outcome'>> {
   const { outcome, events, startUs, frozen } = run
   // An interrupted run has no time left for that, and a costly storm is played only once.
-  if (outcome.outcome === 'valid' || run.isUnrepeated) return run
+  if (outcome.outcome === 'valid' || run.isUnrepeated || signal?.aborted) return run
   const keepsMessagesAt = failureTimes(outcome, events, endOfRun(run)).map((timeUs) => startUs + timeUs)
-  const again = await runSimulated(plan, { keepsMessagesAt, ending: freezingIf(frozen !== undefined) })
-  const { reproducer } = outcome
-  return { ...again, outcome: { ...again.outcome, ...(reproducer && { reproducer }) } }
+  try {
+    const again = await runSimulated(plan, { keepsMessagesAt, ending: freezingIf(frozen !== undefined), signal })
+    const { reproducer } = outcome
+    return { ...again, outcome: { ...again.outcome, ...(reproducer && { reproducer }) } }
+  } catch (error) {
+    if (error instanceof Interrupted || error instanceof WaitInterrupted) return run
+    throw error
+  }
 }

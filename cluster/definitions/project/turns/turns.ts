@@ -10,21 +10,11 @@ import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { hasScratch, isChildOfCommand, nameFor, scratchFolder, scratchPath, writeWhole } from '../../../base/scratch.ts'
-import { UsageError } from '../../../base/usage.ts'
 import { warn } from '../../../base/warnings.ts'
 import { forgetBuilds, isBuildReplaced, lastBuild, noteBuild } from './last-build.ts'
 import { type Access, Claim, type Entry } from './queue.ts'
-import { type Build, isShareable, markAsBuilt, stampOf } from './shared-build.ts'
-
-/** The run has not begun, because it was interrupted while it waited for its turn. */
-export class WaitInterrupted extends UsageError {
-  constructor(project: string) {
-    super({
-      given: `an interruption while another command used ${project}`,
-      expected: 'time to wait for its run or build',
-    })
-  }
-}
+import { type Build, hasStamp, isShareable, markAsBuilt, stampOf } from './shared-build.ts'
+import { WaitInterrupted, waitLimit } from './wait-limit.ts'
 
 export interface TurnOptions {
   /** Calls `startOf` for the nodes, which finds their projects and builds them. */
@@ -33,7 +23,7 @@ export interface TurnOptions {
 }
 
 const pollMs = 100
-/** A blocked thread handles no signals, so its wait has a limit. */
+/** A caller of the library cannot abort a blocked thread, so its wait always has a limit. */
 const limitMinutes = 30
 
 /** The claims of this thread's runs in progress. */
@@ -80,8 +70,8 @@ export function useProject(directory: string, access: Exclude<Access, 'build'> =
 export function buildInTurn<Result extends object>(build: Build, run: () => Result): Result {
   const { project, recipe } = build
   // The brief claim keeps other builds away meanwhile.
-  const stamp = brief.get(project)?.isBesideOtherCommand() ? stampOf(build) : undefined
-  if (stamp !== undefined && stamp === lastBuild(project)?.stamp) {
+  const stamp = brief.get(project)?.isBesideOtherCommand() ? lastBuild(project)?.stamp : undefined
+  if (stamp && hasStamp(build, stamp)) {
     markAsBuilt(build)
     noteBuild(project, recipe, stamp)
     return run()
@@ -143,7 +133,7 @@ async function claimForRun(project: string, access: Access, { prepare, signal }:
 async function granted(claim: Claim, signal: AbortSignal | undefined): Promise<void> {
   announce(claim, claim.obstacleOfBlocked())
   while (claim.obstacle() !== undefined) {
-    if (signal?.aborted) throw new WaitInterrupted(claim.project)
+    if (signal?.aborted || (waitLimit.isOver() && claim.obstacleOfBlocked())) throw new WaitInterrupted(claim.project)
     await sleep(pollMs)
   }
   ofRuns.add(claim)
@@ -163,19 +153,27 @@ function claimBriefly(project: string, access: Access): Claim {
     claim.release()
     if (brief.get(project) === claim) brief.delete(project)
   })
+  if (claim.obstacleOfBlocked() !== undefined) {
+    // A signal must not kill a command that has faults to heal, or that is already ending.
+    if (ofRuns.size > 0 || waitLimit.isOver()) blockUntilGranted(claim)
+    else waitLimit.block(() => blockUntilGranted(claim))
+  }
+  brief.set(project, claim)
+  return claim
+}
+
+function blockUntilGranted(claim: Claim): void {
+  const { project } = claim
+  announce(claim, claim.obstacleOfBlocked())
   const endMs = performance.now() + limitMinutes * 60_000
-  let other = claim.obstacleOfBlocked()
-  announce(claim, other)
-  for (; other !== undefined; other = claim.obstacleOfBlocked()) {
+  for (let other = claim.obstacleOfBlocked(); other !== undefined; other = claim.obstacleOfBlocked()) {
     // Ctrl-C reaches the child, also while the handlers of this process cannot run.
-    if (spawnSync('sleep', ['0.25']).signal) throw new WaitInterrupted(project)
+    if (waitLimit.isOver() || spawnSync('sleep', ['0.25']).signal) throw new WaitInterrupted(project)
     if (performance.now() > endMs)
       throw new DefinitionError(
         `process ${other.pid} has used ${project} for ${limitMinutes} minutes. Stop it, or use another checkout`,
       )
   }
-  brief.set(project, claim)
-  return claim
 }
 
 function announce({ project }: Claim, other: Entry | undefined): void {

@@ -1,0 +1,30 @@
+/** @module-tag slow */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { projectWith } from '../../../cluster/definitions/project/project.fixture.ts'
+import { record } from '../../../results/findings/store.ts'
+import { listRuns } from '../../../results/store/load.ts'
+import { simulate } from '../../run/parallel/finished-run.ts'
+import { simulatedRuns } from '../schedule/planned-runs.ts'
+import { FailedRuns } from './failed-runs.ts'
+
+test('a finding keeps its plan if the simulation that stores its run is stopped', async () => {
+  const read = (name: string) => readFileSync(join(import.meta.dirname, '../../tests/fixtures/stores', name), 'utf8')
+  const code = read('forgetful.mjs').replace('  response.end', 'if (Math.random() < 0.3) data.delete(key)\n$&')
+  const system = join(projectWith({ 'forgetful.mjs': code, 'kv.yaml': read('forgetful.yaml') }), 'kv.yaml')
+  const seeds = simulatedRuns({ system, seed: 'v2-plain-1', isVaried: false, durationMs: 1_000, faults: [] }, 1)
+  const finished = await simulate({ ...seeds.at(0), isTry: true })
+  const [root, failed, stop] = [projectWith({}), new FailedRuns(), new AbortController()]
+  failed.add(finished)
+  const campaign = { name: 'night', runs: [finished.run], finished: 1 }
+  const finding = record(root, { type: 'failed', campaign })[0] ?? expect.unreachable()
+
+  const stopped = failed.storedAsItIs(finding, { root, signal: stop.signal })
+  stop.abort()
+  expect(await stopped).toMatchObject({ plan: finished.plan })
+  expect(listRuns(root)).toEqual([])
+
+  const whole = await failed.storedAsItIs(finding, { root, signal: new AbortController().signal })
+  expect(listRuns(root)).toEqual([whole?.run])
+})
