@@ -77,7 +77,7 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
     throw new UsageError({
       given: `${given}, whose reproducer has not failed again yet${reproducer.branch ? ' with a new seed' : ''}`,
       expected: 'a reproducer with a measured rate, because that decides how many tries must pass',
-      type: `${commandOn(reproducer.mode === 'sim' ? 'shrink' : 'verify', given, root)}, with the code that has the bug`,
+      type: `${commandOn(reproducer.mode === 'sim' ? 'shrink' : 'verify', given, root)} --for 10m, with the code that has the bug`,
     })
   }
   // Saving runs nothing, so this machine does not need to support the faults.

@@ -48,8 +48,6 @@ interface ShrinkOptions {
   readonly root: string
 }
 
-/** The longest time between two lines of progress, if the output is no terminal. */
-const progressMs = 20_000
 /** Without a rate, `verify` needs hundreds of passes, and fixed code cannot give one. */
 const unknownRate =
   'No failure rate was measured. A proof needs one, so shrink with a longer --for before you fix the bug.'
@@ -93,7 +91,7 @@ async function shrinkRun(given: string, options: ShrinkOptions, runner: Runner):
     options.finding === undefined ? soughtAs(named, headline) : soughtByName(options.finding, { ...run, outcome }, root)
   if (mode === 'real') runnablePlan(plan, mode, {}, join(run.dir, files.plan)) // Refuses faults that this machine lacks.
   let work = mode === 'sim' ? 'repeating the failed run' : 'starting'
-  const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${work}`, progressMs)
+  const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${work}`)
   const others = new OtherFindings(root, sought.finding, progress.print)
   const trials: Trials = {
     mode,
@@ -134,7 +132,8 @@ async function shrinkRun(given: string, options: ShrinkOptions, runner: Runner):
   console.log(resultText(sought, shown, { root, run, before: sizeOf(plan, outcome) }))
   if (kept.run !== undefined && kept.run !== example.run)
     console.log(`The finding keeps its reproducer ${kept.run}. To use this one, pass its name instead of the finding.`)
-  const isEdited = codeFingerprintOf(plan.system, mode) !== environment.codeFingerprint
+  const { codeFingerprint } = environment
+  const isEdited = codeFingerprint !== undefined && codeFingerprint !== codeFingerprintOf(plan.system, mode)
   const purpose =
     isEdited && !example.isShrunk
       ? 'The code may have changed since the run. Find out whether it is fixed'

@@ -32,7 +32,7 @@ export async function verifyAll(options: AllOptions): Promise<Map<string, Answer
   const answers = new Map<string, Answer>()
   const passing: string[] = []
   for (const { signature } of open) {
-    const progress = showProgress(() => `repeating the stored run of ${signature}`, progressMs)
+    const progress = showProgress(() => `repeating the stored run of ${signature}`)
     const { answer, text } = await repeatOnce(signature, options).finally(progress.stop)
     console.log(visible(`${signature}: ${text}`))
     answers.set(signature, answer ?? 'undecided')
@@ -52,8 +52,6 @@ export async function verifyAll(options: AllOptions): Promise<Map<string, Answer
   }
   return answers
 }
-
-const progressMs = 20_000
 
 function openFindings(root: string): Finding[] {
   const all = readFindings(root)

@@ -54,9 +54,6 @@ interface VerifyCommandOptions {
   readonly root: string
 }
 
-/** The longest time between two lines of progress, if the output is no terminal. */
-const progressMs = 20_000
-
 const answers = {
   fixed: { exitCode: 0, colour: pc.green },
   'still failing': { exitCode: 1, colour: pc.red },
@@ -143,9 +140,7 @@ async function verifyOne(given: string, call: Call): Promise<Answered> {
   let hasFirstRun = false
   // A real try prints a line, so a log needs no others.
   const isShown = mode === 'sim' || process.stdout.isTTY
-  const progress = isShown
-    ? showProgress(() => `${Math.round(performance.now() / 1000)} s: ${state}`, progressMs)
-    : undefined
+  const progress = isShown ? showProgress(() => `${Math.round(performance.now() / 1000)} s: ${state}`) : undefined
   const print = (text: string): void => (progress?.print ?? console.log)(visible(text))
   const searched = isFromFile ? undefined : new OtherFindings(root, finding, print)
   const trials = { ...call.trials, ...(searched && { isKept: searched.isKept }) }
