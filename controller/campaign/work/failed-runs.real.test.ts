@@ -4,17 +4,20 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { projectWith } from '../../../cluster/definitions/project/project.fixture.ts'
 import { record } from '../../../results/findings/store.ts'
-import { listRuns } from '../../../results/store/load.ts'
+import { listRuns, readWithoutHistory } from '../../../results/store/load.ts'
 import { simulate } from '../../run/parallel/finished-run.ts'
 import { simulatedRuns } from '../schedule/planned-runs.ts'
 import { FailedRuns } from './failed-runs.ts'
 
-test('a finding keeps its plan if the simulation that stores its run is stopped', async () => {
+test('a finding keeps its first play, or else its plan, if the simulation that stores its run is stopped', async () => {
   const read = (name: string) => readFileSync(join(import.meta.dirname, '../../tests/fixtures/stores', name), 'utf8')
-  const code = read('forgetful.mjs').replace('  response.end', 'if (Math.random() < 0.3) data.delete(key)\n$&')
+  const code = read('forgetful.mjs').replace(
+    '  response.end',
+    'globalThis.served = (globalThis.served ?? 0) + 1\nif (served > 50 && Math.random() < 0.3) data.delete(key)\n$&',
+  )
   const system = join(projectWith({ 'forgetful.mjs': code, 'kv.yaml': read('forgetful.yaml') }), 'kv.yaml')
   const seeds = simulatedRuns({ system, seed: 'v2-plain-1', isVaried: false, durationMs: 1_000, faults: [] }, 1)
-  const finished = await simulate({ ...seeds.at(0), isTry: true })
+  const { firstPlay, ...finished } = await simulate({ ...seeds.at(0), isTry: true })
   const [root, failed, stop] = [projectWith({}), new FailedRuns(), new AbortController()]
   failed.add(finished)
   const campaign = { name: 'night', runs: [finished.run], finished: 1 }
@@ -27,4 +30,9 @@ test('a finding keeps its plan if the simulation that stores its run is stopped'
 
   const whole = await failed.storedAsItIs(finding, { root, signal: new AbortController().signal })
   expect(listRuns(root)).toEqual([whole?.run])
+
+  const local = new FailedRuns()
+  local.add({ ...finished, firstPlay: firstPlay! })
+  const once = await local.storedAsItIs(finding, { root, signal: stop.signal })
+  expect(readWithoutHistory(join(root, once!.run!)).outcome).toMatchObject({ outcome: 'illegal', lacksTrail: true })
 })

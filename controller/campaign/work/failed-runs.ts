@@ -1,4 +1,5 @@
 /** The failed runs of a campaign from which its findings get their reproducers. */
+
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
@@ -9,6 +10,7 @@ import { exampleIn } from '../../../results/findings/findings.ts'
 import { isNamedAfter } from '../../../results/findings/grouping.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { WaitInterrupted } from '../../run/project-turn.ts'
+import { playedAgain } from '../../run/simulate/late-trail.ts'
 import { Interrupted, isIsolated, runSimulated } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 
@@ -69,7 +71,7 @@ export class FailedRuns {
       .sort((a, b) => a.run.seconds - b.run.seconds)[0]
   }
 
-  /** Makes the first run of a finding its reproducer. After the signal, that may be its plan alone. Throws a `StoreError`. */
+  /** Makes the first run of a finding its reproducer. After the signal, a worker's run leaves only its plan. Throws a `StoreError`. */
   async storedAsItIs(finding: Finding, place: Place): Promise<Example | undefined> {
     const first = this.firstOf(finding)
     const run = first && (await this.#store(first, place))
@@ -83,14 +85,16 @@ export class FailedRuns {
   }
 
   /** A simulated run may have to be repeated for its files. */
-  async #store({ run, plan, recorded }: FinishedRun, place: Place): Promise<string | undefined> {
+  async #store({ run, plan, firstPlay, recorded }: FinishedRun, place: Place): Promise<string | undefined> {
     const { id, mode, repeat, dir = this.#stored.get(id) } = run
     if (mode !== 'sim' || (dir !== undefined && existsSync(dir))) return dir && basename(dir)
     // A built-in store is simulated in a moment, so its run is always stored.
     const signal = isIsolated(plan.system.name) ? place.signal : undefined
-    if (signal?.aborted && !recorded) return undefined
+    if (signal?.aborted && !recorded && !firstPlay) return undefined
     try {
-      const simulated = recorded ?? (await runSimulated(plan, { takesStacks: true, signal }))
+      const again = { takesStacks: true, signal }
+      const simulated =
+        recorded ?? (await (firstPlay ? playedAgain(plan, firstPlay, again) : runSimulated(plan, again)))
       const stored = await storeSimulated(plan, simulated, { root: place.root, repeat, signal })
       this.#stored.set(id, stored.dir)
       return basename(stored.dir)

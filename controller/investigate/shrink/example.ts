@@ -76,7 +76,7 @@ export async function simulatedExample(
     (await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal }))
   if (!hasFailure(plan, first.outcome, sought)) return undefined
   const spentMs = nowOf(trials) - startMs
-  // The cut run has started a process and taken its stacks, which is most of the work of storing.
+  // Storing a smaller plan takes about as long as the cut run, which has started a process too.
   const forMs = search.forMs - spentMs - (cut ? cutMs : storingRuns * (spentMs - cutMs))
   const shrunk: Shrunk =
     forMs > 0
@@ -163,7 +163,7 @@ async function cutAtFailure(
 ): Promise<{ readonly plan: Plan; readonly run: SimulatedRun } | undefined> {
   if (whole.endsAtViolation || isStall(sought.failure)) return undefined
   const ending = endingAt(sought.failure, whole)
-  const run = await runSimulated(ending, { repeats: 'never', takesStacks: needsStacks(sought.failure), signal })
+  const run = await runSimulated(ending, { repeats: 'never', signal })
   const isShown = failuresOf(labelOf(ending), run.outcome).some((each, _at, all) => reproduces(each, sought, all))
   return isShown ? { plan: ending, run } : undefined
 }

@@ -39,7 +39,7 @@ export interface FinishedRun {
   readonly functions?: SimulatedRun['functions']
   /** A simulated run that can be stored without another simulation. Only the first failure of a kind has it. */
   readonly recorded?: SimulatedRun
-  /** A failed try of the user's programs. It can be stored too, but without messages and trail. */
+  /** A failed simulation of the user's programs on this machine. It can be stored too, but without messages and trail. */
   readonly firstPlay?: SimulatedRun
 }
 
@@ -78,7 +78,7 @@ export async function simulate(
     ...(unrepeatedFailure && { unrepeatedFailure }),
     ...(functions && { functions }),
     ...(isRecorded && { recorded: run }),
-    ...(isTry && run.logs && { firstPlay: run }),
+    ...((isTry || options.keepsInterrupted) && run.logs && { firstPlay: run }),
   }
 }
 

@@ -27,7 +27,6 @@ export async function playedAgain(
 /** The first play of a failed try, as it is stored. */
 export function withoutTrail(run: SimulatedRun): SimulatedRun {
   const { outcome } = run
-  if (outcome.clues?.trail) return run
   const notes = [...outcome.notes, 'this run was played only once. `report` or `replay` repeats it, and adds its trail']
   return { ...run, outcome: { ...outcome, notes }, isUnrepeated: true }
 }
