@@ -19,10 +19,13 @@ import { bugs, type Printed, ScriptedProject } from './findings-model.fixture.ts
 const findings = () => readFindings(defaultRoot)
 const stored = (name: string) => findings().find(({ signature }) => signature === name) ?? expect.unreachable(name)
 const rateOf = ({ example: { rate } }: Finding) => (rate?.tries ? `${rate.hits} of ${rate.tries}` : undefined)
-const seeds = (from: number, length: number) => Array.from({ length }, (_none, at) => from + at)
 
-test.for(seeds(1, 4))('all commands agree, and their advice leads to an end, with the seed %i', play)
-test.for(seeds(5, 36))('the same with the seed %i', { tags: ['long'] }, play)
+// The seed 8 has a search that measures no hit, and 38 has a partial fix.
+const usualSeeds = [1, 2, 4, 8, 38]
+const otherSeeds = Array.from({ length: 40 }, (_none, at) => at + 1).filter((seed) => !usualSeeds.includes(seed))
+
+test.for(usualSeeds)('all commands agree, and their advice leads to an end, with the seed %i', play)
+test.for(otherSeeds)('the same with the seed %i', { tags: ['long'] }, play)
 
 async function play(seed: number): Promise<void> {
   const random = seededRandom(`findings ${seed}`)

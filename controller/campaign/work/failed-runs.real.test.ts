@@ -13,7 +13,7 @@ test('a finding keeps its first play, or else its plan, if the simulation that s
   const read = (name: string) => readFileSync(join(import.meta.dirname, '../../tests/fixtures/stores', name), 'utf8')
   const code = read('forgetful.mjs').replace(
     '  response.end',
-    'globalThis.served = (globalThis.served ?? 0) + 1\nif (served > 50 && Math.random() < 0.3) data.delete(key)\n$&',
+    'globalThis.served = (globalThis.served ?? 0) + 1\nif (served > 50 && !value && Math.random() < 0.3) data.delete(key)\n$&',
   )
   const system = join(projectWith({ 'forgetful.mjs': code, 'kv.yaml': read('forgetful.yaml') }), 'kv.yaml')
   const seeds = simulatedRuns({ system, seed: 'v2-plain-1', isVaried: false, durationMs: 1_000, faults: [] }, 1)

@@ -132,14 +132,20 @@ async function shrinkRun(given: string, options: ShrinkOptions, runner: Runner):
   console.log(resultText(sought, shown, { root, run, before: sizeOf(plan, outcome) }))
   if (kept.run !== undefined && kept.run !== example.run)
     console.log(`The finding keeps its reproducer ${kept.run}. To use this one, pass its name instead of the finding.`)
-  const { codeFingerprint } = environment
+  const purpose = purposeOfVerify(run, { found: example, kept })
+  if (purpose) console.log(`${purpose}:\n  ${commandOn('verify', sought.finding.signature, root)}`)
+}
+
+/** Returns `undefined` if only a longer search can help. */
+function purposeOfVerify(
+  { environment, plan }: RunWithoutHistory,
+  { found, kept }: Record<'found' | 'kept', Example>,
+): string | undefined {
+  const { codeFingerprint, mode } = environment
   const isEdited = codeFingerprint !== undefined && codeFingerprint !== codeFingerprintOf(plan.system, mode)
-  const purpose =
-    isEdited && !example.isShrunk
-      ? 'The code may have changed since the run. Find out whether it is fixed'
-      : 'After your fix, prove that it is gone'
-  if (hasRecurred(kept) || isEdited)
-    console.log(`${purpose}:\n  ${commandOn('verify', sought.finding.signature, root)}`)
+  if (isEdited && !found.isShrunk) return 'The code may have changed since the run. Find out whether it is fixed'
+  if (hasRecurred(kept)) return 'After your fix, prove that it is gone'
+  return kept.rate || found.isShrunk ? 'Or measure this plan further, before you fix the bug' : undefined
 }
 
 /** Says what may have changed a simulated run. */

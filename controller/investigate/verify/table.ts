@@ -11,7 +11,6 @@ import {
   isOnlyAside,
   isRarer,
   kindsIn,
-  ratedTries,
   rateOf,
 } from '../ledger/comparison.ts'
 import type { Try } from '../ledger/try.ts'
@@ -23,8 +22,7 @@ const longestLabel = 36
 
 /** The named failure comes first. The others follow if they occur now, or did in the tries of this reproducer. */
 export function tableOf(state: State): string[] {
-  const { before, count: open, isFromFile, mode, named, newer, now, plan } = state
-  const earlier = ratedTries(before, plan.id, mode)
+  const { before, count: open, isFromFile, named, newer, now, plan, rated: earlier } = state
   const old = triesBefore(state)
   // Earlier calls with the same code add to the passes, and so to each row.
   const later = drawnFrom(now.some(isFailed) ? now : open, plan.id)
