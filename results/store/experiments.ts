@@ -16,7 +16,7 @@ export type Experiment = Variation & {
   readonly keptIn?: string
 }
 
-/** What was known about the plan of a run when it became a reproducer. Its finding has the current rates. */
+/** The rates and experiments of a plan when its run became a reproducer. Its finding has the current rates. */
 export interface ReproducerFacts {
   /** Of new tries of the plan. */
   readonly hits: number

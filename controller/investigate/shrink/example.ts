@@ -148,7 +148,7 @@ function unshrunk(measurement: Measurement = {}): Shrunk {
   return { experiments: [], measurement }
 }
 
-/** The result of a search, with the rates of all tries of its plan instead of its own. */
+/** The result of a search. The rates come from the ledger, so they include earlier tries of the plan. */
 interface Facts extends Rates, Pick<Shrunk, 'experiments' | 'hit' | 'secondsPerFailure' | 'signatures'> {}
 
 function factsOf({ branch: _branch, rate, secondsPerFailure, ...shrunk }: Shrunk, rates: Rates): Facts {
