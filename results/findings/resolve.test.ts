@@ -5,7 +5,7 @@ import { freshRoot, makeRun } from '../catalog/runs.fixture.ts'
 import { readSmallFiles } from '../store/load.ts'
 import type { Finding } from './finding.ts'
 import { storeFindings } from './findings.fixture.ts'
-import { isRunOrFinding, resolveRunOrFinding } from './resolve.ts'
+import { findingGiven, isRunOrFinding, resolveRunOrFinding } from './resolve.ts'
 import { rowOf } from './rows.ts'
 
 function findingOf(signature: string, run: string): Finding {
@@ -40,6 +40,19 @@ test.each([
   ['other', 'the run "other"'],
 ])('%s is refused', (given, message) => {
   expect(() => resolveRunOrFinding(root, given)).toThrow(message)
+})
+
+test.each([
+  [['store/illegal/missing-write'], 'store/illegal/missing-write'],
+  [['store/illegal/missing-write', 'store/illegal/stale-read-from-follower'], 'store/illegal/stale-read-from-follower'],
+  [['store/illegal/missing-write', 'store/illegal/missing-write-after-power-cut'], undefined],
+  [['other/illegal/missing-write', 'store/illegal/election-safety'], undefined],
+])('among %s, a stale read stands for %s', (names, meant) => {
+  storeFindings(
+    root,
+    names.map((name) => findingOf(name, 'found')),
+  )
+  expect(findingGiven(root, 'store/illegal/stale-read')?.finding.signature).toBe(meant)
 })
 
 test('a finding without its run can still be verified', () => {

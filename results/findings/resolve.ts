@@ -96,7 +96,7 @@ export function findingGiven(root: string, given: string): Given | undefined {
   const called = (name: string): Given | undefined => {
     const [other, finding] = [
       listed.find(({ named }) => causeOf(named.signature) === causeOf(name)),
-      findingCalled(findings, name),
+      findingCalled(findings, name) ?? missingWriteBehind(findings, name),
     ]
     if (other !== undefined || finding === undefined) return other
     const named = { ...finding, signature: finding.originalSignature ?? finding.signature }
@@ -126,6 +126,18 @@ export function findingCalled(findings: readonly Finding[], name: string): Findi
     findings.find((finding) => hasName(name, finding.signature, ...joinedCauses(finding))) ??
     [open, latest].find(({ length }) => length === 1)?.[0]
   )
+}
+
+const missingWrites = ['missing-write', 'missing-write-after-power-cut']
+
+/** A missing write is first printed as a stale read, and keeps that name if the run goes on and overwrites its key. */
+function missingWriteBehind(findings: readonly Finding[], name: string): Finding | undefined {
+  const read = failureNamed({ signature: name })
+  const causes = findings.filter((finding) => {
+    const { cause, system } = failureNamed(finding)
+    return statusOf(finding) !== 'gone' && system === read.system && missingWrites.includes(cause)
+  })
+  return read.cause === 'stale-read' && causes.length === 1 ? causes[0] : undefined
 }
 
 /** The only one of these names that begins in this way. */
