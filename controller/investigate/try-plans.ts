@@ -160,8 +160,8 @@ export function endingAtViolation(plan: Plan): Plan {
   return { ...plan, endsAtViolation: true }
 }
 
-/** The same plan, with its whole main phase even after a failure. */
-export function runningToEnd(plan: Plan): Plan {
+/** The same plan, with its whole main phase even after a failure. Overtime would excuse an edit that refuses requests. */
+export function runningToEnd({ overtimeMs: _overtimeMs, ...plan }: Plan): Plan {
   return { ...withUsualEnd(plan), ...(plan.hasOpenPace && { endsAtBrokenRule: false }) }
 }
 

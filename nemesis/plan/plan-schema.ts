@@ -169,6 +169,7 @@ const plan = object({
   sweep: v.optional(v.boolean()),
   endsAtViolation: v.optional(v.boolean()),
   endsSoonAfter: v.optional(v.picklist(['violation', 'any-failure'])),
+  overtimeMs: v.optional(v.pipe(v.number(), v.minValue(0))),
   endsAtBrokenRule: v.optional(v.boolean()),
   hurriesAfterViolation: v.optional(v.boolean()),
   hurriesAfterCrash: v.optional(v.boolean()),

@@ -130,6 +130,8 @@ export interface Plan {
    * also ends the main phase, after a few failovers. A simulation without a failure keeps its fingerprint.
    */
   readonly endsSoonAfter?: 'violation' | 'any-failure'
+  /** The main phase goes on for at most so long, while too few operations have succeeded for a `valid` run. Default: 0. */
+  readonly overtimeMs?: number
   /**
    * Rotates the list of nodes by this offset before faults choose their targets. If it is present, each try of a reproducer
    * gets a random offset, so the faults do not always hit the same node. Default: no rotation.

@@ -63,6 +63,7 @@ export function idOf(reproducer: RatedPlan): string {
     label: _label,
     endsAtViolation: _ends,
     endsSoonAfter: _soon,
+    overtimeMs: _overtimeMs,
     hurriesAfterCrash: _hurries,
     rotation,
     world: { seed: _worldSeed, branches: _branches, ...world } = {},

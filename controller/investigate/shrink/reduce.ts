@@ -113,11 +113,11 @@ function validMs({ loop: { plan }, tally }: Measured): number {
   return roundedMs((2 * fewOks * 1000) / Math.min(allowed, seen))
 }
 
-/** Keeps a reproducer from being `vacuous` after the fix. */
+/** Keeps a reproducer from being `vacuous` after the fix. Its tries cannot tell how many requests the fixed store will block. */
 function withValidLength(measured: Measured): Measured {
   const { loop } = measured
   const durationMs = Math.max(loop.plan.durationMs, Math.min(validMs(measured), longestValidMs))
-  return { ...measured, loop: changed(loop, { durationMs }) }
+  return { ...measured, loop: changed(loop, { durationMs, overtimeMs: longestValidMs }) }
 }
 
 /** A loop must fail as often as the one that was found. It is given up as soon as it could not make up for its time. */

@@ -32,6 +32,8 @@ export interface EndPolicy extends Omit<Ending, 'atFailure'> {
   readonly at: Readonly<Record<'anomaly' | 'crash' | 'ruleInMessages' | 'ruleInReports', Reaction>>
   /** Which failures shorten the later waits. A rule that messages break always does. */
   readonly isBriefAfter: Readonly<Record<'crash' | 'violation', boolean>>
+  /** See `Plan.overtimeMs`. */
+  readonly overtimeMs: number
   /** Open ops time out as soon as a failure ends the main phase. */
   readonly abandonsOps: boolean
   /** The history is checked on a timer, whose events are part of the fingerprints of stored simulations. */
@@ -58,6 +60,7 @@ export function endPolicyOf(plan: Plan, { atFailure, ...limits }: Ending = {}): 
       crash: plan.hurriesAfterCrash === true,
       violation: (isHurried || plan.hurriesAfterViolation === true) && plan.hasOpenRecovery === true,
     },
+    overtimeMs: plan.overtimeMs ?? 0,
     abandonsOps: isPrompt,
     hasTimer: freezes || (endsAtViolation && !isPrompt),
   }

@@ -106,3 +106,13 @@ test.each([
     expect(outcome.notes.join().includes('did not test for a stall')).toBe(stalls && isBrief)
   },
 )
+
+test.each([
+  [0, 'vacuous', 8],
+  [1000, 'vacuous', 9],
+  [60_000, 'valid', 25],
+])('a light load with %i ms of overtime is %s within %i s', (overtimeMs, expected, mostS) => {
+  const workload = { name: 'register', options: { keys: 1, rate: 5 } }
+  const { outcome, seconds } = runModel({ plan: { clients: 1, workload, durationMs: 2000, faults: [], overtimeMs } })
+  expect([outcome.outcome, seconds < mostS]).toEqual([expected, true])
+})

@@ -2,6 +2,7 @@
  * One run from the start of the nodes to the last final op. `start` has the whole flow. The session works on real processes
  * and in simulation, as it uses only the given clock and system, and callbacks instead of promises.
  */
+
 import { type Random, seededRandom } from '../../../cluster/base/random.ts'
 import { CrashAtStart } from '../../../cluster/interfaces/crashes.ts'
 import { LeaderTracker } from '../../../cluster/interfaces/events.ts'
@@ -13,6 +14,7 @@ import type { Traffic } from '../../../results/store/outcome.ts'
 import type { History } from '../../../workloads/clients/history.ts'
 import { withGuardedClients } from '../../../workloads/definition/guard.ts'
 import { atEveryNode } from '../../../workloads/generators/every-node.ts'
+import { fewOks } from '../judge/reasons.ts'
 import type { Alarm, SessionResult } from '../judge/session-result.ts'
 import { type EndPolicy, endPolicyOf } from './end-policy.ts'
 import { EventLog } from './event-log.ts'
@@ -261,7 +263,7 @@ export class Session {
       { generator: spread, prefersLeader: plan.prefersLeader },
       () => this.phase === 'main' && this.#leaveMain(),
     )
-    state.cancelWait = schedule.after(plan.durationMs * 1000, () => this.#endMain())
+    state.cancelWait = schedule.after(plan.durationMs * 1000, () => this.#endMainWithin(this.policy.overtimeMs))
     // The first election may have broken a rule already.
     this.#violations.checkReports()
   }
@@ -292,6 +294,12 @@ export class Session {
       finish: () => this.#finish([]),
     })
     return { ...this.#parts, checks: this.#checks }
+  }
+
+  /** Ends the main phase as soon as enough ops have succeeded. */
+  #endMainWithin(leftMs: number): void {
+    if (leftMs <= 0 || (this.history?.counts().ok ?? 0) >= fewOks) return this.#endMain()
+    this.#state.cancelWait = this.#options.clock.after(pollMs * 1000, () => this.#endMainWithin(leftMs - pollMs))
   }
 
   /** Without probes, the clients run on, because only their ops can show the recovery. */
