@@ -207,6 +207,8 @@ export interface System {
   audited?(startUs?: number): AuditResult
   /** The mistakes in the setup that the nodes have shown, such as the lookup of an unknown host. Also works after `stop`. */
   setupWarnings?(): readonly string[]
+  /** For a Raft library in the host, the optional functions that are not connected. Also works after `stop`. */
+  untestedInHost?(): readonly HostFunction[]
   /** Exists if the nodes were stopped to protect the user's data. It ends the command, as further runs would do harm too. */
   refusal?(): Error | undefined
   /** The client address of each node: `{ n1: 'http://127.0.0.1:40001' }`; empty in simulation. */
@@ -255,3 +257,6 @@ export interface MessageCounts {
   /** Requests to Maelstrom's services, and their replies. */
   readonly withServices: number
 }
+
+/** An optional function of a Raft library in the host of `init --host`. */
+export type HostFunction = 'read' | 'members'

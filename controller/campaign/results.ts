@@ -123,6 +123,8 @@ export class CampaignResults implements Results {
   readonly #coverage = new CampaignCoverage()
   readonly #blindSpots = new BlindSpotTally()
   readonly #setupWarnings = new Set<string>()
+  /** An option may connect a function in some runs only, so this has those that all valid runs lacked. */
+  #untestedInHost: CampaignRun['untestedInHost']
 
   constructor(options: ResultsOptions) {
     this.#options = options
@@ -201,6 +203,9 @@ export class CampaignResults implements Results {
   }
 
   #list({ setupWarnings = [], ...run }: CampaignRun): void {
+    const { untestedInHost = [] } = run
+    if (run.outcome === 'valid')
+      this.#untestedInHost = untestedInHost.filter((name) => this.#untestedInHost?.includes(name) ?? true)
     for (const warning of setupWarnings) this.#setupWarnings.add(warning)
     const { id, mode, outcome, seconds, seedNumber = 0 } = run
     const tries = (this.#tries.get(id) ?? 0) + 1
@@ -379,6 +384,7 @@ export class CampaignResults implements Results {
       ...(tooFewResults !== '' && { tooFewResults }),
       ...(this.mistake === undefined ? {} : { mistake: this.mistake }),
       ...(setupWarnings.length > 0 && { setupWarnings }),
+      ...(this.#untestedInHost?.length ? { untestedInHost: this.#untestedInHost } : {}),
       findings: findings.map((finding) => rowOf(finding, root)),
       ...(stillOpen.length > 0 && { stillOpen }),
       ...tested,

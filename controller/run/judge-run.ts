@@ -11,7 +11,7 @@ import { withRawResponses } from './judge/responses.ts'
 import { checkRules } from './judge/rules/rules.ts'
 import type { PreparedRun } from './prepare.ts'
 import type { Recording } from './record.ts'
-import { withSetupWarnings } from './setup-warnings.ts'
+import { withHostGap, withSetupWarnings } from './setup-warnings.ts'
 import { unrecordedWarnings } from './wire.ts'
 
 /** The facts that are complete only when the nodes have been stopped. */
@@ -60,7 +60,7 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
     ...(clientsBeganAt === undefined ? {} : { clientsBeganAt }),
   })
   const ofRuntime = [...unrecordedWarnings(plan, kind, run.audit), ...(run.nodes.system.setupWarnings?.() ?? [])]
-  return withSetupWarnings(outcome, run.parts, ofRuntime)
+  return withSetupWarnings(withHostGap(outcome, run.nodes.system), run.parts, ofRuntime)
 }
 
 /** Some settings allow what a run calls an anomaly, such as reads that one node answers alone. */

@@ -1,5 +1,6 @@
 /** A finding and the runs of a campaign, as they are stored. */
 
+import type { HostFunction } from '../../cluster/interfaces/system.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { RunCoveragePoints } from '../analysis/coverage/of-run.ts'
 import type { Tally } from '../analysis/coverage/tally.ts'
@@ -240,6 +241,8 @@ export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemNa
   readonly auditLimits?: readonly AuditLimit[]
   /** Those of its outcome. A summary lists them once for all runs. */
   readonly setupWarnings?: readonly string[]
+  /** As in its outcome. */
+  readonly untestedInHost?: readonly HostFunction[]
   /** The hints of a valid run, and the patterns of the errors that it logged before any fault. Listed like `situations`. */
   readonly hints?: readonly RunHint[]
   readonly usualLogErrors?: readonly string[]

@@ -2,7 +2,13 @@
 
 import type { Arrow, Focus, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
-import type { AuditResult, MessageCounts, NodeStatus, QuotedLine } from '../../cluster/interfaces/system.ts'
+import type {
+  AuditResult,
+  HostFunction,
+  MessageCounts,
+  NodeStatus,
+  QuotedLine,
+} from '../../cluster/interfaces/system.ts'
 import type { ReachedCounts } from '../../cluster/messages/audit/reached.ts'
 import type { LivenessResult } from '../../nemesis/plan/liveness-check.ts'
 import type { Recovery } from '../../nemesis/plan/plan.ts'
@@ -227,6 +233,8 @@ export interface Outcome extends AuditResult {
   readonly warnings?: readonly Warning[]
   /** Those notes that limit what a pass with this setup means, such as a field of the definition that is ignored. */
   readonly setupWarnings?: readonly string[]
+  /** For a pass of a Raft library in the host, the optional functions that were not connected. */
+  readonly untestedInHost?: readonly HostFunction[]
   /** The rarest errors that the nodes logged only after the first fault, and the patterns of those before it. */
   readonly logErrors?: readonly LogError[]
   readonly usualLogErrors?: readonly string[]

@@ -6,7 +6,14 @@
 import type { Clock } from '../../base/clock.ts'
 import type { Versions } from '../../base/upgrade.ts'
 import type { EventWithoutTime } from '../../interfaces/events.ts'
-import type { Connection, MessageCounts, NodeAccess, NodeId, NodeStatus } from '../../interfaces/system.ts'
+import type {
+  Connection,
+  HostFunction,
+  MessageCounts,
+  NodeAccess,
+  NodeId,
+  NodeStatus,
+} from '../../interfaces/system.ts'
 import type { ReportedEvent } from '../../interfaces/system-event.ts'
 import type { DiskEffect } from '../../machine/disk/disk.ts'
 import type { LinkProxies, NodePorts } from '../../machine/network/links.ts'
@@ -86,6 +93,7 @@ export interface NodeRunner extends Changes {
   readonly servingNodes?: readonly NodeId[]
   hasOneLeader?(): boolean
   setupWarnings?(): readonly string[]
+  untestedInHost?(): readonly HostFunction[]
   refusal?(): Error | undefined
   /** Called once, when all nodes are ready for the first time. After that, the system has started. */
   prepare?(): Promise<void>

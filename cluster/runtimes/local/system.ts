@@ -11,6 +11,7 @@ import { type Controls, clientLinks, type Link, peerLinks } from '../../interfac
 import { CrashAtStart, isCrashAtStart } from '../../interfaces/crashes.ts'
 import { type EventWithoutTime, SystemEvents } from '../../interfaces/events.ts'
 import type { MemberState } from '../../interfaces/members.ts'
+import type { HostFunction } from '../../interfaces/system.ts'
 import {
   type AuditResult,
   type Connection,
@@ -264,6 +265,10 @@ class ProcessSystem implements System {
 
   addresses(): Readonly<Record<NodeId, string>> {
     return this.#runner?.addresses() ?? {}
+  }
+
+  untestedInHost(): readonly HostFunction[] {
+    return this.#runner?.untestedInHost?.() ?? []
   }
 
   setupWarnings(): readonly string[] {

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, parse, resolve } from 'node:path'
 import { packageRoot } from '../../../cluster/base/package-root.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { hostFile } from '../../../cluster/definitions/raft-host.ts'
 
 interface HostFiles {
   readonly definition: string
@@ -12,7 +13,7 @@ interface HostFiles {
   readonly programs: ReadonlyMap<string, string>
 }
 
-const hostName = 'raft-host'
+const hostName = parse(hostFile).name
 
 export function hostFiles(definitionFile: string): HostFiles {
   const { dir, ext, name } = parse(definitionFile)
@@ -27,8 +28,8 @@ export function hostFiles(definitionFile: string): HostFiles {
   const template = (file: string): string =>
     readFileSync(new URL(`docs/example/host/${file}`, packageRoot), 'utf8').replaceAll('my-raft', name)
   const adapter = join(dir, `${name}.mts`)
-  const host = join(dir, `${hostName}.mts`)
-  const hostText = template(`${hostName}.mts`)
+  const host = join(dir, hostFile)
+  const hostText = template(hostFile)
   const programs = new Map([[adapter, template('my-raft.mts')]])
   // Several definitions can share one host.
   if (!existsSync(host) || readFileSync(host, 'utf8') !== hostText) programs.set(host, hostText)

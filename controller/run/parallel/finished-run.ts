@@ -148,6 +148,7 @@ export function finishedRun(
     ...(outcome.audited?.limits && { auditLimits: outcome.audited.limits }),
     ...(outcome.isDiskFull && { isDiskFull: true }),
     ...(outcome.setupWarnings && { setupWarnings: outcome.setupWarnings }),
+    ...(outcome.untestedInHost && { untestedInHost: outcome.untestedInHost }),
     ...(hints.length > 0 && { hints }),
     ...(outcome.hasFailedOver !== undefined && { hasFailedOver: outcome.hasFailedOver }),
     ...(outcome.usualLogErrors && { usualLogErrors: outcome.usualLogErrors }),

@@ -22,7 +22,7 @@ import type { SessionResult } from '../judge/session-result.ts'
 import type { Ending } from '../session/end-policy.ts'
 import { Session } from '../session/session.ts'
 import { requireWatcher } from '../session/watcher.ts'
-import { withSetupWarnings } from '../setup-warnings.ts'
+import { withHostGap, withSetupWarnings } from '../setup-warnings.ts'
 import { auditOf, RunWire, wireTo } from '../wire.ts'
 import { Branches } from './branches.ts'
 import { watchStall } from './costly-stall.ts'
@@ -244,7 +244,11 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     }
     return {
       ...ended,
-      outcome: withSetupWarnings(withGrowth(noted, simulation.memoryGrowth?.()), parts, system.setupWarnings?.()),
+      outcome: withSetupWarnings(
+        withGrowth(withHostGap(noted, system), simulation.memoryGrowth?.()),
+        parts,
+        system.setupWarnings?.(),
+      ),
       seconds: clock.monotonicUs() / 1e6,
       steps,
       startUs: startUs ?? 0,

@@ -7,7 +7,7 @@ await serve<unknown>(async (host) => {
   //   host.send(to, message)               for one-way messages, or
   //   host.call(to, message)               for requests with replies
   //   host.apply(command)                  for each committed command, in order, and again after a restart
-  //   host.save(state), host.load()        unless it keeps its own files in `host.dir`
+  //   host.saveLog(entries, state)         and host.loadLog(), unless it keeps its own files in `host.dir`
   //   host.snapshot(), host.restore(data)  if it compacts its log
   fillIn('how to create a node', host.id, host.peers)
 
@@ -20,6 +20,10 @@ await serve<unknown>(async (host) => {
     // For a core without timers:
     // tick: () => node.tick(),
     // tickMs: 10,
+    // For its own reads, such as ReadIndex or a lease. Otherwise reads go through the log:
+    // read: (key) => node.readIndex().then(() => host.get(key)),
+    // For changes of members, together with `members` in my-raft.yaml:
+    // members: { voters: () => node.voters, add: (id) => node.add(id), remove: (id) => node.remove(id) },
   }
 })
 

@@ -7,6 +7,7 @@ import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
 import { faultTitle, faultTotalsOf } from '../../analysis/coverage/fault-kinds.ts'
 import { count, plural } from '../../format/figures.ts'
 import { quoted } from '../../format/shell.ts'
+import { hostGap } from '../host-gap.ts'
 import { neverRanTexts } from './functions.ts'
 import { type CampaignSummary, systemOf } from './of-campaign.ts'
 
@@ -22,6 +23,7 @@ type Finder = (summary: CampaignSummary) => Gap | undefined
 const finders: readonly Finder[] = [
   noFaults,
   openWait,
+  ({ untestedInHost }) => hostGap(untestedInHost),
   noRuleChecked,
   (summary) => rulesUnchecked(summary, (share) => share < 0.5),
   (summary) => missedFaults(summary, (row) => isBasic(row) && !isUnavailable(row)),

@@ -2,6 +2,7 @@
 
 import { lstatSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { HostFunction } from '../../../cluster/interfaces/system.ts'
 import type { Coverage } from '../../analysis/coverage/coverage.ts'
 import type { CoveragePointRow } from '../../analysis/coverage/rows.ts'
 import type { CampaignRun } from '../../findings/finding.ts'
@@ -105,6 +106,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly mistake?: string
   /** Each of the runs' warnings about their setup. Absent without any. */
   readonly setupWarnings?: readonly string[]
+  /** For a Raft library in the host, the optional functions that no valid run had connected. */
+  readonly untestedInHost?: readonly HostFunction[]
   /** The most important first. Absent in summaries of older versions. */
   readonly findings?: readonly FindingRow[]
   /** The failures of the system that it did not see, and that are neither gone nor known issues. Absent without any. */
@@ -144,6 +147,7 @@ export function readCampaign(dir: string): CampaignSummary | undefined {
     if (summary['faultline-campaign-summary'] !== 1) return undefined
     const { findings, runs, startedAt = '', endedAt = '', setupWarnings = [] } = summary
     if (typeof startedAt !== 'string' || typeof endedAt !== 'string') return undefined
+    if (!Array.isArray(summary.untestedInHost ?? [])) return undefined
     if (!setupWarnings.every((each) => typeof each === 'string')) return undefined
     if (
       summary.earlier?.some(

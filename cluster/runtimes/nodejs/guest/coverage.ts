@@ -6,6 +6,8 @@
  */
 import { existsSync } from 'node:fs'
 import Inspector from 'node:inspector'
+import { basename } from 'node:path'
+import { hostFile } from '../../../definitions/raft-host.ts'
 import type { CoveredFile, CoveredFunction } from '../../../interfaces/functions.ts'
 import { isInPackage, pathOfUrl, shownPath } from './own-code.ts'
 import { outside } from './replace.ts'
@@ -108,7 +110,7 @@ export class FunctionCoverage {
 
   #placeOf({ name, start, end }: Compiled, positionAt: (offset: number) => Position): Compiled['place'] {
     const [first, last] = [start, end - 1].map((offset) => this.#maps.original(positionAt(offset)))
-    if (first === undefined || isInPackage(first.file)) return undefined
+    if (first === undefined || isInPackage(first.file) || basename(first.file) === hostFile) return undefined
     const { file, line, column } = first
     // A function that a bundler has added, such as the getter of an export, has no extent in the source.
     if (last?.line === line && last.column === column) return undefined

@@ -1,0 +1,134 @@
+/**
+ * The optional parts of the host for Raft libraries, each with a correct library and a broken one.
+ * @module-tag slow
+ */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { expect, test } from 'vitest'
+import { projectWith } from '../../cluster/definitions/project/project.fixture.ts'
+import type { PlanOptions } from '../../controller/planning/inputs/options.ts'
+import { planOf } from '../../controller/planning/planner/planner.ts'
+import { runSimulated } from '../../controller/run/simulate/simulate.ts'
+
+const repository = join(import.meta.dirname, '../..')
+const example = (name: string) => readFileSync(join(repository, 'docs/example/host', name), 'utf8')
+const withMembers = example('my-raft.yaml').replace(/^# (members:| {2})/gm, '$1')
+
+function project(create: string, definition = withMembers): string {
+  return projectWith({
+    'core.mts': example('core.mts'),
+    'raft-host.mts': example('raft-host.mts'),
+    'my-raft.yaml': definition,
+    'my-raft.mts': `
+      import assert from 'node:assert/strict'
+      import { readFileSync, writeFileSync } from 'node:fs'
+      import { hostedRaft } from '${join(import.meta.dirname, 'hosted-raft.ts')}'
+      import { createRaft } from './core.mts'
+      import { serve } from './raft-host.mts'
+      await serve((host) => { ${create} })`,
+  })
+}
+
+async function simulate(directory: string, options: Partial<PlanOptions>) {
+  const short = { seed: 'v5-plain-1', clients: 5, durationMs: 10_000, faultLengthMs: 2500, calmMs: 1000 }
+  const system = join(directory, 'my-raft.yaml')
+  const plan = planOf({ ...short, system, isSimulated: true, workloadOptions: { rate: 20 }, ...options })
+  return (await runSimulated(plan, { repeats: 'never' })).outcome
+}
+
+test.for([
+  ['confirms its reads', '', 'partition:isolate-leader', 'valid'],
+  ['reads without a quorum', 'broken: { readNeedsQuorum: () => false }', 'partition:isolate-leader', 'illegal'],
+  ['lists its newest members', '', 'membership:replace', 'valid'],
+  ['lists its committed members', "listed: 'committedConfiguration'", 'membership:remove-leader', 'valid'],
+  ['appends to its log', '', 'power:all', 'valid'],
+] as const)('a library that %s is judged correctly', async ([, variant, fault, expected]) => {
+  const outcome = await simulate(project(`return hostedRaft(host, { ${variant} })`), { faults: [fault] })
+  expect(outcome.outcome, outcome.cause).toBe(expected)
+  expect(outcome.faults.tookEffect).toBeGreaterThan(0)
+  expect(outcome.untestedInHost).toBeUndefined()
+})
+
+test.for([
+  ['one at a time', '', 'valid'],
+  ['all at once', 'broken: { previousChangeIsDone: () => true }', 'illegal'],
+] as const)('a library that removes members %s is judged correctly', async ([, variant, expected]) => {
+  const options = { scenarios: ['purge'], durationMs: 8000, recoveryMs: 3000 }
+  const outcome = await simulate(project(`return hostedRaft(host, { ${variant} })`), options)
+  expect(outcome.outcome, outcome.cause).toBe(expected)
+})
+
+test('a change that the library ignores is not confirmed', async () => {
+  const create = 'const node = hostedRaft(host); node.members.remove = () => {}; return node'
+  const outcome = await simulate(project(create), { faults: ['membership:remove'], durationMs: 5000 })
+  expect(outcome.outcome, outcome.cause).toBe('vacuous')
+})
+
+test.for([
+  ['read', 'read: undefined', withMembers, 'own reads'],
+  ['members', 'members: undefined', withMembers, 'membership changes'],
+  ['members', '', example('my-raft.yaml'), 'membership changes'],
+] as const)('a pass names the absent %s', async ([name, fields, definition, title]) => {
+  const directory = project(`return { ...hostedRaft(host), ${fields} }`, definition)
+  const outcome = await simulate(directory, { faults: [], durationMs: 2000 })
+  expect(outcome.untestedInHost, outcome.cause).toEqual([name])
+  expect(outcome.notes.join()).toContain(`The library's ${title} were not tested.`)
+})
+
+const exampleCore = (storage: string) => `
+  const raft = createRaft({ ...host, machine: host, ${storage} })
+  const status = () => ({ isLeader: raft.role() === 'leader', term: raft.term() })
+  return { receive: raft.step, submit: raft.propose, tick: raft.tick, tickMs: 100, status }`
+
+test.for(['kill:all', 'power:all', 'disk-step:power', 'disk:full'])('a compacted log survives %s', async (fault) => {
+  const storage = `saved: stored && { ...stored.state, log: stored.entries },
+    save: ({ log, ...state }) => host.saveLog(log, state)`
+  const directory = project(`const stored = host.loadLog(); ${exampleCore(storage)}`, example('my-raft.yaml'))
+  const outcome = await simulate(directory, { faults: [fault], workload: 'append', faultLengthMs: 1000, calmMs: 2000 })
+  expect(outcome.outcome, outcome.cause).toBe('valid')
+  expect(outcome.faults.tookEffect).toBeGreaterThan(0)
+})
+
+test('the log drops a record that is torn at any byte, and refuses an earlier one that is corrupt', async () => {
+  const cwd = project(`
+    const before = { entries: ['a', { term: 1n }, 'c'], state: { term: 1 } }
+    const after = { entries: ['a', 'ä\\n'], state: { term: 2 } }
+    const save = ({ entries, state }) => (host.saveLog(entries, state), readFileSync('host-log'))
+    if (host.loadLog() === undefined) {
+      save({ ...before, entries: ['a'] })
+      const start = save(before)
+      assert.deepEqual(save(structuredClone(before)), start)
+      const whole = save(after)
+      for (let end = start.length; end < whole.length - 1; end++)
+        for (const filler of ['', '\\0\\n\\0']) {
+          writeFileSync('host-log', Buffer.concat([whole.subarray(0, end), Buffer.from(filler)]))
+          assert.deepEqual(host.loadLog(), before)
+        }
+      process.exit(0)
+    }
+    save(after)
+    assert.deepEqual(host.loadLog(), after)
+    save(before)
+    writeFileSync('host-log', String(save(after)).replace('"c"', '"x"'))
+    console.log('recovered')
+    host.loadLog()
+    process.exit(0)`)
+  const start = () => execa(process.execPath, ['my-raft.mts', '1', '127.0.0.1:0', '1=127.0.0.1:0', cwd], { cwd })
+  await start()
+  await expect(start()).rejects.toMatchObject({ stdout: 'recovered', stderr: expect.stringContaining('is corrupt') })
+})
+
+test('a host of 0.7.0 passes a campaign, which names its gaps but none of its functions', async () => {
+  const cwd = project(exampleCore('saved: host.load()'))
+  const archive = join(repository, 'controller/tests/fixtures/released/977253b.tar.gz')
+  await execa('tar', ['xzf', archive, '--strip-components=2', './host/raft-host.mts', './host/my-raft.yaml'], { cwd })
+  const command = 'simulate --system ./my-raft.yaml --name old --runs 1 --jobs 1 --nodes 3 --time 3 --with rate=5'
+  const { stdout } = await execa(process.execPath, [join(repository, 'controller/launch.js'), ...command.split(' ')], {
+    cwd,
+  })
+  expect(stdout).toContain("The library's own reads and membership changes were not tested.")
+  const functions = readFileSync(join(cwd, 'results/campaigns/old/lcov.info'), 'utf8')
+  expect(functions).toContain('core.mts')
+  expect(functions).not.toContain('raft-host.mts')
+})
