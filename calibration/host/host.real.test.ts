@@ -85,12 +85,17 @@ test.for(['kill:all', 'power:all', 'disk-step:power', 'disk:full'])('a compacted
   const storage = `saved: stored && { ...stored.state, log: stored.entries },
     save: ({ log, ...state }) => host.saveLog(log, state)`
   const directory = project(`const stored = host.loadLog(); ${exampleCore(storage)}`, example('my-raft.yaml'))
-  const outcome = await simulate(directory, { faults: [fault], workload: 'append', faultLengthMs: 1000, calmMs: 2000 })
+  const outcome = await simulate(directory, {
+    faults: [fault],
+    workload: 'append',
+    faultLengthMs: 1000,
+    calmMs: 2000,
+  })
   expect(outcome.outcome, outcome.cause).toBe('valid')
   expect(outcome.faults.tookEffect).toBeGreaterThan(0)
 })
 
-test('the log drops a record that is torn at any byte, and refuses an earlier one that is corrupt', async () => {
+test('the log drops a record that is torn at any byte, and refuses any flipped bit', async () => {
   const cwd = project(`
     const before = { entries: ['a', { term: 1n }, 'c'], state: { term: 1 } }
     const after = { entries: ['a', 'ä\\n'], state: { term: 2 } }
@@ -100,23 +105,27 @@ test('the log drops a record that is torn at any byte, and refuses an earlier on
       const start = save(before)
       assert.deepEqual(save(structuredClone(before)), start)
       const whole = save(after)
-      for (let end = start.length; end < whole.length - 1; end++)
-        for (const filler of ['', '\\0\\n\\0']) {
-          writeFileSync('host-log', Buffer.concat([whole.subarray(0, end), Buffer.from(filler)]))
-          assert.deepEqual(host.loadLog(), before)
-        }
+      for (let end = start.length; end < whole.length; end++) {
+        writeFileSync('host-log', whole.subarray(0, end))
+        assert.deepEqual(host.loadLog(), before)
+      }
       process.exit(0)
     }
     save(after)
     assert.deepEqual(host.loadLog(), after)
-    save(before)
-    writeFileSync('host-log', String(save(after)).replace('"c"', '"x"'))
-    console.log('recovered')
-    host.loadLog()
-    process.exit(0)`)
+    const synced = save(before)
+    const { exit } = process
+    process.exit = () => assert.fail('exited')
+    console.error = () => {}
+    for (let bit = 0; bit < 8 * synced.length; bit++) {
+      writeFileSync('host-log', synced.with(bit >> 3, synced[bit >> 3] ^ (1 << bit % 8)))
+      assert.throws(host.loadLog, /exited/)
+    }
+    console.log('checked')
+    exit(0)`)
   const start = () => execa(process.execPath, ['my-raft.mts', '1', '127.0.0.1:0', '1=127.0.0.1:0', cwd], { cwd })
   await start()
-  await expect(start()).rejects.toMatchObject({ stdout: 'recovered', stderr: expect.stringContaining('is corrupt') })
+  expect((await start()).stdout).toBe('checked')
 })
 
 test('a host of 0.7.0 passes a campaign, which names its gaps but none of its functions', async () => {
