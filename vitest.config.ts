@@ -15,7 +15,7 @@ const withoutNodes = [
   'controller/run/simulate/*.real.test.ts',
   'controller/commands/**/{cli,platforms,runs,shrink,verify}.real.test.ts',
   'controller/investigate/verify/{edits,many-bugs}.real.test.ts',
-  'calibration/simulated.real.test.ts',
+  'calibration/{simulated,situations}.real.test.ts',
   'calibration/progress/*.real.test.ts',
 ]
 

@@ -17,7 +17,7 @@ interface Store {
 }
 
 const nodes = 3
-const durationMs = 18_000
+const durationMs = 26_000
 const oddRaft = 'systems/odd-raft.yaml'
 const snapshots = ['snapshot', 'installed'] as const
 
@@ -76,6 +76,12 @@ function everyHold(): Step[] {
     catchDuring(message, () => script.write(leader, 3))
     script.writes(3, [])
   }
+  const nextTerm = script.hold('first', 'next-term', all)
+  for (let left = 2; left > 0; left--) {
+    script.endSoon(script.hit('kill', all))
+    script.failover([])
+  }
+  script.end(nextTerm)
   for (const message of ['pre-vote', 'vote', 'candidacy', 'voted'] as const) {
     const leader = script.choose('leader', 1)
     const cut = script.hit('partition', leader)

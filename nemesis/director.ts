@@ -87,6 +87,8 @@ export class Director {
   /** The nodes of the last acknowledgements, newest last. */
   #recent: NodeId[] = []
   readonly #failoversMs: number[] = []
+  readonly #down = new Set<NodeId>()
+  readonly #unsubscribe: () => void
   #hasAwaitedFailover = false
   /** How often the leader was unknown. */
   #guesses = 0
@@ -96,6 +98,10 @@ export class Director {
   constructor(options: DirectorOptions) {
     this.#options = options
     this.#startUs = options.clock.monotonicUs()
+    this.#unsubscribe = options.system.subscribe((event) => {
+      if (event.type === 'node-dead') this.#down.add(event.node)
+      if (event.type === 'node-ready') this.#down.delete(event.node)
+    })
     this.#coroutine = new Coroutine(this.#playAll(), options.clock)
   }
 
@@ -118,6 +124,7 @@ export class Director {
   /** Takes no further step. The schedule ends the faults that are active. */
   stop(): void {
     this.#coroutine.stop()
+    this.#unsubscribe()
   }
 
   *#playAll(): Waiting {
@@ -165,6 +172,8 @@ export class Director {
         return play.faults.get(step.fault)?.end()
       case 'held':
         return yield* this.#untilDone(step, play)
+      case 'ready':
+        return yield* this.#poll(() => !play.nodes.get(step.on)?.some((node) => this.#down.has(node)), step.failovers)
       case 'election':
         return yield* this.#poll(() => this.#leads(this.#outside(step.outside, play)), this.#failoversFor(step, play))
       case 'wait':

@@ -6,6 +6,7 @@ export const heldMessages = {
   candidacy: 'request for a vote or pre-vote',
   'pre-vote': 'request for a pre-vote',
   vote: 'request for a vote',
+  'next-term': 'request for a vote in a later term',
   voted: 'granted vote',
   entries: 'append with entries',
   commit: 'message that advances the commit index',

@@ -99,3 +99,14 @@ test('a campaign that an older release has begun states no partial sum', () => {
   const { amounts: _new, ...old } = tallyOf(played('single', []), allScenarios)
   expect(withTally(withTally(emptyTally, old), tallyOf(played('single', []), allScenarios)).amounts).toBeUndefined()
 })
+
+test.each([
+  [{ s1: true }, { effects: 1 }],
+  [{ s1: false }, { effects: 0, why: expect.stringContaining('the messages did not show a voter that restarted') }],
+  [undefined, { effects: 1, unconfirmed: 1 }],
+])('the messages decide whether a scenario with an aim counts: %j', (plays, count) => {
+  const run = played('after-vote', [])
+  const audited = { messages: 9, understood: 9, mapping: {}, uncheckedRules: [], ...(plays && { plays }) }
+  const { scenarios } = tallyOf({ ...run, outcome: { ...run.outcome, audited } }, allScenarios)
+  expect(scenarios).toEqual({ 'after-vote': { tries: 1, ...count } })
+})

@@ -26,7 +26,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     simulate: {
       summary: 'run many seeds in a deterministic simulation',
       common: '--system --for --runs --keep-going --seed --set',
-      examples: ['--runs 1000', '--seed v5-7 --trace'],
+      examples: ['--runs 1000', '--seed v6-7 --trace'],
       load: async () => (await import('./run/simulate.ts')).simulateCommand(),
     },
     campaign: {

@@ -224,7 +224,7 @@ export function countedSeed(text: string): string {
   if (parseSeed(text) !== undefined) return text
   const isValid = (value: number): boolean => /^\d+$/.test(text) && value <= 1e15
   return String(
-    numberIf(isValid, `seed such as ${firstSeed} or v5-plain-1, or a whole number of at most ${1e15}`)(text),
+    numberIf(isValid, `seed such as ${firstSeed} or v6-plain-1, or a whole number of at most ${1e15}`)(text),
   )
 }
 

@@ -101,6 +101,6 @@ describe('the command line', { tags: ['long'] }, () => {
 
   test('says how to continue a simulation whose time is up', async () => {
     const text = await typed('simulate --for 0s --jobs 1 --time 3 --nodes 3 --faults kill', 'timed/runs', 0)
-    expect(text).toContain('later seeds were not run; continue with --first-seed v5-2')
+    expect(text).toContain('later seeds were not run; continue with --first-seed v6-2')
   })
 })

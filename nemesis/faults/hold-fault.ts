@@ -15,6 +15,7 @@ const picks: Readonly<Record<HeldMessage, number>> = {
   candidacy: 0,
   'pre-vote': 0,
   vote: 0,
+  'next-term': 0,
   voted: 0,
   snapshot: 0,
   installed: 0,

@@ -100,6 +100,7 @@ const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
   election: { outside: names, failovers: amount },
   failover: { outside: names, sendsWrites: v.optional(v.literal(true)) },
   held: { fault: v.string(), failovers: amount },
+  ready: { on: v.string(), failovers: amount },
   silence: {},
   resume: {},
   write: {

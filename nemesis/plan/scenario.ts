@@ -31,6 +31,7 @@ export type Step =
   | ElectionStep
   | FailoverStep
   | HeldStep
+  | ReadyStep
   | ClientsStep
   | CueStep
 
@@ -105,6 +106,13 @@ export interface FailoverStep {
 export interface HeldStep {
   readonly step: 'held'
   readonly fault: string
+  readonly failovers: number
+}
+
+/** Waits until those of the nodes that have died are ready again, but at most `failovers`. */
+export interface ReadyStep {
+  readonly step: 'ready'
+  readonly on: Label
   readonly failovers: number
 }
 

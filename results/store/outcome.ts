@@ -114,6 +114,8 @@ export interface AuditCoverage {
   readonly weakenedRules?: readonly string[]
   /** The hard cases that the messages showed. Absent if they were not understood, and in runs of older versions. */
   readonly reached?: ReachedCounts
+  /** By the id of a play: whether the messages showed the situation at which its scenario aims. Absent like `reached`. */
+  readonly plays?: Readonly<Record<string, boolean>>
 }
 
 export interface AuditLimit {

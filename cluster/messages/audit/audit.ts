@@ -17,6 +17,7 @@ import { typeOfEntry } from '../../messages/raft/facts.ts'
 import { none, termOf } from '../../messages/raft/positions.ts'
 import { type KindSummary, type RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
 import { rolesOfKind } from '../../messages/raft/roles.ts'
+import { type SeenSituation, Situations } from '../../messages/raft/situations.ts'
 import { Adviser } from './advice/adviser.ts'
 import { type BlindSpot, blindness, blindSpots, uncertainty } from './advice/blind-spots.ts'
 import { Samples } from './advice/samples.ts'
@@ -47,6 +48,8 @@ export interface MessageAuditResult {
   readonly unseenRoles: readonly string[]
   /** Absent if the appends and their replies were not understood. */
   readonly reached?: ReachedCounts
+  /** Absent like `reached`, and if messages are missing. */
+  readonly situations?: readonly SeenSituation[]
 }
 
 /** Is called at once. A later message may still show that an assumption was wrong. */
@@ -69,6 +72,7 @@ export class MessageAudit implements WireListener {
   readonly #listeners: OnSuspicion[] = []
   readonly #understanding: Understanding
   readonly #events: Events
+  readonly #situations = new Situations()
   readonly #samples = new Samples()
   /** Why the first messages that are missing were not decoded, as a clause. */
   #explainedGap: Gap | undefined
@@ -88,6 +92,7 @@ export class MessageAudit implements WireListener {
 
   observe(event: SystemEvent): void {
     this.#events.observe(event)
+    this.#situations.observe(event)
     if (event.type === 'trace' && event.event.type === 'role') this.#understanding.inGroup('event', event.event.group)
   }
 
@@ -111,6 +116,7 @@ export class MessageAudit implements WireListener {
     this.#events.reach(wire.sentUs)
     const message = this.#understanding.sent(this.reader.read(wire))
     const { kind, fields } = message
+    this.#situations.sent(message)
     if (!wire.library) this.#samples.sent(message)
     // A message from before a wipe does not bind the new node. Its delivery still exempts its receiver.
     if (cluster.node(wire.from).isFromBeforeWipe(message)) return
@@ -139,6 +145,7 @@ export class MessageAudit implements WireListener {
     if ((message.deliveredUs ?? none) > node.wipedUs) return
     message.deliveredUs = timeUs
     this.#reached.delivered(message)
+    this.#situations.delivered(message, timeUs)
     const { fields, kind, isYes } = message
     const mayHideCommit = kind === 'other' || (kind === 'heartbeat' && fields.otherNumber !== undefined)
     const hidden = mayHideCommit ? cluster.node(wire.from).knownCommit : none
@@ -198,6 +205,7 @@ export class MessageAudit implements WireListener {
     const given = Object.entries(this.#settings.fields ?? {}).flatMap(([role, names]) => (names === false ? [] : role))
     const seenRoles = assumptions.habits.isLibrary ? given : this.reader.givenRolesSeen()
     const unseenRoles = given.filter((role) => !seenRoles.includes(role))
+    const isComplete = assumptions.failedAt(Number.POSITIVE_INFINITY, ['capture']) === undefined
     const isCounted =
       assumptions.failedAt(startUs, ['one-group', 'terms', 'positions', 'acknowledgements']) === undefined
     return {
@@ -209,6 +217,7 @@ export class MessageAudit implements WireListener {
       mapping,
       unseenRoles,
       ...(isCounted && { reached: { ...this.#reached.counts } }),
+      ...(isCounted && isComplete && { situations: this.#situations.seen(startUs) }),
     }
   }
 

@@ -99,6 +99,8 @@ class ActiveHold implements Held {
   readonly #installed = new Set<RaftMessage | undefined>()
   /** By term: the first commit index that was seen. */
   readonly #commits = new Map<number | undefined, number>()
+  /** The term of the first request for a vote on the links of the hold. */
+  #voteTerm: number | undefined
 
   constructor(links: readonly Link[], hold: Hold) {
     this.hold = hold
@@ -128,6 +130,7 @@ class ActiveHold implements Held {
   #remember(link: string, message: RaftMessage): void {
     const { commit, term } = message.fields
     if (message.kind === 'snapshot') this.#snapshots.set(link, message)
+    if (message.kind === 'vote' && this.#links.has(link)) this.#voteTerm ??= term
     if (hasEntries(message)) this.#appends.set(link, message)
     if (carriesCommit(message) && commit !== undefined && !this.#commits.has(term)) this.#commits.set(term, commit)
   }
@@ -142,6 +145,8 @@ class ActiveHold implements Held {
       case 'pre-vote':
       case 'vote':
         return kind === wanted
+      case 'next-term':
+        return kind === 'vote' && (fields.term ?? 0) > (this.#voteTerm ?? 0)
       case 'voted':
         return kind === 'vote-reply' && isYes
       case 'entries':

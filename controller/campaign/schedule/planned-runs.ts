@@ -231,7 +231,7 @@ function drawableItemsOfAll(
   return all.flatMap(drawableItemsOf)
 }
 
-/** `v5-20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */
+/** `v6-20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */
 export function seedOfNow(): string {
   const now = new Date()
   const day = Number(now.toISOString().slice(0, 10).replaceAll('-', ''))

@@ -13,7 +13,7 @@ import { builtInFaults } from '../../../nemesis/registry.ts'
 import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
 import { systemNamed, workloadFor } from '../../planning/inputs/parts.ts'
-import { seedAfter } from '../../planning/inputs/seed.ts'
+import { parseSeed, seedAfter } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 
 /**
@@ -60,6 +60,19 @@ const rows: readonly (readonly string[])[] = [
   ['dwindle'],
 ]
 
+/** This row takes a seed with an even cluster, if the system has one. */
+const evenRow = ['no-majority', 'handover', 'latecomer']
+
+/** From version 6 of the seeds on, the rules of Raft and an even cluster come early. */
+const rowsOfV6: typeof rows = [
+  ['old-append', 'forgotten-vote', 'late-append', 'longer-log', 'quiet-failover', 'shorter-log'],
+  evenRow,
+  ...rows.slice(0, 2),
+  ['after-vote', 're-election', 'second-term', 'late-vote', 'split-vote'],
+  ['second-crash', 'forgotten-vote', 'shorter-log', 'second-crash'],
+  ...rows.slice(2),
+]
+
 /**
  * These controls need `strace` and a copy of each node's files. With power cuts and one of the others, it stops every system
  * call of the nodes, which is expensive. So only the rows with one of the names in `needTracer` have them.
@@ -68,7 +81,7 @@ const tracedControls: readonly Control[] = ['crashPoint', 'disk', 'diskSteps', '
 const tracedFaults = Object.values(builtInFaults)
   .flatMap((fault) => (controlsOf(fault).some((control) => tracedControls.includes(control)) ? fault.name : []))
   .sort()
-const needTracer = [...tracedFaults, 'blackout', 'crash', 'stumble']
+const needTracer = [...tracedFaults, 'blackout', 'crash', 'stumble', 'second-crash']
 /** The first run does without the faults that slow the nodes or their links. With fixed members, the audit checks more. */
 const laterFaults = [...tracedFaults.filter((fault) => fault !== 'power'), 'weather', 'membership']
 
@@ -101,7 +114,12 @@ export function shortRuns(first: PlanOptions): PlanOptions[] {
   }
   const candidatesOf = (row: readonly string[]): Candidate[] =>
     (row.some((name) => needTracer.includes(name)) ? traced : untraced).filter(({ names }) => names.has(row[0] ?? ''))
-  return [...runOf(firstRow, traced, laterFaults), ...rows.flatMap((row) => runOf(row, candidatesOf(row)))]
+  const even = untraced.filter(({ nodes }) => nodes % 2 === 0)
+  const later = (parseSeed(first.seed)?.version ?? 0) >= 6 ? rowsOfV6 : rows
+  return [
+    ...runOf(firstRow, traced, laterFaults),
+    ...later.flatMap((row) => runOf(row, row === evenRow ? even : candidatesOf(row))),
+  ]
 }
 
 interface Candidate {

@@ -53,7 +53,7 @@ export function runCommand(): Command {
     .option('--bug <name>', 'enable a known bug, with the settings that expose it (default: none)')
     .option(
       '--seed <text>',
-      'seed for the faults and operations, such as v5-plain-7; one such as v5-7 also draws the settings, as a campaign does (default: a random plain seed)',
+      'seed for the faults and operations, such as v6-plain-7; one such as v6-7 also draws the settings, as a campaign does (default: a random plain seed)',
     )
     .addOption(
       scenarioOption(

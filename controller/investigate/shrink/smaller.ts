@@ -129,7 +129,7 @@ function fewerWaits(scenario: PlannedScenario): PlannedScenario[] {
 }
 
 function isWait({ step }: Step): boolean {
-  return step === 'wait' || step === 'writes' || step === 'election' || step === 'failover' || step === 'held'
+  return ['wait', 'writes', 'election', 'failover', 'held', 'ready'].includes(step)
 }
 
 function isCue({ step }: Step): boolean {

@@ -1,13 +1,13 @@
 /**
- * A seed names its planner, so the same options give the same plan in later versions. `v5-7` draws every setting that is
- * left open, as a campaign does. `v5-plain-7` keeps the default settings. A string without a version is a seed of version 1.
+ * A seed names its planner, so the same options give the same plan in later versions. `v6-7` draws every setting that is
+ * left open, as a campaign does. `v6-plain-7` keeps the default settings. A string without a version is a seed of version 1.
  */
 import { randomInt } from 'node:crypto'
 import { UsageError } from '../../../cluster/base/usage.ts'
 
 /** `controller/planning/planner/versions.ts` has the planner of each. */
-const versions = [2, 3, 4, 5] as const
-const newestVersion: SeedVersion = 5
+const versions = [2, 3, 4, 5, 6] as const
+const newestVersion: SeedVersion = 6
 
 export type SeedVersion = (typeof versions)[number]
 

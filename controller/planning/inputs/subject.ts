@@ -149,3 +149,8 @@ export function unsupportedTargets({ known }: Subject, faults: readonly string[]
 export function largestCluster({ nodes, options }: SystemKind): ClusterSettings {
   return { nodes: nodes.max, options: readOptions(options, {}) }
 }
+
+/** Such a simulation costs far more for each request than that of the built-in store. */
+export function simulatesPrograms({ kind, mode }: Subject): boolean {
+  return mode === 'sim' && kind.isBlackBox
+}

@@ -71,7 +71,7 @@ test.each(['7', 'v1-7', 'v2', 'v2-', 'v2-07', 'v2-x', 'monday'])('%s is a seed o
 })
 
 test('the seed of a later version is refused, as it would give another plan', () => {
-  expect(() => runsOf('run --seed v6-7')).toThrow('a later version of faultline')
+  expect(() => runsOf('run --seed v7-7')).toThrow('a later version of faultline')
 })
 
 test.for([

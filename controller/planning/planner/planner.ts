@@ -11,7 +11,7 @@ import { repeatCommand } from '../inputs/repeat.ts'
 import { parseSeed, seedText, withVariation } from '../inputs/seed.ts'
 import { checkWithout, isLackOfMachine, leftOutOnRequest, type Subject, subjectOf } from '../inputs/subject.ts'
 import { drawNemesis } from './draw/faults.ts'
-import { withLivenessChecks } from './draw/liveness-checks.ts'
+import { withFewerChecks, withLivenessChecks } from './draw/liveness-checks.ts'
 import { type Draw, drawClients, drawSettings } from './draw/settings.ts'
 import { withEndings, withSlowSyncs } from './draw/syncs-and-endings.ts'
 import { planOfV1 } from './v1/planner.ts'
@@ -64,10 +64,12 @@ function drawPlan(subject: Subject, options: PlanOptions): Plan {
     ...(profiles && drawClients(ranges, settings, pick)),
   }
 
-  // 3. Later versions add to the plan. The profile does not limit these additions.
-  const { hasEndings, hasLivenessChecks, hasSlowSyncs } = versions[seed.version]
+  // 3. Later versions add to the plan. These additions may use faults that the profile lacks.
+  const { hasEndings, hasFewerChecks, hasLivenessChecks, hasSlowSyncs } = versions[seed.version]
   if (hasSlowSyncs) plan = withSlowSyncs(plan, open, seed)
   if (hasLivenessChecks) plan = withLivenessChecks(plan, open, seed)
+  if (ranges.isDrill && subject.mode === 'sim') return withoutLongChecks(plan)
+  if (hasFewerChecks) plan = withFewerChecks(plan, open, seed)
   return hasEndings ? withEndings(plan, open) : plan
 }
 

@@ -4,12 +4,16 @@
  */
 
 import { hold } from '../../../nemesis/faults/hold-fault.ts'
-import { changesMembers } from './ranges/needs.ts'
+import { changesMembers, supportAtLargest } from './ranges/needs.ts'
 import type { Ranges } from './ranges/ranges.ts'
 
 export interface Profile {
   /** Its number of runs in each round of consecutive seeds. */
   readonly weight: number
+  /** The row also gets each seed that ends in this digit, so any ten consecutive runs include it. */
+  readonly lastDigit?: number
+  /** See `Pacing`. Its runs begin at each end of `scenarios` in turn, as a slow system does not get through them. */
+  readonly isDrill?: boolean
   /** The run plays only these. The profile is skipped if each needs a fault that is not allowed. Default: no limit. */
   readonly scenarios?: readonly string[]
   /** Faults for these scenarios that other runs never have. A list of faults or an exclusion still rules them out. */
@@ -90,7 +94,66 @@ const withChanges: Row = {
     changes.includes(true) || (given.faults ?? subject.kind.vary?.faults) !== undefined,
 }
 
-/** All three tables are released, so a change of a row or of their order changes the plans of printed seeds. */
+/** A majority that is computed wrongly may be right for odd sizes. */
+const evenCluster: Row = {
+  applies: (ranges) => evenSizes(ranges).length > 0,
+  narrow: (ranges) => ({
+    ...mixed.narrow?.(ranges),
+    nodes: evenSizes(ranges),
+    rareNodes: [],
+    ...(ranges.scenarios.includes(true) && { scenarios: [true] }),
+    // Ops on cue would distort the share of successes.
+    ...(ranges.given.availability === undefined && { opener: 'no-majority' }),
+  }),
+}
+
+/** A row whose runs each play its scenarios once, in a cluster of this size if the system allows it. */
+function drill(size: number, scenarios: readonly string[]): Row {
+  return {
+    ...lateMessages,
+    scenarios,
+    isDrill: true,
+    applies: (ranges) => mayHold(ranges) && supportAtLargest(ranges)('hold') === undefined,
+    narrow: ({ nodes }) => (nodes.includes(size) ? { nodes: [size] } : {}),
+  }
+}
+
+/** Together, these two have the rules of figure 2 of the Raft paper. */
+const rulesOfThree = drill(3, [
+  'old-append',
+  'forgotten-vote',
+  'late-append',
+  'quiet-failover',
+  'late-ack',
+  'late-vote',
+  'shorter-log',
+  'second-crash',
+  'longer-log',
+  'figure-8',
+])
+const rulesOfFive = drill(5, [
+  'after-vote',
+  're-election',
+  'late-vote',
+  'no-majority',
+  'split-vote',
+  'late-append',
+  'forgotten-vote',
+  'second-term',
+])
+
+const rareEvents = drill(3, [
+  'after-snapshot',
+  'after-recovery',
+  'rewind',
+  'usurper',
+  'figure-8',
+  'after-overload',
+  'after-truncation',
+  'late-snapshot',
+])
+
+/** The tables up to version 5 are released, so a change of a row or of their order changes the plans of printed seeds. */
 export const profilesOfV3: Readonly<Record<string, Profile>> = {
   mixed: { weight: 4, ...mixed },
   members: { weight: 4, ...members },
@@ -131,6 +194,22 @@ export const profilesOfV4: Readonly<Record<string, Profile>> = {
 export const profilesOfV5: Readonly<Record<string, Profile>> = {
   ...profilesOfV4,
   smallClusters: { weight: 3, ...withChanges, scenarios: ['dwindle'] },
+}
+
+const { aftermath: _aftermath, elections: _elections, lateMessages: _lateMessages, ...keptInV6 } = profilesOfV5
+
+export const profilesOfV6: Readonly<Record<string, Profile>> = {
+  ...keptInV6,
+  rulesOfThree: { weight: 0, lastDigit: 2, ...rulesOfThree },
+  evenCluster: { weight: 0, lastDigit: 4, ...evenCluster },
+  rulesOfFive: { weight: 0, lastDigit: 6, ...rulesOfFive },
+  rareEvents: { weight: 0, lastDigit: 8, ...rareEvents },
+}
+
+/** Empty if every size is even, as each run then has one. */
+function evenSizes({ nodes, rareNodes }: Ranges): number[] {
+  const isEven = (size: number): boolean => size % 2 === 0
+  return nodes.every(isEven) ? [] : [...nodes, ...rareNodes].filter(isEven)
 }
 
 function drawsMembership(ranges: Ranges): boolean {

@@ -7,11 +7,11 @@ import { builtInFaults, changes, nameIn } from '../../../nemesis/registry.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { parseSeed, type Seed, type SeedVersion } from '../inputs/seed.ts'
 import { needsRealProcesses, type Subject } from '../inputs/subject.ts'
-import { type Profile, profilesOfV3, profilesOfV4, profilesOfV5 } from './profiles.ts'
+import { type Profile, profilesOfV3, profilesOfV4, profilesOfV5, profilesOfV6 } from './profiles.ts'
 import { isExcluded, keepsToDefaults } from './ranges/candidates.ts'
 import { addable, supportAtLargest, withFaults } from './ranges/needs.ts'
 import { type Ranges, rangesOf } from './ranges/ranges.ts'
-import { allScenarios, generalScenarios, scenariosOfV4, scenariosOfV5 } from './scenarios/scenarios.ts'
+import { allScenarios, generalScenarios, scenariosOfV4, scenariosOfV5, scenariosOfV6 } from './scenarios/scenarios.ts'
 import type { Scenario } from './scenarios/script.ts'
 
 interface Version {
@@ -22,6 +22,7 @@ interface Version {
   readonly hasSlowSyncs?: true
   readonly hasLivenessChecks?: true
   readonly hasEndings?: true
+  readonly hasFewerChecks?: true
   /** Why it draws a fault only on request, although the runtime has it by now. */
   whyUndrawn?(fault: string, subject: Subject): string | undefined
 }
@@ -37,6 +38,14 @@ export const versions: Readonly<Record<SeedVersion, Version>> = {
     hasSlowSyncs: true,
     hasLivenessChecks: true,
     hasEndings: true,
+  },
+  6: {
+    profiles: Object.values(profilesOfV6),
+    scenarios: scenariosOfV6,
+    hasSlowSyncs: true,
+    hasLivenessChecks: true,
+    hasEndings: true,
+    hasFewerChecks: true,
   },
 }
 

@@ -6,6 +6,7 @@ import { keyRequestsOf } from '../../../workloads/clients/cues.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import { workloadFor } from '../inputs/parts.ts'
 import { type Seed, seedText } from '../inputs/seed.ts'
+import { simulatesPrograms } from '../inputs/subject.ts'
 import type { Profile } from './profiles.ts'
 import { addable, supportAtLargest, withFaults } from './ranges/needs.ts'
 import type { Pacing, Ranges } from './ranges/ranges.ts'
@@ -14,6 +15,8 @@ import { allows } from './scenarios/script.ts'
 
 /** A run with a few scenarios has played them all by then, so a new run finds more. */
 const shortRunMs = 20_000
+/** The time for each scenario of a drill on simulated programs. Their clients are mostly silent, so it costs little. */
+const drillMs = 4000
 
 /** The ranges of a run with this seed, and the picker for its settings. */
 export function profiled(
@@ -22,7 +25,9 @@ export function profiled(
   profiles: readonly Profile[],
 ): { readonly ranges: Ranges; readonly pick: Picker } {
   const { pick, row } = profileOf(ranges, seed, profiles)
-  const open = row.scenarios ? cheaper(withScenarios(ranges, row)) : { ...ranges, deck: deckBeside(ranges, profiles) }
+  const open = row.scenarios
+    ? cheaper(withScenarios(ranges, row), row)
+    : { ...ranges, deck: deckBeside(ranges, profiles) }
   return { ranges: { ...open, ...row.narrow?.(open), ...drawPacing(ranges, row, seed) }, pick }
 }
 
@@ -32,12 +37,23 @@ export function profileOf(
   { number }: Seed,
   profiles: readonly Profile[],
 ): { readonly row: Profile; readonly pick: Picker } {
-  const round = profilesFor(ranges, profiles).flatMap((row, index) =>
+  const { index, row, earlierRuns } = turnOf(number, profilesFor(ranges, profiles))
+  const pick = stratifiedPicker(earlierRuns)
+  return { row, pick: (label, values) => pick(`${index} ${label}`, values) }
+}
+
+/** The seeds whose last digit belongs to no row take turns by weight. */
+function turnOf(number: number, rows: readonly Profile[]): { row: Profile; index: number; earlierRuns: number } {
+  const [tens, digit] = [Math.floor(number / 10), number % 10]
+  const fixed = rows.find(({ lastDigit }) => lastDigit === digit)
+  if (fixed) return { row: fixed, index: rows.indexOf(fixed), earlierRuns: tens }
+  const taken = rows.flatMap(({ lastDigit }) => lastDigit ?? [])
+  const place = number - tens * taken.length - taken.filter((each) => each < digit).length
+  const round = rows.flatMap((row, index) =>
     Array.from({ length: row.weight }, (_none, turn) => ({ row, index, turn })),
   )
-  const { index, row, turn } = stratifiedPicker(number)('emphasis', round)
-  const pick = stratifiedPicker(Math.floor(number / round.length) * row.weight + turn)
-  return { row, pick: (label, values) => pick(`${index} ${label}`, values) }
+  const { index, row, turn } = stratifiedPicker(place)('emphasis', round)
+  return { row, index, earlierRuns: Math.floor(place / round.length) * row.weight + turn }
 }
 
 /** The rows that these ranges allow, each with only its playable scenarios. */
@@ -110,10 +126,11 @@ function withScenarios(ranges: Ranges, row: Profile): Ranges {
 }
 
 /** Prefers the smallest cluster and low rates, and shortens the run unless a setting suggests that the system is slow. */
-function cheaper(ranges: Ranges): Ranges {
+function cheaper(ranges: Ranges, { isDrill, scenarios = [] }: Profile): Ranges {
   const { calmMs, durationsMs, faultLengthMs, given, nodes, subject } = ranges
   const times = [given.durationMs, subject.preset.timeLimitS, subject.kind.vary?.timeLimitS, faultLengthMs, calmMs]
   const { rates = [] } = subject.kind.runtimes.sim ?? {}
+  const ownMs = isDrill && simulatesPrograms(subject) ? drillMs * scenarios.length : undefined
   const smallest = Math.min(...nodes)
   return {
     ...ranges,
@@ -125,7 +142,7 @@ function cheaper(ranges: Ranges): Ranges {
       return isOpen ? { ...options, rate: rates.toSorted((a, b) => a - b).slice(0, -1) } : options
     },
     ...(times.every((each) => each === undefined) && {
-      durationsMs: durationsMs.map((ms) => Math.min(ms, shortRunMs)),
+      durationsMs: durationsMs.map((ms) => ownMs ?? Math.min(ms, shortRunMs)),
     }),
   }
 }
@@ -134,7 +151,15 @@ function takesCues({ subject }: Ranges, name: string): boolean {
   return keyRequestsOf(workloadFor(subject.kind, name, subject.inline), {}) !== undefined
 }
 
-function drawPacing({ given, subject }: Ranges, { healthyWrites, isOrdered, scenarios }: Profile, seed: Seed): Pacing {
+function drawPacing(
+  { given, subject }: Ranges,
+  { healthyWrites, isDrill, isOrdered, scenarios }: Profile,
+  seed: Seed,
+): Pacing {
+  if (isDrill) {
+    const order = Math.floor(seed.number / 10) % 2 === 0 ? scenarios : scenarios?.toReversed()
+    return { healthyWrites, isDrill, ...(!given.startsWith?.length && { order }) }
+  }
   if (!isOrdered) return { healthyWrites }
   // `--start-with` sets the order instead.
   if (given.startsWith?.length) return {}

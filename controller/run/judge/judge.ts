@@ -2,6 +2,7 @@
 import type { AuditResult } from '../../../cluster/interfaces/system.ts'
 import { effectsText } from '../../../nemesis/faults/node-faults.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { aimNotes, shownPlays } from '../../../results/analysis/coverage/scenario-aims.ts'
 import { originOf } from '../../../results/analysis/origin/origin.ts'
 import { moment, plural } from '../../../results/format/figures.ts'
 import { explain } from '../../../results/headline/why.ts'
@@ -57,6 +58,8 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
       ? warningsOf({ counts: verdict.counts, events, failover, liveness: liveness.warnings })
       : []
   const isFailoverTested = failover && (failover.isSeen || failover.missed || failover.outages.length > 0)
+  const plays = rules?.messages?.situations && shownPlays(plan, evidence, rules.messages.situations)
+  const missedAims = outcome === 'valid' && rules?.messages ? aimNotes(plan, evidence, plays) : []
   const tolerated = expectedCrashes(events).map(({ name }) => name)
   return {
     ...verdict,
@@ -79,12 +82,12 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
     ...(livenessResults && { examinations: livenessResults }),
     ...(isFailoverTested && { hasFailedOver: failover.isSeen }),
     ...(result.traffic && { messages: result.traffic }),
-    ...(rules?.messages && { audited: coverageOf(rules.messages) }),
+    ...(rules?.messages && { audited: { ...coverageOf(rules.messages), ...(plays && { plays }) } }),
     ...(repetitions && { repeatedWrites: repetitions.writes.length }),
     ...(durations.length > 0 && { durations }),
     nodes: result.nodes,
     faults: faultCounts(evidence),
-    notes: allNotes(facts, reasons, problems),
+    notes: [...allNotes(facts, reasons, problems), ...missedAims],
   }
 }
 

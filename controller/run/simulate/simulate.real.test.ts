@@ -40,7 +40,7 @@ function outcomeIn(root: string) {
 
 test('a campaign runs its seeds on two threads, and ends with a report', { tags: ['long'] }, async () => {
   const { code, out } = await typed('simulate', ...calmCampaign, '--runs', '6', '--jobs', '2', '--root', 'six')
-  expect(out).toMatch(/^6 of 6 runs left, from seed v5-1; the campaign is in /)
+  expect(out).toMatch(/^6 of 6 runs left, from seed v6-1; the campaign is in /)
   expect(out).toMatch(/^6 runs: 6 valid; summaries in /m)
   expect(code).toBe(0)
 })
@@ -140,7 +140,7 @@ describe('a campaign with a known bug', { tags: ['long'] }, () => {
 test('with --for, a campaign begins no run after that time', { tags: ['long'] }, async () => {
   // The first run always begins, and outlasts this limit.
   const { code, out } = await typed('simulate', '--for', '0.001s', '--jobs', '1', ...calmCampaign)
-  expect([code, out]).toEqual([0, expect.stringMatching(/^starting from seed v5-1; .*\n(.*\n)*1 run: 1 valid/)])
+  expect([code, out]).toEqual([0, expect.stringMatching(/^starting from seed v6-1; .*\n(.*\n)*1 run: 1 valid/)])
 })
 
 test('after Ctrl-C a campaign finishes its current runs and prints its report, but has not passed', {
@@ -151,11 +151,11 @@ test('after Ctrl-C a campaign finishes its current runs and prints its report, b
   child.stdout.on('data', (text) => {
     out += text
   })
-  await eventually('the begin', () => out.includes('from seed v5-1'))
+  await eventually('the begin', () => out.includes('from seed v6-1'))
   child.kill('SIGINT')
   const { exitCode, stdout } = await child
   const [, next, runs] =
-    /^interrupted; continue with --first-seed v5-(\d+)\n(\d+) runs?: \d+ valid; /m.exec(stdout) ?? []
+    /^interrupted; continue with --first-seed v6-(\d+)\n(\d+) runs?: \d+ valid; /m.exec(stdout) ?? []
   expect([exitCode, Number(next)]).toEqual([2, Number(runs) + 1])
 })
 

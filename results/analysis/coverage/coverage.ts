@@ -32,6 +32,8 @@ export interface CoverageItem {
 export interface CoverageRow extends Omit<CoverageItem, 'picks' | 'leftOut'> {
   /** How often it took effect. A workload counts once for each run that has a verdict. */
   readonly times: number
+  /** See `Count`. */
+  readonly unconfirmed?: number
   /** The campaign does not draw it, so more time would not help. */
   readonly isLeftOut?: true
   /** A fault of its kind took effect in a liveness check, but none that counts. Reports count both. */
@@ -144,6 +146,7 @@ function rowOf(item: CoverageItem, count: Count): CoverageRow {
     ...(isOwn && { isOwn }),
     ...(field !== undefined && { field }),
     times: count.effects,
+    ...(count.unconfirmed && { unconfirmed: count.unconfirmed }),
     ...(isRequired && !count.isNeedless && { isRequired }),
     ...(isBeyondDefaults && count.effects > 0 && { isBeyondDefaults }),
     ...(item.leftOut !== undefined && count.tries === 0 && { isLeftOut: true }),

@@ -82,7 +82,7 @@ function repetitionMiss({ kind, outcome }: RecordedRun): Miss {
   if (outcome?.repeatedWrites === undefined)
     return { obstacle: 'system', advice: 'No write was sent with both `{clientId}` and `{serial}`.' }
   if (kind.promises?.exactlyOnce)
-    return { obstacle: 'chance', advice: 'Use more runs that draw their settings, from a seed such as `v5-1`.' }
+    return { obstacle: 'chance', advice: 'Use more runs that draw their settings, from a seed such as `v6-1`.' }
   const advice =
     'If the store never executes a `{clientId}` and `{serial}` twice, add `promises: { exactlyOnce: true }`.'
   return { obstacle: 'system', advice }

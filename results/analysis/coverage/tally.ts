@@ -9,6 +9,7 @@ import type { BeginStep, PlannedScenario } from '../../../nemesis/plan/scenario.
 import { linkFaults, nameIn, usesControl } from '../../../nemesis/registry.ts'
 import { type Amounts, amountsOf, faultCounts } from '../../store/counts.ts'
 import { type AuditCoverage, type Outcome, outcomes } from '../../store/outcome.ts'
+import { missedAimText, scenarioAims } from './scenario-aims.ts'
 
 /** The faults that each scenario needs, by its name. */
 export type KnownScenarios = Readonly<Record<string, { readonly needs: readonly string[] }>>
@@ -48,6 +49,8 @@ export interface Count {
   readonly why?: string
   /** A fault of links met nodes that sent no messages. The run shows that they work without links. */
   readonly isNeedless?: true
+  /** The effects of a scenario whose situation could not be looked for in the messages. Absent if there were none. */
+  readonly unconfirmed?: number
 }
 
 export const emptyTally: Tally = {
@@ -128,11 +131,13 @@ function checkedRulesOf({ understood, uncheckedRules }: AuditCoverage): string[]
 
 export function sumOf(counts: readonly Count[]): Count {
   const [why] = counts.flatMap((each) => each.why ?? []).sort()
+  const unconfirmed = counts.reduce((sum, each) => sum + (each.unconfirmed ?? 0), 0)
   return {
     tries: counts.reduce((sum, { tries }) => sum + tries, 0),
     effects: counts.reduce((sum, { effects }) => sum + effects, 0),
     ...(why !== undefined && { why }),
     ...(counts.some(({ isNeedless }) => isNeedless) && { isNeedless: true }),
+    ...(unconfirmed > 0 && { unconfirmed }),
   }
 }
 
@@ -188,13 +193,16 @@ function scenarioCounts(run: CountedRun, known: KnownScenarios): Named[] {
     const scenario = scenarioOf(list, play)
     if (scenario === undefined || scenario.isCutShort) return []
     const why = whyIneffective({ ...scenario, needs: known[scenario.name]?.needs ?? [] }, faults, run)
-    return [[scenario.name, oneTry(why === undefined, why)]]
+    const [aim, isShown] = [scenarioAims.get(scenario.name), run.outcome.audited?.plays?.[play]]
+    if (aim === undefined) return [[scenario.name, oneTry(why === undefined, why)]]
+    if (isShown !== undefined) return [[scenario.name, oneTry(isShown, missedAimText(aim))]]
+    return [[scenario.name, { ...oneTry(why === undefined, why), unconfirmed: Number(why === undefined) }]]
   })
 }
 
 /**
- * A play counts if it got to its last fault, each awaited message was caught, and each of the scenario's own faults took
- * effect. `faults` are those of one play, in the order of their steps.
+ * Unless the messages decide it, a play counts if it got to its last fault, each awaited message was caught, and each of the
+ * scenario's own faults took effect. `faults` are those of one play, in the order of their steps.
  */
 function whyIneffective(
   scenario: PlannedScenario & { readonly needs: readonly string[] },

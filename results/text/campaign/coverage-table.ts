@@ -68,10 +68,13 @@ export function scenarioRows({ coverage }: Tested): (readonly [name: string, tex
   const rows = (coverage?.rows ?? []).filter(({ kind }) => kind === 'scenario')
   return rows
     .toSorted((a, b) => b.times - a.times || Number(a.isLeftOut ?? false) - Number(b.isLeftOut ?? false))
-    .map(({ name, times, advice = '' }) => [
+    .map(({ name, times, advice = '', unconfirmed }) => [
       shownScenarioName(name),
       scenarioText(name),
-      times > 0 ? plural(times, 'time') : `never. ${advice}`.trim(),
+      times > 0
+        ? plural(times, 'time') +
+          (unconfirmed ? ` (${count(unconfirmed)} unconfirmed, as the audit was off or understood too little)` : '')
+        : `never. ${advice}`.trim(),
     ])
 }
 

@@ -78,6 +78,7 @@ function scenarioSteps({ steps }: PlannedScenario, { failoverMs }: Scenarios, no
     if (step.step === 'wait')
       return `Wait about ${seconds(Math.max(step.failovers * failoverMs, step.atLeastMs ?? 0))}.`
     if (step.step === 'held') return `Wait for the ${heldText(begunAs(step.fault))}.`
+    if (step.step === 'ready') return `Wait for the restart of ${nameOf(step.on)}.`
     if (step.step === 'write') return `Send ${plural(step.count, 'write')} to ${nameOf(step.on)}.`
     if (step.step === 'read') return `Read at ${nameOf(step.on)}.`
     if (!('outside' in step)) return step.step === 'silence' ? 'Stop the clients.' : 'Let the clients continue.'

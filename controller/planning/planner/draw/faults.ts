@@ -71,6 +71,8 @@ export function drawNemesis(
     only: ranges.onlyScenarios,
     deck: ranges.deck,
     order: ranges.order,
+    opener: ranges.opener,
+    isDrill: ranges.isDrill,
     healthyWrites: ranges.healthyWrites,
     faultLengthMs: ranges.faultLengthMs,
     calmMs: ranges.calmMs,

@@ -1,11 +1,18 @@
 /** Adds liveness checks to a plan: one on the calm cluster, and one after each scenario or burst of faults. */
-import { type Random, seededRandom, type Weighted, weighted } from '../../../../cluster/base/random.ts'
+import {
+  type Random,
+  seededRandom,
+  stratifiedPicker,
+  type Weighted,
+  weighted,
+} from '../../../../cluster/base/random.ts'
 import { promisedProgress } from '../../../../cluster/interfaces/system-kind.ts'
 import type { FaultTask, LivenessCheck, Task } from '../../../../nemesis/plan/liveness-check.ts'
 import { faultsOf, type Plan, type PlannedFault } from '../../../../nemesis/plan/plan.ts'
+import { withoutLongChecks } from '../../inputs/fewer-faults.ts'
 import { workloadFor } from '../../inputs/parts.ts'
 import type { Seed } from '../../inputs/seed.ts'
-import { supportOf } from '../../inputs/subject.ts'
+import { simulatesPrograms, supportOf } from '../../inputs/subject.ts'
 import { wantedFaults } from '../ranges/needs.ts'
 import type { Ranges } from '../ranges/ranges.ts'
 import { allows } from '../scenarios/script.ts'
@@ -63,7 +70,7 @@ export function withLivenessChecks(plan: Plan, ranges: Ranges, { isVaried }: See
   const hasOpenRecovery = isPromised && kind.isBlackBox && (given.recoveryMs ?? preset.recoveryMs) === undefined
   const times = [given.durationMs, preset.timeLimitS, kind.vary?.timeLimitS, ranges.faultLengthMs, ranges.calmMs]
   // On real processes, a run that takes many times longer than announced would be a surprise.
-  const hasOpenPace = subject.mode === 'sim' && kind.isBlackBox && times.every((each) => each === undefined)
+  const hasOpenPace = simulatesPrograms(subject) && times.every((each) => each === undefined)
   const random = seededRandom(plan.seed).fork('examinations')
   return {
     ...withTasks(isVaried && isPromised && given.calmMs === undefined ? withoutCalm(plan) : plan, {
@@ -73,6 +80,18 @@ export function withLivenessChecks(plan: Plan, ranges: Ranges, { isVaried }: See
     ...(hasOpenRecovery && { hasOpenRecovery }),
     ...(hasOpenPace && { hasOpenPace }),
   }
+}
+
+/**
+ * Leaves more of a simulated campaign to its faults. The calm cluster is the same in each run, and a sweep reads all keys once
+ * for each node, so two of three runs only measure a failover. The checks after the faults stay.
+ */
+export function withFewerChecks(plan: Plan, { subject }: Ranges, { isVaried, number }: Seed): Plan {
+  const isThorough = stratifiedPicker(number)('thorough', [true, false, false])
+  if (!isVaried || !simulatesPrograms(subject) || isThorough) return plan
+  const { examination: _opening, sweep: _sweep, ...rest } = plan
+  const { examination } = withoutLongChecks(plan)
+  return { ...rest, ...(examination && { examination }) }
 }
 
 /** The liveness check after a scenario ends when the cluster is healthy, so a fixed break would only cost time. */

@@ -6,6 +6,7 @@ import type { Scenarios, Step } from '../../../../nemesis/plan/scenario.ts'
 import { isExtra, isMembership, parseFault } from '../../../../nemesis/registry.ts'
 import type { Pacing } from '../ranges/ranges.ts'
 import { single } from '../scenarios/basic-scenarios.ts'
+import { stepsOfV6 } from '../scenarios/revised-steps.ts'
 import { allScenarios, generalScenarios, scenarioNamed, whyUnplayable } from '../scenarios/scenarios.ts'
 import { allows, type Scenario, Script, type ScriptOptions } from '../scenarios/script.ts'
 
@@ -43,7 +44,7 @@ const ownShareOfDrawn = 0.25
 /** Each scenario that the faults and the number of nodes allow occurs once before any occurs again. There must be at least one fault. */
 export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const { deck = generalScenarios, durationMs, faultLengthMs = 2000, faults, nodes, only, random } = options
-  const { calmMs, healthyWrites, order } = options
+  const { calmMs, healthyWrites, isDrill, opener, order } = options
   const count = Math.min(mostScenarios, Math.ceil(durationMs / faultLengthMs))
   const possible = Object.entries(allScenarios).filter(
     ([, scenario]) => !whyUnplayable(scenario, { nodes, hasFault: (fault) => allows(faults, fault) }),
@@ -64,7 +65,8 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const mixed = usual.map((card, at) => (at % 4 < 3 && changing.shift()) || card)
   const named = possible.filter(([name]) => only?.includes(name))
   const first = (options.first ?? []).map((name) => cardFor(name, options))
-  const cards = [...first, ...(named.length > 0 ? deal(named, count, random) : mixed)]
+  const opening = first.length > 0 || only ? first : possible.filter(([name]) => name === opener)
+  const cards = [...opening, ...(named.length > 0 ? deal(named, isDrill ? named.length : count, random) : mixed)]
   const written = cards.map((card, at) => ({
     id: `s${at + 1}`,
     name: card[0],
@@ -96,7 +98,7 @@ function waitsInVain(steps: readonly Step[], { without }: DrawScenariosOptions):
 
 /** The steps of a scenario, with the faults that some plays get in addition. */
 function stepsOf(
-  [, { write, hasNoOverlap, keepsLinks, needs, uses = [] }]: Card,
+  [name, { write, hasNoOverlap, keepsLinks, needs, uses = [] }]: Card,
   { isFirst, random }: { readonly isFirst: boolean; readonly random: Random },
   options: DrawScenariosOptions,
 ): readonly Step[] {
@@ -109,7 +111,8 @@ function stepsOf(
   if (isSlow) script.drawn(isCrawling ? 'weather:crawling' : 'weather:slow', 'all')
   else if (mayChangeLinks && requestFaults.length > 0 && random.chance(0.5))
     script.drawn(random.pick(requestFaults), 'all')
-  write(script)
+  const writeSteps = (script.version >= 6 && stepsOfV6[name]) || write
+  writeSteps(script)
   const own = faults.filter(
     (choice) =>
       (isExtra(choice) && parseFault(choice, options).fault !== hold) || options.overlapping?.includes(choice),

@@ -64,7 +64,7 @@ export function drawSettings(ranges: Ranges, { hasChanges, pick, random, seed }:
  * room for extra readers.
  */
 export function drawClients(
-  { given, subject: { kind } }: Ranges,
+  { given, isDrill, subject: { kind } }: Ranges,
   { availability, opTimeoutMs }: Plan,
   pick: Picker,
 ): Pick<Plan, 'patienceMs' | 'readBackShare' | 'repeatShare'> {
@@ -72,7 +72,8 @@ export function drawClients(
   return {
     ...(given.opTimeoutMs === undefined && opTimeoutMs < longWriteTimeoutMs && { patienceMs: longWriteTimeoutMs }),
     ...(given.clients === undefined && { readBackShare: pick('read back', [0.1, 0.3]) }),
-    ...(kind.promises?.exactlyOnce && pick('repeats', [true, true, true, false]) && { repeatShare: 0.15 }),
+    // A write that is repeated during a silence would leave the chosen candidate with a stale log.
+    ...(kind.promises?.exactlyOnce && !isDrill && pick('repeats', [true, true, true, false]) && { repeatShare: 0.15 }),
   }
 }
 

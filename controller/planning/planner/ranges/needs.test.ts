@@ -39,7 +39,7 @@ test.each(['run', 'simulate'])(
   (command) => {
     const flags = `${command} --system calibration/library/members.yaml --nodes 5 --time 200 --scenario all`.split(' ')
     const runs = Array.from({ length: 40 }, (_none, at) =>
-      runsOfCommand([...flags, '--seed', `v5${command === 'simulate' ? '' : '-plain'}-${at}`]),
+      runsOfCommand([...flags, '--seed', `v6${command === 'simulate' ? '' : '-plain'}-${at}`]),
     ).flat()
     const drawn = new Set(runs.flatMap(({ plan }) => namesIn(plan)))
     // A machine may lack the tools for the faults of disks and clocks.

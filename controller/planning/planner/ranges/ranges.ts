@@ -30,6 +30,10 @@ export interface Ranges extends SettingRanges, FaultRanges, Pacing {
 export interface Pacing {
   /** The plan lists each of these scenarios once, in this order. Default: they stay as they are dealt. */
   readonly order?: readonly string[] | undefined
+  /** The first scenario, if the run can play it, and the user has named none. */
+  readonly opener?: string | undefined
+  /** The plan lists each scenario once, and cuts none short. In simulation, it has no long checks. Default: false. */
+  readonly isDrill?: boolean | undefined
   /** The writes for which each scenario waits before it begins. Default: that of a plan. */
   readonly healthyWrites?: number | undefined
 }

@@ -10,6 +10,7 @@
  * - aftermath: a fault right after a snapshot, a truncation or a recovery
  * - late: messages that arrive after the cluster has moved on
  * - vote: who stands for election, and which votes arrive
+ * - rule: the situation of one rule of Raft each
  * - round: generated rounds of leaders and partitions
  */
 
@@ -23,6 +24,7 @@ import { lateScenarios } from './late-scenarios.ts'
 import { lifeScenarios } from './life-scenarios.ts'
 import { followerScenarios, leaderScenarios } from './role-scenarios.ts'
 import { roundScenarios } from './round-scenarios.ts'
+import { ruleScenarios } from './rule-scenarios.ts'
 import type { Scenario } from './script.ts'
 import { voteScenarios } from './vote-scenarios.ts'
 
@@ -42,7 +44,9 @@ export const scenariosOfV4: Readonly<Record<string, Scenario>> = {
 
 export const scenariosOfV5: Readonly<Record<string, Scenario>> = { ...scenariosOfV4, ...smallClusterScenarios }
 
-export const allScenarios = scenariosOfV5
+export const scenariosOfV6: Readonly<Record<string, Scenario>> = { ...scenariosOfV5, ...ruleScenarios }
+
+export const allScenarios = scenariosOfV6
 
 /** The scenarios of a run that names none, and has no profile. */
 export const generalScenarios: readonly string[] = Object.keys({ ...basicScenarios, ...changeScenarios })

@@ -198,6 +198,11 @@ export class Script {
     this.steps.push({ step: 'held', fault, failovers })
   }
 
+  /** Waits until the nodes have restarted. */
+  ready(on: Label): void {
+    this.steps.push({ step: 'ready', on, failovers: 4 })
+  }
+
   /** Waits for a message, and lets it arrive. */
   pass(message: HeldMessage, senders: Label, receivers?: Label): void {
     const hold = this.hold('onward', message, senders, receivers)

@@ -1,0 +1,33 @@
+/** @module-tag slow */
+import { beforeAll, expect, test } from 'vitest'
+import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { scenarioAims } from '../../../results/analysis/coverage/scenario-aims.ts'
+import { campaignRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
+
+beforeAll(() => assumeMachine({}))
+
+const system = 'docs/example/raft.yaml'
+const firstTen = (mode: string, seed: string, common: { system: string; nodes?: number }): Plan[] => {
+  const open = { firstSeed: seed, common }
+  const runs = mode === 'sim' ? simulatedRuns({ ...common, seed }, 10) : campaignRuns({ campaign: 1, runs: [], open })
+  return Array.from({ length: 10 }, (_none, at) => runs.at(at).plan)
+}
+
+test.for([
+  ['sim', 'v6-1', system],
+  ['sim', 'v6-77', system],
+  ['sim', 'v6-5', 'raft-kv'],
+  ['real', 'v6-1', system],
+  ['real', 'v6-20261231000007', 'raft-kv'],
+] as const)('the first ten runs have an even cluster and each rule of Raft: %s %s %s', ([mode, seed, system]) => {
+  const plans = firstTen(mode, seed, { system })
+  const even = plans.filter((plan) => plan.system.nodes % 2 === 0)
+  expect(even.map(({ scenarios }) => scenarios?.list[0]?.name)).toContain('no-majority')
+  const played = plans.flatMap(({ scenarios }) => scenarios?.list.filter(({ isCutShort }) => !isCutShort) ?? [])
+  expect([...scenarioAims.keys()].filter((aimed) => !played.some(({ name }) => name === aimed))).toEqual([])
+})
+
+test.for(['sim', 'real'])('a given size holds for all runs: %s', (mode) => {
+  expect(firstTen(mode, 'v6-1', { system, nodes: 3 }).filter((plan) => plan.system.nodes !== 3)).toEqual([])
+})
