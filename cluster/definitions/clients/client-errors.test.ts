@@ -1,4 +1,4 @@
-import { createServer, type RequestListener } from 'node:http'
+import { createServer, get, type RequestListener } from 'node:http'
 import { createServer as createTcpServer, type Socket } from 'node:net'
 import { expect, test } from 'vitest'
 import type { Contact } from '../../interfaces/operation.ts'
@@ -36,6 +36,15 @@ test.each([
   )
   const found = [error, same, other].map((each) => contactOf(each, { stated: definition.clientErrors }))
   expect(found).toEqual(['no-response', 'no-response', 'unknown'])
+})
+
+test.each<[string, (url: string, signal: AbortSignal) => Promise<unknown>]>([
+  ['fetch', (url, signal) => fetch(url, { signal })],
+  ['node:http', (url, signal) => new Promise((resolve, reject) => get(url, { signal }, resolve).on('error', reject))],
+])('a request of %s that the client aborts has no response', { tags: ['slow'] }, async (_name, request) => {
+  const controller = new AbortController()
+  const port = await listening(createServer(() => controller.abort()))
+  expect(await request(`http://127.0.0.1:${port}`, controller.signal).catch(contactOf)).toBe('no-response')
 })
 
 test.each<[string, RequestListener, Contact]>([

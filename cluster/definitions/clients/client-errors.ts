@@ -19,6 +19,8 @@ export interface Evidence {
 const typedErrors: readonly (readonly [Contact, RegExp])[] = [
   ['not-sent', /^(ECONNREFUSED|E(HOST|NET)UNREACH|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|CONNECTION_REFUSED)$/],
   ['no-response', /^(ECONN(RESET|ABORTED)|EPIPE|ETIMEDOUT|TimeoutError|UND_ERR_(SOCKET|\w+_TIMEOUT))$/],
+  // The client has given up through an `AbortSignal`. The last two codes are those of axios and got.
+  ['no-response', /^(AbortError|ABORT_ERR|UND_ERR_ABORT(ED)?|ERR_CANCELED|ERR_ABORTED)$/],
   ['no-response', /^(ERR_HTTP2_\w+|ERR_STREAM_PREMATURE_CLOSE|PROTOCOL_CONNECTION_LOST|CONNECTION_CLOSED)$/],
   ['no-response', /^(MongoNetwork(Timeout)?Error|SocketClosedUnexpectedlyError)$/],
   ['responded', /^(Mongo(Server|WriteConcern)Error|DatabaseError|SimpleError|JetStreamApiError)$/],
