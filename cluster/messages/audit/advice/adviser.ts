@@ -4,11 +4,12 @@
  */
 import type { AuditSettings, FieldRole, MessageKind, RaftMapping } from '../../../interfaces/audit-settings.ts'
 import { hasFlag, unreadParts } from '../../../messages/raft/kinds.ts'
-import { type RaftMessage, RaftReader } from '../../../messages/raft/reader.ts'
+import { type KindSummary, type RaftMessage, RaftReader } from '../../../messages/raft/reader.ts'
 import { rolesOfKind } from '../../../messages/raft/roles.ts'
 import type { Fix } from '../assumptions/assumptions.ts'
 import { auditLine, withProposals } from './audit-line.ts'
 import { candidates } from './candidates.ts'
+import { kindAdvice } from './kind-field.ts'
 import type { Sample } from './samples.ts'
 
 /** Each reason to propose a setting. The law of advice must see each of them. */
@@ -55,6 +56,16 @@ export class Adviser {
       const lead = `${draft.condition}, ${verb}`
       return { advice: `${lead} ${line}`, proposal: draft, line, lead }
     })
+  }
+
+  /** No message was understood. The term comes first, and then the kinds. */
+  adviseOnBlindness({ example, hasNumbers }: KindSummary): Advice | undefined {
+    const messages = [...this.#samples.map(({ message }) => message), this.#reader.read(example)]
+    const withTerm = messages.filter(({ fields }) => fields.term !== undefined)
+    const last = withTerm.at(-1)
+    if (last === undefined) return this.adviseOn([hasNumbers ? { roles: ['term'] } : { decodes: true }])[0]
+    const advice = kindAdvice(withTerm.filter(({ request }) => request === undefined))
+    return advice === undefined ? this.adviseOn([{ label: (last.request ?? last).label.name }])[0] : { advice }
   }
 
   #draft(fix: Fix): Proposal | string | undefined {

@@ -7,7 +7,6 @@ import {
   type Assumptions,
   assumptionsOf,
   type FailedAssumption,
-  type Fix,
   type Habits,
   helpful,
   needing,
@@ -98,11 +97,7 @@ export function blindness(
     }
   }
   if (other === undefined) return { ...off, why: 'no message between the nodes was recorded' }
-  const { fields, label } = reader.read(other.example)
-  const { hasNumbers } = other
-  const fix: Fix =
-    fields.term !== undefined ? { label: label.name } : hasNumbers ? { roles: ['term'] } : { decodes: true }
-  return { ...off, why: 'it understood none of the messages between the nodes', ...adviser.adviseOn([fix])[0] }
+  return { ...off, why: 'it understood none of the messages between the nodes', ...adviser.adviseOnBlindness(other) }
 }
 
 function missingTerms(

@@ -135,7 +135,10 @@ export function candidates(role: FieldRole, all: readonly Sample[]): string[] {
   if (role === 'entries') return lists(all)
   const test = tests[role]
   if (test === undefined) return []
-  const samples = all.filter(({ message }) => test.kinds.includes(message.kind))
+  // A message has only one term.
+  const samples = all.filter(
+    ({ message: { fields, kind } }) => test.kinds.includes(kind) && (role !== 'term' || fields.term === undefined),
+  )
   const valuesOf = (message: RaftMessage) => unreadOf(message, role)
   const read = samples.map((sample) => ({ sample, values: valuesOf(sample.message) }))
   const typed = [...new Set(read.flatMap(({ values }) => [...values.keys()]))].flatMap((name) => {

@@ -45,7 +45,9 @@ export class Samples {
     const flags = fields.unread.reduce((bits, { value }) => (2 * bits + Number(value === true)) % 1021, 1)
     const mayHoldState = kind !== 'append' && unreadParts(fields).length > 0 && fields.unread.length > 16
     const isLarge = (fields.entries?.length ?? 0) > 8 || kind === 'snapshot' || mayHoldState
-    const key = `${kind} ${(message.request?.label ?? label).name} ${isYes} ${flags} ${!fields.entries?.length} ${isLarge}`
+    // Only their fields tell the kinds of unknown messages apart.
+    const lastField = kind === 'other' && fields.term !== undefined && !isLarge && fields.unread.at(-1)?.path
+    const key = `${kind} ${lastField} ${(message.request?.label ?? label).name} ${isYes} ${flags} ${!fields.entries?.length} ${isLarge}`
     const form = this.#forms.get(key) ?? { count: 0, stride: 1, samples: [] }
     // Forwarded requests of clients may have a path for each key, and must leave room for the messages of Raft.
     const limit = kind === 'other' && !message.isOpaque ? maxForms / 2 : maxForms
