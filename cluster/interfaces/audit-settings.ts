@@ -21,7 +21,7 @@ export type MessageKind = (typeof messageKinds)[number]
 
 /** The rules that messages can prove broken. */
 export const messageRules = [
-  ...['two-leaders', 'two-votes', 'leader-without-majority', 'term-went-back'],
+  ...['two-leaders', 'two-votes', 'leader-without-majority', 'term-went-back', 'accepted-older-term'],
   ...['vote-for-stale-log', 'acknowledged-entry-forgotten', 'leader-contradicts-itself'],
   ...['accepted-without-previous-entry', 'invented-entry', 'acknowledged-too-much'],
   ...['commit-without-majority', 'commit-of-old-term', 'committed-entry-replaced'],

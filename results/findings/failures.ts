@@ -167,6 +167,7 @@ function rootOf(own: Caused, all: readonly Caused[]): Caused {
 /** A node breaks these rules by itself. No mistake of another node, and no other broken rule, can make it do so. */
 const ownMistakes = [
   'term-went-back',
+  'accepted-older-term',
   'leader-without-majority',
   'commit-without-majority',
   'commit-of-old-term',

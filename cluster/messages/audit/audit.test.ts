@@ -81,6 +81,54 @@ const stories: readonly (readonly [MessageRule, string, Story])[] = [
     },
   ],
   [
+    'term-went-back',
+    'n3 voted in term 2, and after a restart was in term 1, as its election for term 2 shows',
+    (s, isBroken) => {
+      elect(s, 'n2', 'n3', 2, '12/1')
+      s.restart('n3')
+      s.ask('n3', 'n1', isBroken ? 2 : 3, '12/1')
+    },
+  ],
+  [
+    'term-went-back',
+    'n3 voted in term 2, and later followed the leader in term 1',
+    (s, isBroken) => {
+      const early = isBroken ? undefined : s.append('n1', 'n3', entry13)
+      elect(s, 'n2', 'n3', 2, '12/1')
+      s.answer(early ?? s.append('n1', 'n3', entry13))
+    },
+  ],
+  [
+    'accepted-older-term',
+    'n3 voted in term 2, and later accepted an append of n1 from term 1',
+    (s, isBroken) => {
+      const early = isBroken ? undefined : s.append('n1', 'n3', entry13) // The term rises during the write.
+      elect(s, 'n2', 'n3', 2, '12/1')
+      const late = s.append('n1', 'n3', entry13)
+      s.answer(early ?? late, true, { term: 2 })
+    },
+  ],
+  [
+    'accepted-older-term',
+    'n3 asked for votes in term 3, and later granted a vote request of n2 from term 2',
+    (s, isBroken) => {
+      s.ask('n3', 'n1', 3, '12/1')
+      if (!isBroken) s.restart('n3') // A candidate may lose its term.
+      s.answer(s.ask('n2', 'n3', 2, '12/1'), true, { term: 3 })
+    },
+  ],
+  [
+    'acknowledged-entry-forgotten',
+    'n1 counted its own copy to commit entry 13 of term 1, and after a restart its log ended at entry 12 of term 1',
+    (s, isBroken) => {
+      n2Has13(s)
+      if (!isBroken) s.answer(s.append('n1', 'n3', entry13))
+      s.append('n1', 'n2', { term: 1, prev: '13/1', commit: 13 })
+      s.restart('n1')
+      s.ask('n1', 'n2', 2, '12/1')
+    },
+  ],
+  [
     'vote-for-stale-log',
     'n2 acknowledged entry 13 of term 1, and later voted for n3, whose log ends at entry 12 of term 1',
     (s, isBroken) => {
@@ -160,8 +208,8 @@ const stories: readonly (readonly [MessageRule, string, Story])[] = [
     },
   ],
   [
-    'committed-entry-replaced',
-    'n1 committed entry 13 of term 1 as the leader of term 1, but n3 has an entry of term 2 there as the leader of term 2',
+    'vote-for-stale-log',
+    'n1 counted its own copy to commit entry 13 of term 1, and later voted for n3, whose log ends at entry 12 of term 1',
     (s, isBroken) => {
       n2Has13(s)
       s.append('n1', 'n2', { term: 1, prev: '13/1', commit: isBroken ? 13 : 12 })
@@ -227,6 +275,18 @@ describe.each(Object.keys(encodings) as Encoding[])('in the format of %s', (enco
     })
 })
 
+test.each([new Script(), new Script(false), new EncodedScript('etcd'), new EncodedScript('hashicorp')])(
+  'committed-entry-replaced follows from the vote for a stale log (%#)',
+  (s) => {
+    stories.at(-1)![2](s.begin(), true)
+    expect(s.audit.result().broken[1]).toMatchObject({
+      rule: 'committed-entry-replaced',
+      sentence:
+        'n1 committed entry 13 of term 1 as the leader of term 1, but n3 has an entry of term 2 there as the leader of term 2',
+    })
+  },
+)
+
 test('acknowledged-too-much is proof only if the leader cannot tell which request was accepted', () => {
   const results = [false, true].map((isPaired) => {
     const s = new Script(isPaired).begin()
@@ -268,7 +328,7 @@ test('vote requests that the definition calls appends prove no leadership', () =
 })
 
 test('every rule has a story', () => {
-  const withOwnTests = ['acknowledged-too-much', 'acknowledged-snapshot-refused']
+  const withOwnTests = ['acknowledged-too-much', 'acknowledged-snapshot-refused', 'committed-entry-replaced']
   expect(new Set([...stories.map(([rule]) => rule), ...withOwnTests])).toEqual(new Set(messageRules))
 })
 

@@ -26,10 +26,12 @@ import { Cluster, type Suspicion } from './cluster.ts'
 import { Events } from './events.ts'
 import { Followers } from './followers.ts'
 import { acknowledgementDelivered, leaderSent } from './leaders.ts'
+import { OpenRequests } from './open-requests.ts'
 import { quoteEntries } from './quote.ts'
 import { Reached, type ReachedCounts } from './reached.ts'
 import { factsOf, rules } from './rules/rules.ts'
 import { Snapshots } from './snapshots.ts'
+import { checkRequestTerm } from './terms.ts'
 import { Understanding } from './understanding.ts'
 import { grantDelivered, refusalDelivered, voteReplied, voteRequestDelivered, voteRequested } from './votes.ts'
 
@@ -67,6 +69,7 @@ export class MessageAudit implements WireListener {
   readonly #snapshots = new Snapshots(this.#cluster)
   readonly #reached = new Reached(this.#cluster)
   readonly #followers = new Followers(this.#cluster, this.#snapshots, this.#reached)
+  readonly #openRequests = new OpenRequests(this.#cluster)
   /** The first one of each rule and its assumptions. An exemption for it holds for all later ones. */
   readonly #suspicions = new Map<string, Suspicion>()
   readonly #listeners: OnSuspicion[] = []
@@ -123,8 +126,10 @@ export class MessageAudit implements WireListener {
     cluster.hints.sent(message, cluster.members.isSettled(wire.from))
     if (kind === 'other') return
     if (kind === 'vote') this.#mayEnter(wire.from, message)
-    if (kind === 'vote-reply' || kind === 'pre-vote-reply') return voteReplied(cluster, message)
-    if (kind === 'append-reply') return this.#followers.replied(message)
+    const asked = kind.endsWith('-reply') ? this.#openRequests.replied(message) : undefined
+    if (asked) checkRequestTerm(cluster, message, asked)
+    if (kind === 'vote-reply' || kind === 'pre-vote-reply') return voteReplied(cluster, message, asked)
+    if (kind === 'append-reply') return this.#followers.replied(message, asked)
     if (kind === 'snapshot-reply') this.#snapshots.replied(message)
     const term = cluster.term(fields.term)
     if (term === undefined) return
@@ -141,7 +146,7 @@ export class MessageAudit implements WireListener {
     this.#events.reach(timeUs)
     const message = this.reader.read(wire)
     const node = cluster.node(wire.to)
-    this.#followers.soleRequests.delivered(message)
+    this.#openRequests.delivered(message)
     if ((message.deliveredUs ?? none) > node.wipedUs) return
     message.deliveredUs = timeUs
     this.#reached.delivered(message)
@@ -321,6 +326,7 @@ const neededByHints: Readonly<Record<string, readonly Assumption[]>> = {
 /** The rules whose violation makes a hint redundant. */
 const provenForms: Readonly<Record<string, MessageRule>> = {
   'refused-old-position': 'acknowledged-entry-forgotten',
+  'reply-term-behind': 'term-went-back',
   'refused-after-snapshot': 'acknowledged-snapshot-refused',
 }
 /** A follower may report its position in its own heartbeats. */

@@ -13,7 +13,7 @@ import { none } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import { type Assumption, Assumptions } from './assumptions/assumptions.ts'
 import { Hints } from './hints.ts'
-import { LeaderLog } from './leader-log.ts'
+import { LeaderLog, type Position } from './leader-log.ts'
 import { Members } from './members/members.ts'
 import { Ranges } from './ranges.ts'
 import { Reach } from './reach.ts'
@@ -58,6 +58,16 @@ export class Leader {
   }
 }
 
+/** A refusal of an acknowledged position, which is a violation unless the follower had compacted it. */
+interface OldRefusal extends Pick<Suspicion, 'quoted' | 'assumes'> {
+  readonly broken: Break & { readonly index: number }
+  readonly reply: RaftMessage
+  /** The appends that it may respond to. */
+  readonly requests: readonly RaftMessage[]
+  /** That of the follower at the time. */
+  readonly knownCommit: number
+}
+
 /** One node in one term. */
 export class Part {
   /** Its first vote request, and the nodes that it has asked. */
@@ -92,6 +102,7 @@ export class Part {
   firstRequestUs: number | undefined
   /** Its latest acknowledgements in this term, each of a higher index. */
   readonly acknowledgements: { readonly index: number; readonly reply: RaftMessage }[] = []
+  oldRefusal: OldRefusal | undefined
 }
 
 export class Term {
@@ -126,6 +137,8 @@ export class Node {
   led = none
   /** The highest index that it may know to be committed. */
   knownCommit = none
+  /** The last entry that it committed as leader with a majority that needed its own copy. */
+  ownCommit: (Position & { readonly promise: RaftMessage }) | undefined
   /** The last entry that it received from the leader that made it. With three voters, these two are a majority. */
   sharedWithMaker = none
   /** The highest term that it may have entered. */
@@ -146,6 +159,10 @@ export class Node {
   /** When the process started that sent this message. */
   startOf({ wire }: RaftMessage): number {
     return this.startsUs.findLast((startUs) => startUs < wire.openedUs) ?? none
+  }
+
+  promiseBefore(timeUs: number): Node['promises'][number] | undefined {
+    return this.promises.findLast(({ message }) => message.wire.sentUs < timeUs)
   }
 
   isFromBeforeWipe(message: RaftMessage): boolean {

@@ -4,17 +4,18 @@ import type { NodeId } from '../../interfaces/system.ts'
 import { realEntries } from '../../messages/raft/facts.ts'
 import { endOf, none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { needing } from './assumptions/assumptions.ts'
+import { needing, ofTerms } from './assumptions/assumptions.ts'
 import { type Cluster, isPromise, pushRecent, type Term } from './cluster.ts'
+import { checkCompaction } from './compaction.ts'
 import { isUnprocessed } from './hints.ts'
 import { mayHold } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
 import { revealAppend } from './leaders.ts'
+import type { Asked } from './open-requests.ts'
 import { Prefixes } from './prefixes.ts'
 import type { Reached } from './reached.ts'
 import type { Snapshots } from './snapshots.ts'
-import { SoleRequests } from './sole-requests.ts'
-import { checkTerm } from './votes.ts'
+import { checkReplyTerm } from './terms.ts'
 
 const maxAppends = 64
 const ofHoldings = ['accepted-without-previous-entry', 'invented-entry'] as const
@@ -41,7 +42,6 @@ class Inbox {
 }
 
 export class Followers {
-  readonly soleRequests: SoleRequests
   readonly #cluster: Cluster
   readonly #snapshots: Snapshots
   readonly #reached: Reached
@@ -51,7 +51,6 @@ export class Followers {
 
   constructor(cluster: Cluster, snapshots: Snapshots, reached: Reached) {
     this.#cluster = cluster
-    this.soleRequests = new SoleRequests(cluster)
     this.#snapshots = snapshots
     this.#reached = reached
   }
@@ -108,14 +107,14 @@ export class Followers {
     }
   }
 
-  replied(reply: RaftMessage): void {
+  replied(reply: RaftMessage, asked: Asked | undefined): void {
     this.#snapshots.appendReplied(reply)
     const term = this.#cluster.term(termOf(reply))
     this.#cluster.habits.hasAcknowledgements ||= reply.isYes === true
     this.#cluster.habits.refusesWithOwnTerm ||= (reply.fields.term ?? none) > (reply.request?.fields.term ?? Number.NaN)
     if (reply.isYes && termOf(reply) === undefined) {
       const failedAssumption = { why: 'some replies to appends named neither their term nor their request' }
-      this.#cluster.assumptions.weaken('undated', ['term-went-back', ...needing('acknowledgements')], failedAssumption)
+      this.#cluster.assumptions.weaken('undated', [...ofTerms, ...needing('acknowledgements')], failedAssumption)
     }
     if (term === undefined) return
     if (reply.isYes === undefined && (reply.fields.success ?? reply.fields.match) !== undefined) {
@@ -124,13 +123,13 @@ export class Followers {
         fix: { roles: ['success'] },
       } as const
       const cause = reply.request && (reply.fields.term ?? reply.fields.match) === undefined ? 'receipts' : 'answers'
-      this.#cluster.assumptions.weaken(cause, ['term-went-back', ...needing('acknowledgements')], failedAssumption)
+      this.#cluster.assumptions.weaken(cause, [...ofTerms, ...needing('acknowledgements')], failedAssumption)
     }
     // A separate reply shows that the bare responses before it were only receipts.
     if (reply.isYes && reply.wire.status === undefined && reply.request === undefined)
       this.#cluster.assumptions.weakened.delete('receipts')
-    if (isPromise(reply)) this.#accepted(reply, term)
-    else if (reply.isYes === false && !isUnprocessed(reply)) this.#refused(reply, term)
+    if (isPromise(reply)) this.#accepted(reply, term, asked)
+    else if (reply.isYes === false && !isUnprocessed(reply)) this.#refused(reply, term, asked)
   }
 
   /** The node has lost all that it had received. */
@@ -140,13 +139,13 @@ export class Followers {
     this.#reached.wiped(node)
   }
 
-  #accepted(reply: RaftMessage, term: Term): void {
+  #accepted(reply: RaftMessage, term: Term, asked: Asked | undefined): void {
     const cluster = this.#cluster
     const { from, to } = reply.wire
     const part = term.of(from)
     const { leader } = term
     if (reply.request === undefined && part.firstRequestUs === undefined) return
-    checkTerm(cluster, reply, reply.request?.deliveredUs ?? part.firstRequestUs)
+    checkReplyTerm(cluster, reply, asked, part.firstRequestUs)
     if (leader?.node !== to || leader.isAmbiguous) return
     part.hasFollowed = true
     const match = matchOf(reply)
@@ -181,6 +180,10 @@ export class Followers {
         sentence,
       } as const
       return cluster.suspect(broken, [request, reply])
+    }
+    if (part.oldRefusal && stored > 0 && previous.index <= part.oldRefusal.broken.index) {
+      const alike = this.#inbox(from, to).appends.filter((each) => endOf(each) === match)
+      checkCompaction(cluster, term, reply, reply.request ? [request] : alike)
     }
     const index = Math.min(previous.index + stored, match ?? reply.fields.lastIndex ?? Number.POSITIVE_INFINITY)
     if (index > (part.acknowledgements.at(-1)?.index ?? none)) pushRecent(part.acknowledgements, { index, reply }, 16)
@@ -228,15 +231,15 @@ export class Followers {
    * if it lacks the previous entry (figure 2). It may also refuse a position that it has compacted, but it compacts only
    * what it knows to be committed. All requests that the refusal may respond to must have arrived after the acknowledgement.
    */
-  #refused(reply: RaftMessage, term: Term): void {
+  #refused(reply: RaftMessage, term: Term, asked: Asked | undefined): void {
     const cluster = this.#cluster
     const { from, to } = reply.wire
     const { leader } = term
     if (leader?.node !== to || leader.isAmbiguous) return
     const inbox = this.#inbox(from, to)
     const { refusedIndex } = reply.fields
-    const unpaired = refusedIndex === undefined ? this.soleRequests : inbox
-    const requests = reply.request ? [reply.request] : unpaired.refusedBy(reply)
+    const isNamed = reply.request === undefined && refusedIndex !== undefined
+    const { appends: requests = [], assumes = [] } = isNamed ? { appends: inbox.refusedBy(reply) } : (asked ?? {})
     const [request] = requests
     // A refusal matters only if its position may have been acknowledged.
     const mayMatter =
@@ -262,7 +265,9 @@ export class Followers {
     const previous = request && previousOf(request)
     if (request === undefined || previous === undefined || requests.some(({ fields }) => fields.term !== leader.term))
       return
-    if (!cluster.habits.checksHeartbeats && requests.every(({ entryTerms }) => entryTerms.length === 0)) {
+    // A habit cannot be withdrawn if `single-replies` fails later.
+    const isCertain = !assumes.includes('single-replies')
+    if (isCertain && !cluster.habits.checksHeartbeats && requests.every(({ entryTerms }) => entryTerms.length === 0)) {
       cluster.habits.checksHeartbeats = true
       revealAppend(cluster, leader, request)
     }
@@ -271,7 +276,7 @@ export class Followers {
     if (node.highestTerm > leader.term && !cluster.habits.refusesWithOwnTerm) return
     // A removed node may refuse everything, and its former peers may refuse what it sends.
     if (cluster.members.mayBeRemoved(from) || cluster.members.mayBeRemoved(to)) return
-    this.#snapshots.appendRefused(request, reply)
+    this.#snapshots.appendRefused(request, reply, assumes)
     const madeAfterUs = Math.max(request.deliveredUs ?? none, node.startOf(reply))
     const held = term
       .of(from)
@@ -301,13 +306,12 @@ export class Followers {
       reply,
     ]
     if (isCompacted(previous.index, reply, node.knownCommit)) return
-    if (previous.index < node.knownCommit && !reply.wire.library)
-      return cluster.hints.add('refused-old-position', () => sentence, quoted)
-    cluster.suspect(
-      { rule: 'acknowledged-entry-forgotten', term: leader.term, index: previous.index, sentence },
-      quoted,
-      ['disks'],
-    )
+    const { knownCommit } = node
+    const broken = { rule: 'acknowledged-entry-forgotten', term: leader.term, index: previous.index, sentence } as const
+    if (previous.index >= knownCommit || reply.wire.library)
+      return cluster.suspect(broken, quoted, ['disks', ...assumes])
+    cluster.hints.add('refused-old-position', () => sentence, quoted)
+    term.of(from).oldRefusal = { broken, quoted, assumes: ['disks', ...assumes], reply, requests, knownCommit }
   }
 
   #inbox(receiver: NodeId, sender: NodeId): Inbox {

@@ -3,12 +3,21 @@
 import type { NodeId } from '../../interfaces/system.ts'
 import { none } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
+import type { Assumption } from './assumptions/assumptions.ts'
 import type { Cluster } from './cluster.ts'
-import type { Position } from './leader-log.ts'
+import { entryText, type Position } from './leader-log.ts'
 
-/** An entry that a node must hold, and its acknowledgement. */
+/** An entry that a node must hold. */
 export interface Held extends Position {
-  readonly reply: RaftMessage
+  /** Its acknowledgement, or the append in which it announced the commit as leader. */
+  readonly promise: RaftMessage
+  readonly assumes: readonly Assumption[]
+}
+
+export function heldText(held: Held): string {
+  return held.promise.kind === 'append'
+    ? `counted its own copy to commit ${entryText(held)}`
+    : `acknowledged ${entryText(held)}`
 }
 
 /** A node holds only entries that it made as leader, or that reached it in an append or a snapshot. */
@@ -32,6 +41,7 @@ export interface After {
 /**
  * The most complete entry that the node acknowledged before that moment, and still holds. Only a conflict with a later
  * leader's log removes an entry, and never a committed one. So it stays if each later leader that reached the node has it.
+ * A leader acknowledges an entry to itself when it counts its own copy.
  */
 export function surelyHeld(cluster: Cluster, id: NodeId, after: After): Held | undefined {
   const terms = [...cluster.terms].filter(([, { parts }]) => (parts.get(id)?.covered ?? none) > none)
@@ -46,10 +56,12 @@ export function surelyHeld(cluster: Cluster, id: NodeId, after: After): Held | u
     const index = isKept ? last.index : Math.min(last.index, leader.commit?.index ?? none)
     const entryTerm = cluster.termAt(term, index)
     if (entryTerm === undefined) continue
-    const held = { index, term: entryTerm, reply: last.reply }
+    const held = { index, term: entryTerm, promise: last.reply, assumes: [] }
     if (best === undefined || isBehind(best, held)) best = held
   }
-  return best
+  const own = cluster.node(id).ownCommit
+  if (own === undefined || (own.term >= after.term && own.promise.wire.sentUs >= after.timeUs)) return best
+  return best === undefined || isBehind(best, own) ? { ...own, assumes: ['members', 'commits'] } : best
 }
 
 /** The order of logs by their last entries. Raft 5.4.1. */

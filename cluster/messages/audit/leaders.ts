@@ -8,7 +8,8 @@ import { type Cluster, Leader, type Term } from './cluster.ts'
 import { entryText, type Position } from './leader-log.ts'
 import type { Voters } from './members/voters.ts'
 import { committedByCounting, majorityOf } from './rules/elections.ts'
-import { checkTerm, elected, lastOf } from './votes.ts'
+import { checkTerm } from './terms.ts'
+import { elected, lastOf } from './votes.ts'
 
 /** After this many commit indexes that were exactly right, the store is known to count as its appends do. */
 const manyCommits = 10
@@ -113,7 +114,7 @@ function checkCommitted(cluster: Cluster, leader: Leader, entry: Position, messa
 /** Counts a delivered reply as generously as a correct leader could. */
 export function acknowledgementDelivered(cluster: Cluster, reply: RaftMessage): void {
   const { request, wire } = reply
-  const term = cluster.terms.get((request && termOf(reply)) ?? cluster.node(wire.to).led)
+  const term = cluster.terms.get((request && termOf(reply)) ?? reignOf(cluster, reply))
   const leader = term?.leader
   if (term === undefined || leader?.node !== wire.to) return
   const index = Math.max(request ? endOf(request) : none, Math.min(claimOf(reply), term.of(wire.from).covered))
@@ -123,6 +124,30 @@ export function acknowledgementDelivered(cluster: Cluster, reply: RaftMessage): 
   leader.isExact &&=
     reply.isYes === true && (index === reply.fields.match || (request?.kind === 'append' && index === endOf(request)))
   countReplicas(cluster, leader, cluster.members.heldBy(leader.node, leader.term))
+}
+
+/**
+ * The term in which an unpaired reply counts. That is the latest one that its receiver led, as a lower term in the reply may
+ * be the follower's former one. But a reply cannot respond to a request that arrived after it was sent.
+ */
+function reignOf(cluster: Cluster, reply: RaftMessage): number {
+  const { fields, kind, wire } = reply
+  const { led } = cluster.node(wire.to)
+  const { term = led } = fields
+  if (kind !== 'append-reply' || term >= led || cluster.node(wire.from).isFromBeforeWipe(reply)) return led
+  return wire.sentUs < (cluster.terms.get(led)?.of(wire.from).firstRequestUs ?? none) ? term : led
+}
+
+/**
+ * A leader may send an entry before it has stored it, and may commit it on the copies of its followers alone. If these are
+ * no majority, it has counted its own copy, which must then be on its disk (thesis 10.2.1). It can have learned the commit
+ * in no other way if the entry is of its own term, and no later term has reached it.
+ */
+function countsOwnCopy(cluster: Cluster, leader: Leader, index: number, voters: Voters): boolean {
+  if (cluster.termAt(leader.term, index) !== leader.term || cluster.node(leader.node).highestTerm > leader.term)
+    return false
+  const followers = holdersOf(leader, index).slice(1)
+  return followers.length > 0 && index <= leader.committable && !voters.mayBeMajority(followers)
 }
 
 /** Raises what the leader may commit. What it could commit under an earlier configuration stays committable. */
@@ -185,6 +210,7 @@ function checkCommit(cluster: Cluster, leader: Leader, message: RaftMessage, ann
   if (cluster.committed === none) cluster.initialCommit = announced
   leader.commit = { index, message }
   cluster.committed = Math.max(cluster.committed, index)
+  if (countsOwnCopy(cluster, leader, index, voters)) node.ownCommit = { index, term: leader.term, promise: message }
   if (isFree) node.knownCommit = Math.max(node.knownCommit, announced)
   if (index <= Math.max(node.knownCommit, cluster.initialCommit)) return
   const { term } = leader

@@ -7,7 +7,7 @@ import { Script } from './script.fixture.ts'
 
 const rulesOf = (s: Script) => s.audit.result().broken.map(({ rule }) => rule)
 const offIn = (s: Script) => s.audit.result().switchedOff.flatMap(({ rules }) => rules)
-const ofLogs = messageRules.slice(4)
+const ofLogs = messageRules.slice(5)
 
 describe.each<[string | undefined, (term: number, id: string) => object, (term: number, yes: boolean) => unknown]>([
   ['/raft/vote', (term, candidateId) => ({ term, candidateId }), (_, voteGranted) => ({ voteGranted })],

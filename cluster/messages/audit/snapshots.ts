@@ -3,6 +3,7 @@
 import type { NodeId } from '../../interfaces/system.ts'
 import { endOf, none } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
+import type { Assumption } from './assumptions/assumptions.ts'
 import { type Cluster, pushRecent } from './cluster.ts'
 import { isBehind, surelyHeld } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
@@ -104,7 +105,7 @@ export class Snapshots {
    * 3. It was ahead of the snapshot, and has compacted this position.
    * 4. It has missed an earlier chunk, and has discarded the last one. The reply of the paper cannot say so.
    */
-  appendRefused(request: RaftMessage, reply: RaftMessage): void {
+  appendRefused(request: RaftMessage, reply: RaftMessage, assumes: readonly Assumption[]): void {
     const cluster = this.#cluster
     const { prevIndex, prevTerm, term = none } = request.fields
     const { from } = reply.wire
@@ -124,7 +125,7 @@ export class Snapshots {
     if (reply.wire.sentUs - sinceUs < longInstallUs || this.#mayBeAhead(from, last)) return
     if (acknowledgement.isYes === undefined && acknowledgement.fields.match === undefined && transfer.hasChunks) return
     const broken = { rule: 'acknowledged-snapshot-refused', term, index: last.index, sentence } as const
-    cluster.suspect(broken, quoted, ['disks', 'installs'])
+    cluster.suspect(broken, quoted, ['disks', 'installs', ...assumes])
   }
 
   /**

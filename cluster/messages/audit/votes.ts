@@ -1,49 +1,16 @@
-/** The rules of terms and votes. Raft 5.1, 5.2 and 5.4.1. */
+/** The rules of votes. Raft 5.2 and 5.4.1. */
 
 import type { NodeId } from '../../interfaces/system.ts'
 import { datedUs } from '../../interfaces/wire.ts'
 import { none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { needing } from './assumptions/assumptions.ts'
-import { type Cluster, isPromise, type Part, pushRecent, type Term } from './cluster.ts'
-import { isBehind, mayHold, surelyHeld } from './holdings.ts'
+import { needing, ofTerms } from './assumptions/assumptions.ts'
+import { type Cluster, isPromise, type Part, type Term } from './cluster.ts'
+import { heldText, isBehind, mayHold, surelyHeld } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
-import { termWentBack, withoutMajority } from './rules/elections.ts'
-
-/**
- * `term-went-back`. A node has stored its term before it grants, acknowledges or leads in it. A candidate may ask for
- * votes earlier, so that is no promise. A refusal may repeat the term of its request, so that proves nothing.
- *
- * `requestUs`: the message is a reply, and its request cannot have arrived before this time.
- */
-export function checkTerm(cluster: Cluster, message: RaftMessage, requestUs = none): void {
-  const { kind, wire } = message
-  const shown = termOf(message)
-  if (shown === undefined) return
-  const { preVotesAhead, preVotesBehind } = cluster.habits
-  const term = kind === 'pre-vote' && preVotesAhead > preVotesBehind ? shown - 1 : shown
-  const node = cluster.node(wire.from)
-  const highest = node.promises.at(-1)?.term ?? none
-  if (term > highest && kind !== 'pre-vote' && kind !== 'vote') pushRecent(node.promises, { term, message }, 16)
-  if (term >= highest) return
-  const madeAfterUs = Math.max(requestUs, node.startOf(message))
-  const promise = node.promises.findLast((each) => each.message.wire.sentUs < madeAfterUs)
-  if (promise === undefined) return
-  const broken = termWentBack({ stored: promise.term, term }, () => {
-    const now =
-      term < shown
-        ? `was in term ${term}, as its pre-vote for term ${shown} shows`
-        : `${actOf(message)} in term ${term}`
-    return `${wire.from} ${actOf(promise.message)} in term ${promise.term}, and ${node.since(promise.message, message)} ${now}`
-  })
-  const isOfVotes = [kind, promise.message.kind].some((each) => each.startsWith('vote'))
-  cluster.suspect(broken, [promise.message, message], isOfVotes ? ['real-votes'] : [])
-}
-
-function actOf({ kind }: RaftMessage): string {
-  if (kind === 'vote' || kind === 'pre-vote') return 'asked for votes'
-  return kind === 'vote-reply' ? 'voted' : kind === 'append-reply' ? 'followed the leader' : 'led'
-}
+import type { Asked } from './open-requests.ts'
+import { withoutMajority } from './rules/elections.ts'
+import { checkReplyTerm, checkTerm } from './terms.ts'
 
 export function voteRequested(cluster: Cluster, request: RaftMessage, term: Term): void {
   const { from, to } = request.wire
@@ -91,10 +58,10 @@ function checkLastPosition(cluster: Cluster, request: RaftMessage, term: number)
   const isReal = request.kind === 'vote'
   const held = surelyHeld(cluster, from, { timeUs: node.startOf(request), term: isReal ? term : none })
   // A candidate may lose its new term in a crash, and then follow the old leader while its request is still on its way.
-  if (held === undefined || !isBehind(last, held) || node.startOf(held.reply) > node.startOf(request)) return
-  const sentence = `${from} acknowledged ${entryText(held)}, and ${node.since(held.reply, request)} its log ${last.term > 0 ? `ended at ${entryText(last)}` : 'was empty'}`
+  if (held === undefined || !isBehind(last, held) || node.startOf(held.promise) > node.startOf(request)) return
+  const sentence = `${from} ${heldText(held)}, and ${node.since(held.promise, request)} its log ${last.term > 0 ? `ended at ${entryText(last)}` : 'was empty'}`
   const broken = { rule: 'acknowledged-entry-forgotten', term, index: held.index, sentence } as const
-  cluster.suspect(broken, [held.reply, request], ['last-position', 'real-votes'])
+  cluster.suspect(broken, [held.promise, request], ['last-position', 'real-votes', ...held.assumes])
 }
 
 export function voteRequestDelivered(request: RaftMessage, term: Term): void {
@@ -105,7 +72,7 @@ export function voteRequestDelivered(request: RaftMessage, term: Term): void {
     voteRequests.set(request.wire.from, request)
 }
 
-export function voteReplied(cluster: Cluster, reply: RaftMessage): void {
+export function voteReplied(cluster: Cluster, reply: RaftMessage, asked: Asked | undefined): void {
   const { from, to } = reply.wire
   const { habits } = cluster
   if (reply.isYes) cluster.members.voted(from)
@@ -132,13 +99,13 @@ export function voteReplied(cluster: Cluster, reply: RaftMessage): void {
       why: 'the first replies to votes had no clear answer',
       fix: { roles: ['success'] },
     } as const
-    cluster.assumptions.weaken('votes', ['term-went-back', ...needing('grants')], failedAssumption)
+    cluster.assumptions.weaken('votes', [...ofTerms, ...needing('grants')], failedAssumption)
   }
   if (reply.isYes !== false && (mayBePre || reply.isYes === undefined) && reply.fields.term !== undefined) {
     const failedAssumption = mayBePre
       ? ({ why: 'the replies to votes and to pre-votes look alike', fix: { roles: ['isPre'] } } as const)
       : ({ why: 'some replies to votes had no clear answer', fix: { roles: ['granted'] } } as const)
-    cluster.assumptions.weaken('votes', ['term-went-back', ...needing('grants')], failedAssumption)
+    cluster.assumptions.weaken('votes', [...ofTerms, ...needing('grants')], failedAssumption)
   }
   if (reply.isYes && !mayBePre && request === undefined && cluster.node(to).campaigned === none) {
     const why =
@@ -149,7 +116,7 @@ export function voteReplied(cluster: Cluster, reply: RaftMessage): void {
   cluster.likelyRequests.set(reply.wire, request)
   // A repeated vote promises nothing new, and needs no new look at the log.
   if (term.election.votes.get(from)?.candidate === to) return
-  checkTerm(cluster, reply, reply.request?.deliveredUs)
+  checkReplyTerm(cluster, reply, asked)
   const conflict = term.election.voted(from, to, reply)
   if (conflict) cluster.suspect(conflict, [conflict.earlier, reply])
   const { candidacy } = term.of(from)
@@ -164,8 +131,9 @@ function checkCandidateLog(cluster: Cluster, vote: { request: RaftMessage; reply
   const [last, held] = [lastOf(request), surelyHeld(cluster, from, { timeUs: none, term })]
   if (last === undefined || held === undefined || !isBehind(last, held)) return
   const end = last.term > 0 ? `ends at ${entryText(last)}` : 'is empty'
-  const sentence = `${from} acknowledged ${entryText(held)}, and ${cluster.node(from).since(held.reply, reply)} voted for ${to}, whose log ${end}`
-  cluster.suspect({ rule: 'vote-for-stale-log', term, index: held.index, sentence }, [held.reply, request, reply])
+  const sentence = `${from} ${heldText(held)}, and ${cluster.node(from).since(held.promise, reply)} voted for ${to}, whose log ${end}`
+  const broken = { rule: 'vote-for-stale-log', term, index: held.index, sentence } as const
+  cluster.suspect(broken, [held.promise, request, reply], held.assumes)
 }
 
 /** Counts a reply that may grant a vote. Without a term, it counts in the receiver's latest election. */

@@ -18,6 +18,7 @@ const forgetting: readonly string[] = [
 
 /** No loss of data makes a correct node break these rules. */
 const withoutDisk: readonly string[] = [
+  'accepted-older-term',
   'leader-without-majority',
   'commit-without-majority',
   'commit-of-old-term',

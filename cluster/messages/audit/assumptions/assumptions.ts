@@ -33,6 +33,8 @@ export type Assumption =
   | 'commits'
   /** Followers install a snapshot before they acknowledge it. */
   | 'installs'
+  /** No request gets more than one reply. */
+  | 'single-replies'
 
 const held = ['capture', 'positions', 'acknowledgements'] as const
 
@@ -42,6 +44,7 @@ const needed: Readonly<Record<MessageRule, readonly Assumption[]>> = {
   'two-votes': ['real-votes', 'grants'],
   'leader-without-majority': ['members', 'capture', 'grants', 'appends'],
   'term-went-back': [],
+  'accepted-older-term': [],
   'vote-for-stale-log': [...held, 'real-votes', 'grants', 'last-position'],
   'acknowledged-entry-forgotten': held,
   'leader-contradicts-itself': ['positions'],
@@ -58,6 +61,7 @@ const needed: Readonly<Record<MessageRule, readonly Assumption[]>> = {
 export const helpful: Readonly<Partial<Record<MessageRule, readonly Assumption[]>>> = {
   'two-votes': ['appends'],
   'term-went-back': ['appends', 'real-votes', 'grants', 'acknowledgements'],
+  'accepted-older-term': ['appends', 'real-votes', 'grants', 'acknowledgements'],
   'acknowledged-entry-forgotten': ['last-position', 'real-votes'],
   'leader-contradicts-itself': ['acknowledgements', 'last-position'],
   'committed-entry-replaced': ['last-position'],
@@ -81,6 +85,9 @@ export function assumptionsOf(rule: MessageRule): readonly Assumption[] {
 export function needing(assumption: Assumption): MessageRule[] {
   return messageRules.filter((rule) => needed[rule].includes(assumption))
 }
+
+/** The rules that read the term of each reply that says yes. */
+export const ofTerms = ['term-went-back', 'accepted-older-term'] as const
 
 /** What a definition can add to restore an assumption. */
 export type Fix =
@@ -145,6 +152,8 @@ export class Habits {
   /** A follower refused an append without entries. Some stores accept these without a look at the log. */
   checksHeartbeats = false
   hasAcknowledgements = false
+  /** A process has sent more replies to a node than it had received requests. */
+  repliesTwice = false
   /** The acknowledged indexes at which a request ended, and the others. */
   fits = 0
   misfits = 0
@@ -222,7 +231,7 @@ export class Assumptions {
 
   #unconfirmed(assumption: Assumption): FailedAssumption | undefined {
     const { habits } = this
-    if (habits.isLibrary && assumption !== 'one-group') return undefined
+    if (habits.isLibrary && assumption !== 'one-group' && assumption !== 'single-replies') return undefined
     const unless = (holds: boolean, why: string, ...roles: FieldRole[]): FailedAssumption | undefined =>
       holds ? undefined : { why, ...(roles.length > 0 && { fix: { roles } }) }
     switch (assumption) {
@@ -275,6 +284,8 @@ export class Assumptions {
         )
       case 'installs':
         return unless(habits.installsAtOnce && !habits.installsLater, 'snapshots may be installed in the background')
+      case 'single-replies':
+        return unless(!habits.repliesTwice, 'some requests got several replies')
       default:
         return undefined
     }

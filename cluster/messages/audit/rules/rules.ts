@@ -59,6 +59,14 @@ export const rules: Readonly<Record<MessageRule, Rule>> = {
       'every place that changes the term or the vote, above all the one where a node sees a higher term and becomes a ' +
       'follower. Both must be on disk before the node responds.',
   },
+  'accepted-older-term': {
+    invariant: 'accepted-older-term',
+    demand: 'A node refuses each request whose term is below its own',
+    section: '5.1',
+    lookAt:
+      'the start of the handlers of AppendEntries and RequestVote. If the term of the request is below currentTerm, ' +
+      'they must refuse it before they change the log, the vote or the role.',
+  },
   'vote-for-stale-log': {
     invariant: 'leader-completeness',
     demand: "A node refuses its vote if its log is more up to date than the candidate's",
@@ -73,7 +81,8 @@ export const rules: Readonly<Record<MessageRule, Rule>> = {
     section: '5.3',
     lookAt:
       'where a follower truncates its log. A late or repeated AppendEntries must not remove entries that match. After ' +
-      'a restart, check that entries are synced before the reply, and that all of them are loaded in order.',
+      'a restart, check that entries are synced before the reply, and that all of them are loaded in order. A leader ' +
+      'must sync an entry before it counts its own copy.',
   },
   'leader-contradicts-itself': {
     invariant: 'leader-append-only',
