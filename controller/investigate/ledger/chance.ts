@@ -43,6 +43,11 @@ export function chanceOfPasses(passes: number, { hits, tries }: Rate): number {
   return chance
 }
 
+/** Whether so many passes in a row differ from the rate (p < 0.05). */
+export function isBeyondChance(passes: number, rate: Rate): boolean {
+  return chanceOfPasses(passes, rate) < 0.05
+}
+
 function riskOf(attempt: number): number {
   return risk / (attempt * (attempt + 1))
 }

@@ -8,7 +8,7 @@ import { hasName } from '../../../results/findings/relation.ts'
 import type { Experiment, Variation } from '../../../results/store/experiments.ts'
 import { withoutKind, withTasks } from '../../planning/inputs/fewer-faults.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
-import { chanceOfPasses } from '../ledger/chance.ts'
+import { chanceOfPasses, isBeyondChance } from '../ledger/chance.ts'
 import { type Attempts, type Tally, untried } from './attempts.ts'
 import { canRun, changed, type Loop, withoutFaults, withScenarios } from './loop.ts'
 
@@ -69,11 +69,6 @@ export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts):
     return [{ ...counted, keptIn }]
   })
   return { experiments, kept }
-}
-
-/** Whether so many passes in a row differ from the rate (p < 0.05). */
-export function isBeyondChance(passes: number, rate: Rate): boolean {
-  return chanceOfPasses(passes, rate) < 0.05
 }
 
 /** One for each kind of fault. Those with a milder fault say most, so they come first. */

@@ -8,7 +8,8 @@ import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.ts'
 import { hasOldCode, type OldCode, type OldCodeOptions, oldCodeOf } from '../../run/simulate/old-code.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
-import { compare, isFailed, kindsIn, longestServedMs } from '../ledger/comparison.ts'
+import { isBeyondChance } from '../ledger/chance.ts'
+import { compare, hasKind, isFailed, kindsIn, longestServedMs } from '../ledger/comparison.ts'
 import { branchOf, idOf } from '../ledger/rated-plan.ts'
 import { newCall } from '../ledger/rates.ts'
 import { enter, type NewTry, readTries, storeTries } from '../ledger/tries.ts'
@@ -212,10 +213,16 @@ export class Experiments {
 
   #besideNearby(): Beside {
     const { before, count, outdated } = compare(this.evidence)
-    const failuresIn = (tries: readonly Try[]): Try['failures'] =>
-      tries.flatMap((each) => (isNearby(each) ? [] : each.failures))
-    const unfixed = before.filter((each) => each.seed !== '' && (isFailed(each) || each.isRelated))
-    return { before: failuresIn(unfixed).map(({ signature }) => signature), now: failuresIn([...outdated, ...count]) }
+    const unfixed = before.filter((each) => !isNearby(each) && each.seed !== '' && (isFailed(each) || each.isRelated))
+    const now = [...outdated, ...count].filter((each) => !isNearby(each))
+    // A rare failure can be absent by chance. A try that has ended early says nothing about the failures that it lacks.
+    const isRemoved = (signature: string): boolean => {
+      const hits = unfixed.filter((each) => hasKind(each, signature)).length
+      const misses = unfixed.filter((each) => !hasKind(each, signature) && !each.isCutShort).length
+      return misses === 0 || isBeyondChance(now.length, { hits, tries: hits + misses })
+    }
+    const signatures = kindsIn(unfixed).map(({ signature }) => signature)
+    return { before: signatures.filter(isRemoved), now: now.flatMap(({ failures }) => failures) }
   }
 
   /** The old options run today's code, so their failure also ends a count of calls without `--set`. */

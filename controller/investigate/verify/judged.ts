@@ -49,7 +49,7 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
 
 /** The other failures in the tries of the reproducer. */
 export interface Beside {
-  /** Their signatures with the unfixed code. */
+  /** The signatures of those that the unfixed code had so often that their absence would be no chance. */
   readonly before: readonly string[]
   readonly now: readonly Kind[]
 }

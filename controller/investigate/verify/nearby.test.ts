@@ -178,6 +178,15 @@ describe('another failure of a nearby plan', () => {
     expect(await verified(() => false, options)).toMatchObject({ answer: 'fixed' })
   })
 
+  test('belongs to another bug if the reproducer had it too rarely to show that it is gone', async () => {
+    const failedTries = withCrashes.failedTries?.map((each, at) => ({
+      ...each,
+      failures: each.failures.slice(0, at ? 1 : 2),
+    }))
+    const given = { ...withCrashes, failedTries }
+    expect(await verified(hasPause, { given, outcome: 'node-crash' })).toMatchObject({ answer: 'fixed' })
+  })
+
   test('prevents the answer if the named rule broke again after it', async () => {
     const rule = (name: string, timeUs: number) => ruleProblem({ name, node: 'n1', term: 1, sentence: name, timeUs })
     const problems = [rule('log-matching', 1e6), rule('leader-completeness', 2e6)]
