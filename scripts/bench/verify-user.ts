@@ -49,7 +49,7 @@ export interface Finished extends Cost {
 
 const mostRealRuns = 10
 /** `verify` has seen the failure again, and only prepares the next proof. The benchmark ends the call there. */
-const afterFailure = /^Measuring how often the current code fails/m
+const afterFailure = /^(Measuring how often the current code fails|The stored run still fails)/m
 
 /** Finds and shrinks the failure, unless an earlier call has left the project in the folder. */
 export async function prepared(bug: Bug, user: User): Promise<Prepared> {
