@@ -70,7 +70,7 @@ function drawPlan(subject: Subject, options: PlanOptions): Plan {
   if (hasLivenessChecks) plan = withLivenessChecks(plan, open, seed)
   if (ranges.isDrill && subject.mode === 'sim') return withoutLongChecks(plan)
   if (hasFewerChecks) plan = withFewerChecks(plan, open, seed)
-  return hasEndings ? withEndings(plan, open) : plan
+  return hasEndings ? withEndings(plan, { ...open, opener: ranges.opener }) : plan
 }
 
 /** Resolves the system for `drawPlan`, and applies the options that no draw depends on. */

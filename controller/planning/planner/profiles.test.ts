@@ -17,13 +17,14 @@ const firstTen = (mode: string, seed: string, common: { system: string; nodes?: 
 test.for([
   ['sim', 'v6-1', system],
   ['sim', 'v6-77', system],
-  ['sim', 'v6-5', 'raft-kv'],
+  ['sim', 'v6-3', 'raft-kv'],
   ['real', 'v6-1', system],
   ['real', 'v6-20261231000007', 'raft-kv'],
 ] as const)('the first ten runs have an even cluster and each rule of Raft: %s %s %s', ([mode, seed, system]) => {
   const plans = firstTen(mode, seed, { system })
   const even = plans.filter((plan) => plan.system.nodes % 2 === 0)
-  expect(even.map(({ scenarios }) => scenarios?.list[0]?.name)).toContain('no-majority')
+  const openers = even.flatMap(({ scenarios }) => scenarios?.list[0] ?? [])
+  expect(openers.some(({ isCutShort, name }) => name === 'no-majority' && !isCutShort)).toBe(true)
   const played = plans.flatMap(({ scenarios }) => scenarios?.list.filter(({ isCutShort }) => !isCutShort) ?? [])
   expect([...scenarioAims.keys()].filter((aimed) => !played.some(({ name }) => name === aimed))).toEqual([])
 })

@@ -58,8 +58,8 @@ test.each(Object.keys({ ...aftermathScenarios, ...voteScenarios, ...lateScenario
 
 test('the steps of a reproducer name the held messages and the cues', () => {
   const text = stepsOf(planWith('late-ack', {})).steps.join(' ')
-  expect(text).toContain('Hold each acknowledgement from B to A. Wait for the acknowledgement.')
-  expect(text).toMatch(/Stop the clients.*Send 1 write to C.*Read at A.*Release each held acknowledgement from B/)
+  expect(text).toContain('Hold each acknowledgement from C to A. Wait for the acknowledgement.')
+  expect(text).toMatch(/Stop the clients.*Send 1 write to D.*Read at A.*Release each held acknowledgement from C/)
 })
 
 test('a system that does not speak Raft refuses a hold, and says why', () => {

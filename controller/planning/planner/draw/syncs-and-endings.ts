@@ -58,7 +58,7 @@ export function withEndings(plan: Plan, ranges: Ranges): Plan {
   const list = scenarios.list.map((scenario) => {
     const own = random.fork(scenario.id)
     const mayEnd = deaths.length > 0 && scenario.examination !== undefined && !scenario.steps.some(changesCluster)
-    if (!mayEnd) return scenario
+    if (!mayEnd || scenario.name === ranges.opener) return scenario
     const livenessCheck = [
       { task: 'bare-restart', fault: own.pick(deaths), draw: own.uint32() },
       { task: 'catch-up' },

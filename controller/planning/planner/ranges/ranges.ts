@@ -30,7 +30,7 @@ export interface Ranges extends SettingRanges, FaultRanges, Pacing {
 export interface Pacing {
   /** The plan lists each of these scenarios once, in this order. Default: they stay as they are dealt. */
   readonly order?: readonly string[] | undefined
-  /** The first scenario, if the run can play it, and the user has named none. */
+  /** The first scenario, if the run can play it, and the user has named none. It is never cut short. */
   readonly opener?: string | undefined
   /** The plan lists each scenario once, and cuts none short. In simulation, it has no long checks. Default: false. */
   readonly isDrill?: boolean | undefined

@@ -54,6 +54,8 @@ export function freeze(s: Script, nodes: Label): () => void {
 /** Gives the leader writes that reach no other node. Returns the hold that has them, and separates it from the voters. */
 export function strandWrites(s: Script, { leader, voters }: Roles, count: number): string {
   const entries = s.hold('onward', 'entries', leader, voters)
+  // A hold needs a moment to take effect.
+  s.wait(0.02, 0.02)
   s.write(leader, count)
   s.held(entries, 1)
   return entries
@@ -74,7 +76,7 @@ export function askAfterRestart(s: Script, kill: (voter: Label, candidate: Label
   const preVotes = s.hold('each', 'pre-vote', rivals)
   const vote = s.hold('each', 'voted', voter, candidate)
   const { request } = nominate(s, { leader, candidate, voters: voter })
-  s.hold('each', 'vote', rivals, rivals)
+  if (s.nodes > 3) s.hold('each', 'vote', rivals, rivals)
   const second = s.hold('onward', 'vote', rivals, voter)
   const deposed = s.hit('kill', leader)
   s.end(request)

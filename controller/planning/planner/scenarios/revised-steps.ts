@@ -120,7 +120,8 @@ export const stepsOfV6: Readonly<Record<string, Scenario['write']>> = {
     headStart(s, old, voters)
     s.election([rival, voters])
     // A leader without a no-op commits nothing, unless it has the bug.
-    s.wait(0.3, 0.5)
+    s.held(commit, 1)
+    s.wait(0.1, 0.1)
     const gone = s.hold('onward', 'any', old, voters)
     s.end(rivalCut)
     headStart(s, rival, voters)

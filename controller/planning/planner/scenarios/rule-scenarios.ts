@@ -86,6 +86,7 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
       const old = s.choose('leader', 1)
       const others = s.choose('follower', s.nodes, [old])
       s.hold('onward', 'commit', old)
+      s.wait(0.02, 0.02)
       s.write(old, 1)
       s.writes(1, [], 1)
       s.hit('partition', old)
