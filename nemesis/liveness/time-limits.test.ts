@@ -22,3 +22,14 @@ test.each([
   timeLimits[saw]()
   expect([waits(), timeLimits.exemption?.text]).toEqual([[8000, 8000], expect.stringContaining('cut short')])
 })
+
+test.each([
+  [{ hasBriefWaits: false, isExempt: true }, true],
+  [{ hasBriefWaits: true, isExempt: true }, false],
+  [{ hasBriefWaits: true, isExempt: false }, true],
+])('a simulation with %j waits for the whole bound: %s', ({ hasBriefWaits, isExempt }, isLong) => {
+  const plan = { recoveryMs: 15_000, hasBriefWaits }
+  const times = { startMs: 100, timeoutMs: 1000, backoffMs: () => 0 }
+  const timeLimits = new TimeLimits({ ...times, plan, isSimulated: true, catchesUpIdle: undefined })
+  expect(timeLimits.majorityMs({ isCalm: true } as Majority, { isExempt })).toBe(isLong ? 120_000 : timeLimits.stallMs)
+})

@@ -18,7 +18,7 @@ export interface Waits {
 }
 
 export interface TimeLimitsOptions extends Waits {
-  readonly plan: Pick<Plan, 'recoveryMs' | 'hasOpenRecovery' | 'scenarios'>
+  readonly plan: Pick<Plan, 'recoveryMs' | 'hasOpenRecovery' | 'hasBriefWaits' | 'scenarios'>
   /** The time that the nodes needed to start and to serve their first requests. */
   readonly startMs: number
   /** The time limit of a request to a healthy system. */
@@ -111,10 +111,11 @@ export class TimeLimits {
       : undefined
   }
 
-  /** A wait that cannot fail the run is short, unless it is cheap or the campaign asks for it. */
+  /** A wait that cannot fail the run is short, unless a simulated plan or the campaign asks for it. */
   majorityMs({ isCalm }: Majority, { isExempt }: { readonly isExempt: boolean }): number {
-    const { backoffMs, isSimulated, majorityMs } = this.#options
-    const isLong = !this.#failure && (!isExempt || (isCalm && (isSimulated || majorityMs !== undefined)))
+    const { backoffMs, isSimulated, majorityMs, plan } = this.#options
+    const isAsked = (isSimulated && !plan.hasBriefWaits) || majorityMs !== undefined
+    const isLong = !this.#failure && (!isExempt || (isCalm && isAsked))
     return Math.min(isLong ? this.#boundMs : this.stallMs, majorityMs ?? Infinity) + (isExempt ? 0 : backoffMs())
   }
 

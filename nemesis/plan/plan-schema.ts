@@ -171,6 +171,7 @@ const plan = object({
   endsAtViolation: v.optional(v.boolean()),
   endsSoonAfter: v.optional(v.picklist(['violation', 'any-failure'])),
   overtimeMs: v.optional(v.pipe(v.number(), v.minValue(0))),
+  hasBriefWaits: v.optional(v.boolean()),
   endsAtBrokenRule: v.optional(v.boolean()),
   hurriesAfterViolation: v.optional(v.boolean()),
   hurriesAfterCrash: v.optional(v.boolean()),

@@ -130,6 +130,8 @@ export interface Plan {
    * also ends the main phase, after a few failovers. A simulation without a failure keeps its fingerprint.
    */
   readonly endsSoonAfter?: 'violation' | 'any-failure'
+  /** A simulation waits only briefly for a failover that the system has not promised. Default: for the whole bound. */
+  readonly hasBriefWaits?: boolean
   /** The main phase goes on for at most so long, while too few operations have succeeded for a `valid` run. Default: 0. */
   readonly overtimeMs?: number
   /**

@@ -8,12 +8,21 @@ import { nameIn } from '../../../nemesis/registry.ts'
 import { longChecks, withoutLongChecks } from '../inputs/fewer-faults.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { repeatCommand } from '../inputs/repeat.ts'
+import type { Seed } from '../inputs/seed.ts'
 import { parseSeed, seedText, withVariation } from '../inputs/seed.ts'
-import { checkWithout, isLackOfMachine, leftOutOnRequest, type Subject, subjectOf } from '../inputs/subject.ts'
+import {
+  checkWithout,
+  isLackOfMachine,
+  leftOutOnRequest,
+  type Subject,
+  simulatesPrograms,
+  subjectOf,
+} from '../inputs/subject.ts'
 import { drawNemesis } from './draw/faults.ts'
 import { withFewerChecks, withLivenessChecks } from './draw/liveness-checks.ts'
 import { type Draw, drawClients, drawSettings } from './draw/settings.ts'
 import { withEndings, withSlowSyncs } from './draw/syncs-and-endings.ts'
+import type { Ranges } from './ranges/ranges.ts'
 import { planOfV1 } from './v1/planner.ts'
 import { knownToSeed, profilesOf, rangesFor, versions } from './versions.ts'
 import { profiled, profileOf } from './with-profile.ts'
@@ -55,7 +64,7 @@ function drawPlan(subject: Subject, options: PlanOptions): Plan {
   const text = seedText(seed)
   const random = seededRandom(text)
   const draw: Draw = { seed: text, version: seed.version, random, pick, hasChanges: pick('changes', ranges.changes) }
-  const settings = drawSettings(ranges, draw)
+  const settings = drawSettings(smallAtFirst(ranges, seed), draw)
   const world = ranges.drawWorld?.(random, settings.system.nodes)
   let plan: Plan = {
     ...settings,
@@ -71,6 +80,12 @@ function drawPlan(subject: Subject, options: PlanOptions): Plan {
   if (ranges.isDrill && subject.mode === 'sim') return withoutLongChecks(plan)
   if (hasFewerChecks) plan = withFewerChecks(plan, open, seed)
   return hasEndings ? withEndings(plan, { ...open, opener: ranges.opener }) : plan
+}
+
+/** The user waits for the first run, and three simulated programs take about half the time of five. */
+function smallAtFirst(ranges: Ranges, { number, version }: Seed): Ranges {
+  const isFirst = versions[version].beginsSmall && number === 1 && simulatesPrograms(ranges.subject)
+  return isFirst && ranges.nodes.includes(3) ? { ...ranges, nodes: [3], rareNodes: [] } : ranges
 }
 
 /** Resolves the system for `drawPlan`, and applies the options that no draw depends on. */

@@ -32,3 +32,8 @@ test.for([
 test.for(['sim', 'real'])('a given size holds for all runs: %s', (mode) => {
   expect(firstTen(mode, 'v6-1', { system, nodes: 3 }).filter((plan) => plan.system.nodes !== 3)).toEqual([])
 })
+
+test('the first simulated run has three nodes, unless another size is given', () => {
+  const sizes = [{ system }, { system, nodes: 5 }].map((common) => firstTen('sim', 'v6-1', common)[0]?.system.nodes)
+  expect(sizes).toEqual([3, 5])
+})

@@ -23,6 +23,7 @@ interface Version {
   readonly hasLivenessChecks?: true
   readonly hasEndings?: true
   readonly hasFewerChecks?: true
+  readonly beginsSmall?: true
   /** Why it draws a fault only on request, although the runtime has it by now. */
   whyUndrawn?(fault: string, subject: Subject): string | undefined
 }
@@ -46,6 +47,7 @@ export const versions: Readonly<Record<SeedVersion, Version>> = {
     hasLivenessChecks: true,
     hasEndings: true,
     hasFewerChecks: true,
+    beginsSmall: true,
   },
 }
 

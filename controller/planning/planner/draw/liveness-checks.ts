@@ -91,7 +91,7 @@ export function withFewerChecks(plan: Plan, { subject }: Ranges, { isVaried, num
   if (!isVaried || !simulatesPrograms(subject) || isThorough) return plan
   const { examination: _opening, sweep: _sweep, ...rest } = plan
   const { examination } = withoutLongChecks(plan)
-  return { ...rest, ...(examination && { examination }) }
+  return { ...rest, ...(examination && { examination, hasBriefWaits: true }) }
 }
 
 /** The liveness check after a scenario ends when the cluster is healthy, so a fixed break would only cost time. */
