@@ -210,13 +210,13 @@ export class Campaign {
         onCutShort: (finished) => (mode === 'real' ? this.#addOpenWait(finished) : longRuns.cutShort(finished)),
         onFinished: async (finished) => {
           longRuns.end(finished.run.id)
-          failing.delete(finished.run.id)
           // With workers, this machine may be unable to start the nodes.
           const mayTest = mode === 'sim' || this.#options.doRuns === undefined
-          if (
+          const isDiscredited =
             this.#responses.isMisread(finished) ||
             (mayTest && (await this.#responses.discredits(finished, mode, print)))
-          ) {
+          failing.delete(finished.run.id)
+          if (isDiscredited) {
             this.results.mistake = this.#responses.mistake?.text
             isOver = true
             return

@@ -1,4 +1,5 @@
 /** @module-tag slow */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +10,7 @@ import { readPlan } from '../planning/inputs/read-plan.ts'
 import { planOf } from '../planning/planner/planner.ts'
 import { simulate } from '../run/parallel/finished-run.ts'
 import { runSimulated } from '../run/simulate/simulate.ts'
+import { storeSimulated } from '../run/simulate/store-simulated.ts'
 import { Campaign, type CampaignOptions } from './campaign.ts'
 import { simulatedRuns } from './schedule/planned-runs.ts'
 
@@ -79,6 +81,15 @@ test('an anomaly is printed before its run ends, and the printed plan repeats th
   const plan = readPlan(/repeat +npx faultline simulate --plan (\S+)/.exec(out)![1]!, { mode: 'sim', set: {} })
   expect((await runSimulated(plan, { repeats: 'never' })).digest).toBe(stored.environment.fingerprint)
   expect((await runSimulated(runningToEnd(plan), { repeats: 'never' })).crashes).not.toEqual([])
+})
+
+test('a run that a signal has cut is repeated with replay, because its plan would go on', async () => {
+  const plan = { ...planOf(optionsWith('lies')), endsSoonAfter: 'any-failure' } as const
+  const { steps } = await runSimulated(plan, { repeats: 'never' })
+  const run = await runSimulated(plan, { repeats: 'never', cutoff: { step: steps - 5 } })
+  const root = mkdtempSync(join(project, 'runs-'))
+  const { dir } = await storeSimulated(plan, { ...run, isUnrepeated: true }, { root, repeat: 'the whole seed' })
+  expect(readWithoutHistory(dir).environment.repeat).toMatch(/^npx faultline replay \S+ --root /)
 })
 
 test('a crash is printed when it occurs', async () => {

@@ -1,6 +1,8 @@
 /** Creates the directory of a run. Real and simulated runs have the same files, so all commands work on both. */
+import { basename } from 'node:path'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Plan } from '../../nemesis/plan/plan.ts'
+import { commandOn } from '../../results/format/shell.ts'
 import type { LineFile } from '../../results/store/disk.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { createRun, type RunSetup, runName } from '../../results/store/store.ts'
@@ -21,14 +23,17 @@ export interface DirectoryOptions extends Pick<RunSetup, 'keepsLatest'> {
 export function createDirectory(
   plan: Plan,
   environment: Environment,
-  { root, repeat, keepsLatest }: DirectoryOptions,
+  { root, repeat, keepsLatest, needsReplay }: DirectoryOptions & { readonly needsReplay?: boolean },
 ): RunDirectory {
   return createRun(root, runName(plan, environment), {
     plan,
     environment,
     keepsLatest,
-    repeat: (dir) =>
-      repeat ?? (plan.inline ? repeatInline(plan, dir) : repeatPlan(environment.mode, `${dir}/plan.json`)),
+    repeat(dir) {
+      if (repeat !== undefined) return repeat
+      if (plan.inline) return repeatInline(plan, dir)
+      return needsReplay ? commandOn('replay', basename(dir), root) : repeatPlan(environment.mode, `${dir}/plan.json`)
+    },
   })
 }
 

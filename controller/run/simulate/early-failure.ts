@@ -10,6 +10,8 @@ import type { FirstFailure } from '../session/violations.ts'
 
 /** The simulation waits for the explanation, so a key with more events gets none. */
 const mostEvents = 2000
+/** A value counts as lost if no later read has it. So far, there are no later reads. */
+const lost = 'lost acknowledged write'
 
 export function earlyFailureText(
   { key, reason, timeUs }: FirstFailure,
@@ -19,5 +21,6 @@ export function earlyFailureText(
   const model = key === undefined ? undefined : keyValueModelOf(workload)
   const events = history.filter((event) => event.key === key)
   const anomaly = model && events.length <= mostEvents ? decideKeyValue(model, events).anomaly : undefined
-  return visible(masked(`failed at ${moment(timeUs)} (not yet repeated): ${anomaly?.sentence ?? reason}`))
+  const text = anomaly?.class === lost ? `stale read or ${anomaly.sentence}` : (anomaly?.sentence ?? reason)
+  return visible(masked(`failed at ${moment(timeUs)} (not yet repeated): ${text}`))
 }

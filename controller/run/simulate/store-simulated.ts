@@ -40,7 +40,8 @@ export async function storeSimulated(
   run: SimulatedRun,
   options: StoreOptions,
 ): Promise<TextReport & { dir: string }> {
-  // No seed draws an early end, so only the stored plan repeats such a run.
+  // No seed draws an early end, so only the stored plan repeats such a run. Only `replay` knows where a signal has ended it.
+  const needsReplay = run.isUnrepeated === true && run.cutoff !== undefined
   const wholeRepeat = plan.endsSoonAfter && !options.repeatsPlanFile ? options.repeat : undefined
   const repeat = wholeRepeat ? undefined : options.repeat
   const { oldCode, repeatsPlanFile = repeat === undefined } = options
@@ -61,7 +62,7 @@ export async function storeSimulated(
     ...(run.cpuSeconds && { speed: Number((run.seconds / run.cpuSeconds).toPrecision(2)) }),
     ...keptCode(plan, run, oldCode),
   }
-  const stored = createDirectory(plan, environment, { ...options, repeat })
+  const stored = createDirectory(plan, environment, { ...options, repeat, needsReplay })
   if (run.logs) writeLogs(join(stored.dir, 'logs'), run.logs)
   const history = createHistory(stored, plan, workload)
   for (const event of run.history) history.add(event)
