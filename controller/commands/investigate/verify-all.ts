@@ -1,4 +1,5 @@
 /** `faultline verify` without a name: repeats the stored run of each open finding, and then proves those that pass. */
+
 import { rmSync } from 'node:fs'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
@@ -15,35 +16,35 @@ import { firstRun } from '../../investigate/verify/next.ts'
 import { reproducerGiven } from '../../investigate/verify/reproducer.ts'
 import { storeRates } from '../../investigate/verify/stored-rates.ts'
 import { firstRunText } from '../../investigate/verify/text.ts'
-import type { Answer } from '../../investigate/verify/verify.ts'
+import type { Answer, Verification } from '../../investigate/verify/verify.ts'
+import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { showProgress } from '../../terminal/display.ts'
 import { storeAnswer } from '../store-findings.ts'
+
+export type Proof = Pick<Verification, 'answer' | 'lacksTime'>
 
 interface AllOptions extends Pick<ExperimentOptions, 'set' | 'trials'> {
   readonly leftMs: () => number
   /** Verifies one finding in this share of the remaining time. */
-  readonly prove: (name: string, share: number) => Promise<Answer>
+  readonly prove: (name: string, share: number, storedRun: FinishedRun | undefined) => Promise<Proof>
 }
 
 /** Returns the answer for each finding. Throws a `UsageError` if the directory has no findings at all. */
 export async function verifyAll(options: AllOptions): Promise<Map<string, Answer>> {
-  const { leftMs, prove, trials } = options
+  const { trials } = options
   const open = openFindings(trials.root)
   const answers = new Map<string, Answer>()
-  const passing: string[] = []
+  const passing = new Map<string, FinishedRun | undefined>()
   for (const { signature } of open) {
     const progress = showProgress(() => `repeating the stored run of ${signature}`)
-    const { answer, text } = await repeatOnce(signature, options).finally(progress.stop)
+    const { answer, storedRun, text } = await repeatOnce(signature, options).finally(progress.stop)
     console.log(visible(`${signature}: ${text}`))
     answers.set(signature, answer ?? 'undecided')
-    if (answer === undefined) passing.push(signature)
+    if (answer === undefined) passing.set(signature, storedRun)
   }
   storeRates(trials.root)
-  for (const [at, name] of passing.entries()) {
-    if (trials.signal.aborted || leftMs() <= 0) break
-    console.log()
-    answers.set(name, await prove(name, 1 / (passing.length - at)))
-  }
+  for (const [name, { answer }] of await proveInTurn(passing, { ...options, signal: trials.signal }))
+    answers.set(name, answer)
   // The tries of a proof may have shown a further bug, or one that an earlier proof has missed.
   const before = (finding: Finding): string => findingNamed(open, finding.signature)?.signature ?? finding.signature
   for (const finding of readFindings(trials.root).filter(isOpen)) {
@@ -51,6 +52,28 @@ export async function verifyAll(options: AllOptions): Promise<Map<string, Answer
     if (finding.sightings.length > sightings.length) answers.set(before(finding), 'still failing')
   }
   return answers
+}
+
+/** Each finding gets an equal share of the time. A second round gives what is left to those that have run out of it. */
+export async function proveInTurn(
+  storedRuns: ReadonlyMap<string, FinishedRun | undefined>,
+  options: Pick<AllOptions, 'leftMs' | 'prove'> & { readonly signal: AbortSignal },
+): Promise<Map<string, Proof>> {
+  const { leftMs, prove, signal } = options
+  const names = [...storedRuns.keys()]
+  const proofs = new Map<string, Proof>()
+  const round = async (due: readonly string[]): Promise<void> => {
+    for (const [at, name] of due.entries()) {
+      if (signal.aborted || leftMs() <= 0) return
+      console.log()
+      proofs.set(name, await prove(name, 1 / (due.length - at), storedRuns.get(name)))
+    }
+  }
+  await round(names)
+  const lacksTime = (name = ''): boolean => proofs.get(name)?.lacksTime === true
+  // The last finding has had all the remaining time.
+  if (!lacksTime(names.at(-1))) await round(names.filter(lacksTime))
+  return proofs
 }
 
 function openFindings(root: string): Finding[] {
@@ -75,7 +98,10 @@ function isOpen(finding: Finding): boolean {
 }
 
 /** Without an answer, the finding needs a proof. */
-async function repeatOnce(name: string, options: AllOptions): Promise<{ answer?: Answer; text: string }> {
+async function repeatOnce(
+  name: string,
+  options: AllOptions,
+): Promise<{ answer?: Answer; storedRun?: FinishedRun; text: string }> {
   const { root } = options.trials
   try {
     const reproducer = reproducerGiven(root, name)
@@ -86,7 +112,7 @@ async function repeatOnce(name: string, options: AllOptions): Promise<{ answer?:
     if (made === undefined) return { answer: 'undecided', text: 'No try ended in time.' }
     const { dir } = made.finished.run
     if (dir !== undefined) rmSync(dir, { recursive: true, force: true })
-    if (made.result !== 'failed') return { text: firstRunText(made) }
+    if (made.result !== 'failed') return { text: firstRunText(made), ...(made.isExact && { storedRun: made.finished }) }
     storeAnswer(root, [reproducer], { answer: 'still failing', changes: experiments.changes })
     return { answer: 'still failing', text: firstRunText(made) }
   } catch (error) {

@@ -44,7 +44,7 @@ import {
   storeRemaining,
 } from '../store-findings.ts'
 import { stepAfter } from './verify-advice.ts'
-import { verifyAll } from './verify-all.ts'
+import { type Proof, verifyAll } from './verify-all.ts'
 
 interface VerifyCommandOptions {
   readonly set: Assignments
@@ -87,7 +87,7 @@ export function verifyCommand(runner: Runner = {}): Command {
   )
 }
 
-interface Call extends Pick<VerifyOptions, 'forMs' | 'trials'> {
+interface Call extends Pick<VerifyOptions, 'forMs' | 'storedRun' | 'trials'> {
   readonly set: Assignments
   readonly yes: boolean
 }
@@ -109,10 +109,10 @@ async function verifyOpen(call: Call): Promise<Answered> {
   const all = await verifyAll({
     ...call,
     leftMs,
-    async prove(name, share) {
-      const answered = await verifyOne(name, { ...call, forMs: share * leftMs() })
+    async prove(name, share, storedRun) {
+      const answered = await verifyOne(name, { ...call, storedRun, forMs: share * leftMs() })
       proofs.set(name, answered)
-      return answered.answer
+      return answered
     },
   })
   if (proofs.size > 0) console.log()
@@ -129,7 +129,7 @@ async function verifyOpen(call: Call): Promise<Answered> {
   return { answer: 'undecided', step: proofs.get(undecided)?.step ?? { purpose: 'Then run', command: on(undecided) } }
 }
 
-async function verifyOne(given: string, call: Call): Promise<Answered> {
+async function verifyOne(given: string, call: Call): Promise<Answered & Proof> {
   const { forMs, set, yes } = call
   const { root } = call.trials
   const leftMs = timer(call)
@@ -149,6 +149,7 @@ async function verifyOne(given: string, call: Call): Promise<Answered> {
     trials,
     set,
     refutes: true,
+    storedRun: call.storedRun,
     forMs: leftMs(),
     keptCode: { trustsRuns: yes, onOldCode: (source) => print(`Running the old code ${source}.`) },
     search: searched && {
@@ -190,5 +191,6 @@ async function verifyOne(given: string, call: Call): Promise<Answered> {
     removeUncited(root, verification)
     storeRates(root)
   }
-  return { answer: verification.answer, step: stepAfter(verification, { reproducer, given, root, remaining }) }
+  const { answer, lacksTime } = verification
+  return { answer, lacksTime, step: stepAfter(verification, { reproducer, given, root, remaining }) }
 }

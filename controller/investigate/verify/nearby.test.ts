@@ -179,7 +179,7 @@ describe('another failure of a nearby plan', () => {
   })
 
   test('belongs to another bug if the reproducer had it too rarely to show that it is gone', async () => {
-    const failedTries = withCrashes.failedTries?.map((each, at) => ({
+    const failedTries = withCrashes.failedTries!.map((each, at) => ({
       ...each,
       failures: each.failures.slice(0, at ? 1 : 2),
     }))

@@ -15,6 +15,7 @@ import { type ExperimentOptions, Experiments, type Made } from './experiments.ts
 import {
   type Answer,
   type Evidence,
+  firstRun,
   isGone,
   next,
   refutingTry,
@@ -30,6 +31,8 @@ export const usualVerifyMs = 300_000
 
 export interface VerifyOptions extends ExperimentOptions {
   readonly forMs: number
+  /** A simulation of the stored run that the caller has just made. It is not repeated, unless the code has changed since. */
+  readonly storedRun?: FinishedRun | undefined
   readonly onBegin?: (evidence: Evidence) => void
   /** Called before the first experiment of each kind. */
   readonly onExperiment?: (experiment: VerifyExperiment) => void
@@ -51,6 +54,8 @@ export interface Verification extends State {
   readonly used: Reproducer
   readonly hasDiverged: boolean
   readonly isInterrupted: boolean
+  /** The time limit has left it undecided. */
+  readonly lacksTime: boolean
   /** What else has changed in the tries. */
   readonly differences: readonly string[]
 }
@@ -66,7 +71,7 @@ export interface OtherFailure {
 
 /** Throws a `UsageError` if the reproducer cannot run with these options, and a `StoreError` if a try cannot be stored. */
 export async function verify(reproducer: Reproducer, options: VerifyOptions): Promise<Verification> {
-  const { forMs, onBegin, onExperiment, trials } = options
+  const { forMs, onBegin, onExperiment, storedRun, trials } = options
   const endMs = nowOf(trials) + forMs
   const experiments = new Experiments(reproducer, options)
   experiments.readCode()
@@ -74,6 +79,8 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
   const leftMs = (): number => (hasTime && !trials.signal.aborted ? endMs - nowOf(trials) : 0)
   const decide = (): VerifyExperiment | Answer => next(experiments.evidence, leftMs())
   onBegin?.(experiments.evidence)
+  if (storedRun?.run.codeFingerprint && storedRun.run.codeFingerprint === experiments.evidence.codeFingerprint)
+    experiments.add(storedRun, firstRun(experiments.evidence))
   for (const announced = new Set<string>(); ; ) {
     const step = decide()
     if (typeof step === 'string') return resultOf(experiments, step, { ...trials, leftMs: leftMs() })
@@ -132,6 +139,7 @@ async function resultOf(
     ...state,
     answer,
     isGone: isGone(state),
+    lacksTime: answer === 'undecided' && leftMs <= 0,
     passes: state.newer.length > 0 ? 0 : state.passes,
     changes,
     now,
