@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, parse, resolve } from 'node:path'
 import { packageRoot } from '../../../cluster/base/package-root.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { hostFile } from '../../../cluster/definitions/raft-host.ts'
+import { hostFile } from '../../../cluster/runtimes/raft-host.ts'
 
 interface HostFiles {
   readonly definition: string

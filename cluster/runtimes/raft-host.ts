@@ -1,10 +1,10 @@
 /** Finds out which optional functions of a Raft library the host of `init --host` has left untested. */
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { writtenOf } from '../definitions/clients/advice.ts'
+import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
+import { definedIn, type InProject, isFile } from '../definitions/project/project-files.ts'
 import type { HostFunction } from '../interfaces/system.ts'
-import { writtenOf } from './clients/advice.ts'
-import type { DefinedNode, SystemDefinition } from './definition.ts'
-import { definedIn, type InProject, isFile } from './project/project-files.ts'
 
 export const hostFile = 'raft-host.mts'
 
