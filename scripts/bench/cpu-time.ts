@@ -21,7 +21,11 @@ function children(pid = String(process.pid)): string[] {
  * The processor time of a process and its descendants, until `ended` settles. It samples them, because the kernel adds only
  * the time of children for which their parent has waited. Each process may therefore lack its last 50 ms.
  */
-export async function cpuSecondsOfTree(root: number, ended: Promise<unknown>): Promise<number> {
+export async function cpuSecondsOfTree(
+  root: number,
+  ended: Promise<unknown>,
+  onSample?: (seconds: number) => void,
+): Promise<number> {
   const ticks = new Map<string, number>()
   const sample = (pid: string): void => {
     try {
@@ -32,9 +36,13 @@ export async function cpuSecondsOfTree(root: number, ended: Promise<unknown>): P
       // The process has just exited.
     }
   }
-  const timer = setInterval(sample, 50, String(root))
+  const seconds = (): number => [...ticks.values()].reduce((sum, each) => sum + each, 0) / ticksPerSecond
+  const timer = setInterval(() => {
+    sample(String(root))
+    onSample?.(seconds())
+  }, 50)
   await ended.finally(() => clearInterval(timer))
-  return [...ticks.values()].reduce((sum, each) => sum + each, 0) / ticksPerSecond
+  return seconds()
 }
 
 function statOf(pid: string): string[] {
