@@ -89,3 +89,13 @@ test.each([
   ])
   expect(resolveRunOrFinding(root, given)).toMatchObject({ named: { signature }, dir: join(root, run) })
 })
+
+test.each([
+  ['store/illegal/stale-read', 'found'],
+  ['store/illegal/stale-read-from-follower', 'other'],
+])('beside a stale read from a deposed leader, the listed name %s stands for the run %s', (given, run) => {
+  makeRun(root, { name: 'other', outcome: 'illegal' })
+  const finding = findingOf('store/illegal/stale-read-from-deposed-leader', 'found')
+  storeFindings(root, [{ ...finding, otherRuns: { [given]: 'other' } }])
+  expect(findingGiven(root, given)?.run).toBe(run)
+})

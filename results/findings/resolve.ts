@@ -11,7 +11,7 @@ import { failuresOf, withProblemNamed } from './failures.ts'
 import type { Finding, FindingName } from './finding.ts'
 import { statusOf } from './findings.ts'
 import { joinedCauses } from './grouping.ts'
-import { hasName, isSame } from './relation.ts'
+import { hasName, isSame, namesWithRole } from './relation.ts'
 import { anomalyWord, failureNamed, labelOf, originalSignatureOf, signatureOf, word } from './signatures.ts'
 import { readFindings } from './store.ts'
 import { type Wanted, wantedNamed } from './wanted.ts'
@@ -152,13 +152,20 @@ function namesBeginning(prefix: string, all: readonly FindingName[]): string[] {
   return [...names].filter((name) => name === originalSignatureOf(name) || !names.has(originalSignatureOf(name)))
 }
 
-/** The failures that have a stored run but are no findings, because a campaign has listed them under another one. */
+/**
+ * The failures that have a stored run but are no findings, because a campaign has listed them under another one. A name that
+ * only leaves out the role of that finding stands for the finding itself.
+ */
 function listedIn(findings: readonly Finding[], root: string): Given[] {
   return findings.flatMap((finding) =>
     Object.entries(finding.otherRuns ?? {})
-      .filter(([kind, run]) => !findingNamed(findings, kind) && isRun(join(root, run)))
+      .filter(([kind, run]) => !findingNamed(findings, kind) && !lacksOnlyRole(kind, finding) && isRun(join(root, run)))
       .map(([kind, run]) => ({ finding, isListed: true, named: wantedNamed(kind), run })),
   )
+}
+
+function lacksOnlyRole(signature: string, finding: Finding): boolean {
+  return namesWithRole(failureNamed({ signature }).cause).includes(failureNamed(finding).cause)
 }
 
 /** The name of a finding has a slash. A run opens even if the file of the findings is damaged. */
