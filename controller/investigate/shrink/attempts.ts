@@ -7,7 +7,8 @@ import { causeOf } from '../../../results/findings/causes.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import { hasName, isCovered, isSame } from '../../../results/findings/relation.ts'
 import { reproduces, type Sought, shows } from '../../../results/findings/wanted.ts'
-import { isFailure } from '../../../results/store/outcome.ts'
+import { amountsOf } from '../../../results/store/counts.ts'
+import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { keepBusy } from '../../run/parallel/keep-busy.ts'
 import { clustersAtOnce } from '../../run/parallel/real-runs.ts'
@@ -100,6 +101,8 @@ interface AttemptsOptions {
   /** Other failures are known to occur, so no try ends at a violation. */
   readonly runsToEnd?: boolean | undefined
   readonly hurry?: Hurry | undefined
+  /** The outcome of the run that is shrunk. */
+  readonly original?: Outcome | undefined
   readonly onTry: () => void
 }
 
@@ -119,6 +122,7 @@ export class Attempts {
   readonly #trials: Trials
   readonly #seedPrefix: string
   readonly #hurry: Hurry | undefined
+  readonly #original: Outcome | undefined
   readonly #onTry: () => void
   /** The directories that are kept only for this search. */
   readonly #dirs = new Set<string>()
@@ -131,13 +135,18 @@ export class Attempts {
   #masked = 0
   #isSettled = false
 
-  constructor(sought: Sought, trials: Trials, { forMs, hurry, onTry, runsToEnd, seedPrefix = 'try' }: AttemptsOptions) {
+  constructor(
+    sought: Sought,
+    trials: Trials,
+    { forMs, hurry, onTry, original, runsToEnd, seedPrefix = 'try' }: AttemptsOptions,
+  ) {
     this.#sought = sought
     this.mode = trials.mode
     this.endMs = nowOf(trials) + forMs
     this.#trials = trials
     this.#seedPrefix = seedPrefix
     this.#hurry = hurry
+    this.#original = original
     this.#onTry = onTry
     if (runsToEnd) this.#masked = Number.POSITIVE_INFINITY
   }
@@ -295,10 +304,24 @@ export class Attempts {
     }
   }
 
-  /** A run with the very failure that is sought comes first, and then one with fewer faults. */
+  #isSmaller({ outcome }: FinishedRun): boolean {
+    if (this.#original === undefined) return false
+    const [before, after] = [amountsOf(this.#original), amountsOf(outcome)]
+    return after.faults < before.faults && after.operations < before.operations
+  }
+
+  /**
+   * A run with the very failure that is sought comes first, and then one with fewer faults. Whether the role of a node was
+   * observed is chance, so it is not worth a run that is no smaller than the original.
+   */
   #isBetter(finished: FinishedRun, other: FinishedRun | undefined): boolean {
     if (other === undefined) return true
     const { failure, finding } = this.sought
+    const isAlike = ({ run }: FinishedRun): boolean =>
+      run.failures.some((each) => isSame(each, finding) && each.outcome === failure.outcome) &&
+      !isStray(run.failures, failure)
+    if (isAlike(finished) && isAlike(other) && this.#isSmaller(finished) !== this.#isSmaller(other))
+      return this.#isSmaller(finished)
     const isExact = ({ run }: FinishedRun): number =>
       Number(run.failures.some((each) => hasName(each, finding) && each.outcome === failure.outcome))
     return (isExact(other) - isExact(finished) || finished.outcome.faults.begun - other.outcome.faults.begun) < 0

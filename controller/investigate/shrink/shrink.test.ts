@@ -90,6 +90,36 @@ test('a plan with the cause of a stale read is not replaced by one with only its
   expect(hit?.plan.faults).toMatchObject([{ fault: 'partition' }])
 })
 
+test.each([
+  [12, 12],
+  [69, 8],
+])('after a run of 18 faults, an observed role in a try of %i faults gives a reproducer of %i', async (begun, kept) => {
+  const read = (role: string) =>
+    ({ signature: `raft-kv/illegal/stale-read${role}`, outcome: 'illegal', symptoms: [], explains: [] }) as const
+  const usual = illegalRun().outcome!
+  const sized = (size: number) => ({
+    ...usual,
+    faults: { ...usual.faults, begun: size },
+    counts: { ...usual.counts, ok: size },
+  })
+  const trials = changing(
+    trialsWith(() => 'illegal'),
+    (finished) => {
+      const isObserved = finished.plan.seed === 'try-2'
+      const failures = [read(isObserved ? '-from-follower' : '')]
+      return { ...finished, outcome: sized(isObserved ? begun : 8), run: { ...finished.run, failures } }
+    },
+  )
+  const attempts = new Attempts(soughtOf(read('-from-follower')), trials, {
+    forMs,
+    original: sized(18),
+    onTry: () => undefined,
+  })
+  const counting = { loop: { plan }, tally: untried }
+  await attempts.addUntil(counting, ({ tries }) => tries === 3)
+  expect(counting.tally.best?.outcome.faults.begun).toBe(kept)
+})
+
 test('a plan that fails with one of fifty seeds does not replace one that always fails', async () => {
   const isStuck = ({ faults, seed }: Plan): boolean => faults.length > 2 || seed.endsWith('50') || seed.endsWith('00')
   const { hit } = await shrink({ plan }, stuck, { forMs, trials: stuckIf(isStuck) })

@@ -129,7 +129,14 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
     report()
   }
   const hurry = hurryFor(sought.finding, run, search.servedMs)
-  const attempts = new Attempts(aimOf(run, sought), trials, { forMs, hurry, runsToEnd, seedPrefix, onTry: report })
+  const attempts = new Attempts(aimOf(run, sought), trials, {
+    forMs,
+    hurry,
+    original: run.outcome,
+    runsToEnd,
+    seedPrefix,
+    onTry: report,
+  })
   const startMs = attempts.nowMs
   let hit: FinishedRun | undefined
   let tested: Experiments = { experiments: [] }
