@@ -1,5 +1,5 @@
 /**
- * Notices the situations that put a rule of Raft to the test, whatever the node then does. They show whether a scenario has
+ * Notices the situations that put a rule of Raft to the test, even if the node keeps the rule. They show whether a scenario has
  * reached its aim. No verdict depends on them.
  */
 import type { NodeId } from '../../interfaces/system.ts'

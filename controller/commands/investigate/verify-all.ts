@@ -54,7 +54,7 @@ export async function verifyAll(options: AllOptions): Promise<Map<string, Answer
   return answers
 }
 
-/** Each finding gets an equal share of the time. A second round gives what is left to those that have run out of it. */
+/** Each finding gets an equal share of the time. A second round gives the remaining time to the unfinished proofs. */
 export async function proveInTurn(
   storedRuns: ReadonlyMap<string, FinishedRun | undefined>,
   options: Pick<AllOptions, 'leftMs' | 'prove'> & { readonly signal: AbortSignal },
