@@ -165,7 +165,8 @@ function listedIn(findings: readonly Finding[], root: string): Given[] {
 }
 
 function lacksOnlyRole(signature: string, finding: Finding): boolean {
-  return namesWithRole(failureNamed({ signature }).cause).includes(failureNamed(finding).cause)
+  const names = namesWithRole(failureNamed({ signature }).cause)
+  return names.includes(failureNamed(finding).cause)
 }
 
 /** The name of a finding has a slash. A run opens even if the file of the findings is damaged. */
