@@ -2,9 +2,9 @@
 import { seededRandom } from '../../cluster/base/random.ts'
 import { membersOf, type NodeId, servingNodesOf, votersOf } from '../../cluster/interfaces/system.ts'
 import { polling, type Waiting } from '../coroutine.ts'
-import { type Absence, type FaultTask, hasFailed, type Majority } from '../plan/liveness-check.ts'
+import { type Absence, type Exemption, type FaultTask, hasFailed, type Majority } from '../plan/liveness-check.ts'
 import type { ActiveLivenessCheck } from './active.ts'
-import { equalizeLogs } from './catch-up.ts'
+import { equalizeLogs, unconfirmedFollowers } from './catch-up.ts'
 
 /** Takes a minority away from the calm cluster. If its leader is unknown, `leader-away` takes each node in turn, unless it names them. */
 export function* takeFromCalm(liveness: ActiveLivenessCheck, task: FaultTask): Waiting<boolean> {
@@ -48,6 +48,35 @@ export function* takeBeside(liveness: ActiveLivenessCheck, task: FaultTask, faul
   // The absent nodes have missed the last write. When they replace the leader, only `faulted` can win the election.
   const next = [...first, ...followers.slice(count)].slice(0, count)
   return yield* ended(liveness, yield* without(liveness, task, { absent: next, leader }))
+}
+
+/**
+ * Shows without `applied` that the followers have caught up: the leader must serve with a majority that needs them. It stays,
+ * because an election may cure a follower. A follower that has acknowledged the latest entries needs no such test.
+ */
+export function* needFollowers(liveness: ActiveLivenessCheck, fault: string): Waiting<boolean> {
+  const { audit, health, rotation, system, timeLimits } = liveness.context
+  const task = { task: 'followers-away', fault, draw: 0 } as const
+  const count = absentCount(liveness, task)
+  if (count === 0 || health.catchesUp || health.hasExemptLag) return true
+  let untried = votersOf(system, rotation)
+  const areConfirmed = (): boolean => {
+    untried = unconfirmedFollowers(untried, audit?.replication())
+    return untried.length === 0
+  }
+  if (audit?.replication()) yield* polling(areConfirmed, timeLimits.failoverMs)
+  while (!areConfirmed()) {
+    const leader = (yield* leaderOf(liveness)) ?? audit?.replication()?.leader
+    const followers = votersOf(system, rotation).filter((node) => node !== (leader ?? liveness.servedBy))
+    const needed = followers.filter((node) => untried.includes(node))
+    if (needed.length === 0) break
+    const absent = [...new Set([...needed, ...followers])].slice(-count)
+    const absence = yield* without(liveness, task, { absent, leader })
+    health.hasExemptLag = absence?.excuse !== undefined
+    if (!(yield* ended(liveness, absence)) || (yield* liveness.serve()) === undefined) return false
+    untried = absence?.servedBy === undefined ? [] : needed.filter((node) => absent.includes(node))
+  }
+  return true
 }
 
 /**
@@ -165,9 +194,18 @@ function* awaitMajority(
   attempt.stop()
   const isServed = attempt.servedBy !== undefined
   if (!isServed && hasChanged()) return undefined
-  const exemption = isServed ? undefined : (exemptionFor(soFar()) ?? timeLimits.exemption)
+  const exemption = isServed
+    ? undefined
+    : (exemptionFor(soFar()) ?? timeLimits.exemption ?? slowFollower(liveness, soFar()))
   const absence = { ...soFar(), ...(exemption && { excuse: exemption }) }
   liveness.absences.push(absence)
   timeLimits.learn(absence)
   return absence
+}
+
+/** No bound fits each backlog, so a follower that still advances in the second half of the wait is only slow. */
+function slowFollower({ context }: ActiveLivenessCheck, absence: Absence): Exemption | undefined {
+  const { fromUs, lacksOnlyReads, nodes, toUs } = absence
+  const slow = context.audit?.catchingUp(context.startUs + (fromUs + toUs) / 2).find((node) => nodes.includes(node))
+  return slow === undefined || lacksOnlyReads ? undefined : { text: `${slow} was still catching up` }
 }

@@ -1,6 +1,7 @@
 /** A liveness check in progress, and the steps from which its tasks are built. */
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import { membersOf, type NodeId, type System, servingNodesOf } from '../../cluster/interfaces/system.ts'
+import type { MessageAudit } from '../../cluster/messages/audit/audit.ts'
 import type { Cues } from '../../workloads/clients/cues.ts'
 import { polling, type Waiting } from '../coroutine.ts'
 import type { DirectedFault } from '../director.ts'
@@ -32,6 +33,7 @@ export interface Context {
   readonly service: Service
   readonly timeLimits: TimeLimits
   readonly health: Health
+  readonly audit?: Pick<MessageAudit, 'replication' | 'catchingUp'> | undefined
   /** Whether any majority of the nodes should serve. If not, no minority is taken away. */
   readonly hasMajorities: boolean
   /** Why a correct system might not serve in this state. */

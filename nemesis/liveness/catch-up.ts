@@ -1,5 +1,6 @@
 /** The tasks that need no fault. Each returns whether the liveness check can go on. */
 import { type NodeId, type NodeStatus, type System, servingNodesOf } from '../../cluster/interfaces/system.ts'
+import type { Replication } from '../../cluster/messages/audit/replication.ts'
 import { polling, type Waiting } from '../coroutine.ts'
 import { type Lag, lagFields } from '../recovery/lag.ts'
 import type { ActiveLivenessCheck } from './active.ts'
@@ -26,6 +27,14 @@ export function* catchUp(liveness: ActiveLivenessCheck): Waiting<boolean> {
   health.caughtUpUs = liveness.nowUs
   yield* liveness.read(servingNodesOf(system), servedBy)
   return true
+}
+
+/** Those of the nodes that may lack an entry which another follower has acknowledged. */
+export function unconfirmedFollowers(nodes: readonly NodeId[], replication: Replication | undefined): NodeId[] {
+  if (replication === undefined) return [...nodes]
+  const { acknowledged, leader } = replication
+  const highest = Math.max(...acknowledged.values())
+  return nodes.filter((node) => node !== leader && acknowledged.get(node) !== highest)
 }
 
 /** Lets the last entries reach all nodes. A voter that never stands for election could otherwise block the others. */

@@ -11,6 +11,8 @@ export class Health {
   lacksFailover = false
   /** A node has lagged on the idle cluster. One such wait is enough for a run. */
   hasLaggedIdle = false
+  /** A majority that needed a lagging follower did not serve, and was exempt. One such wait is enough too. */
+  hasExemptLag = false
   /** The number of elections so far. */
   elections = 0
   /** The number of deaths and changes of members so far, by node. */

@@ -1,7 +1,7 @@
 /** Performs the liveness checks of a run, one at a time. It records what the system did, and the judge decides what that means. */
 import type { Cancel } from '../../cluster/base/clock.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
-import { membersOf } from '../../cluster/interfaces/system.ts'
+import { membersOf, votersOf } from '../../cluster/interfaces/system.ts'
 import { Coroutine, type Waiting } from '../coroutine.ts'
 import type { Aftermath } from '../due-liveness-checks.ts'
 import {
@@ -11,9 +11,9 @@ import {
   measuredFailoverUs,
   type Task,
 } from '../plan/liveness-check.ts'
-import { prolong, restartMajorities, takeBeside, takeFromCalm } from './absences.ts'
+import { needFollowers, prolong, restartMajorities, takeBeside, takeFromCalm } from './absences.ts'
 import { ActiveLivenessCheck, type Context } from './active.ts'
-import { catchUp, stayIdle } from './catch-up.ts'
+import { catchUp, stayIdle, unconfirmedFollowers } from './catch-up.ts'
 import { Health } from './health.ts'
 import { wipeMember } from './wipe.ts'
 
@@ -42,6 +42,12 @@ export class LivenessChecker {
 
   get isBusy(): boolean {
     return this.#active !== undefined
+  }
+
+  /** Whether neither the reports of the nodes nor their messages show that all followers have caught up. */
+  get mayHideLag(): boolean {
+    const { audit, health, system } = this.#context
+    return !health.catchesUp && unconfirmedFollowers(votersOf(system), audit?.replication()).length > 0
   }
 
   /** The time since the liveness check in progress began, or since its last wait for a majority ended. */
@@ -94,7 +100,9 @@ function* performAll(liveness: ActiveLivenessCheck, livenessCheck: LivenessCheck
 
 /** Returns whether the liveness check can go on. */
 function* perform(liveness: ActiveLivenessCheck, task: Task, { isCalm, faulted }: Occasion): Waiting<boolean> {
-  if (!('fault' in task)) return yield* (task.task === 'idle' ? stayIdle : catchUp)(liveness)
+  if (task.task === 'idle') return yield* stayIdle(liveness)
+  if (!('fault' in task))
+    return (yield* catchUp(liveness)) && (task.using === undefined || (yield* needFollowers(liveness, task.using)))
   const members = membersOf(liveness.context.system, liveness.context.rotation)
   const hit = (liveness.wiped ? [liveness.wiped] : faulted).filter((node) => members.includes(node))
   const node = seededRandom(task.draw).pick(hit.length > 0 ? hit : members)

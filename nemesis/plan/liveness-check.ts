@@ -15,6 +15,11 @@ export type Task = CalmTask | FaultTask
  */
 export interface CalmTask {
   readonly task: 'catch-up' | 'idle'
+  /**
+   * If the nodes do not report what they have applied, `catch-up` uses this fault to make each follower that may lag
+   * necessary for a majority. Default: such followers are not checked.
+   */
+  readonly using?: string
 }
 
 /**

@@ -67,11 +67,12 @@ const afterEvent = v.object({
 })
 
 const calmTasks = ['catch-up', 'idle']
-const calmTask = object({ task: oneOf(calmTasks) })
+const faultOfTask = oneOf(['partition', 'kill', 'pause', 'power'])
+const calmTask = object({ task: oneOf(calmTasks), using: v.optional(faultOfTask) })
 const faultTask = object({
   // An unknown task comes here, so its error must list the calm ones too.
   task: oneOf([...calmTasks, 'restart', 'followers-away', 'leader-away', 'lead', 'bare-restart']),
-  fault: oneOf(['partition', 'kill', 'pause', 'power']),
+  fault: faultOfTask,
   draw: amount,
   most: v.optional(wholeAbove0),
   nodes: v.optional(names),

@@ -8,7 +8,7 @@ import type { ResolvedTarget, Target } from '../../cluster/interfaces/fault-targ
 import type { Refusal } from '../../cluster/interfaces/operation.ts'
 import type { World } from '../../cluster/interfaces/runtime.ts'
 import type { NodeId } from '../../cluster/interfaces/system.ts'
-import type { LivenessCheck } from './liveness-check.ts'
+import type { LivenessCheck, Task } from './liveness-check.ts'
 import type { Scenarios } from './scenario.ts'
 
 export type { ResolvedTarget }
@@ -149,15 +149,19 @@ export interface Plan {
   readonly world?: World
 }
 
+/** The tasks of all its liveness checks. */
+export function tasksOf(plan: Plan): Task[] {
+  return [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].flatMap((each) => each.examination ?? [])
+}
+
 /** All faults that a plan may begin, also those of its scenarios and liveness checks. */
 export function faultsOf(plan: Plan): readonly Pick<PlannedFault, 'fault' | 'target'>[] {
   const { faults, scenarios: { list = [] } = {} } = plan
   const steps = list.flatMap((scenario) => scenario.steps)
-  const tasks = [plan, ...faults, ...list].flatMap((each) => each.examination ?? [])
   return [
     ...faults,
     ...steps.filter((step) => step.step === 'begin'),
-    ...tasks.flatMap((task) =>
+    ...tasksOf(plan).flatMap((task) =>
       'fault' in task ? { fault: task.fault, target: { pick: 'these', draw: task.draw } } : [],
     ),
   ]

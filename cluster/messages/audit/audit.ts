@@ -29,6 +29,7 @@ import { acknowledgementDelivered, leaderSent } from './leaders.ts'
 import { OpenRequests } from './open-requests.ts'
 import { quoteEntries } from './quote.ts'
 import { Reached, type ReachedCounts } from './reached.ts'
+import type { Replication } from './replication.ts'
 import { factsOf, rules } from './rules/rules.ts'
 import { Snapshots } from './snapshots.ts'
 import { checkRequestTerm } from './terms.ts'
@@ -231,6 +232,22 @@ export class MessageAudit implements WireListener {
     const parts = [...this.#cluster.terms.values()].flatMap((term) => [...term.parts])
     const candidates = parts.flatMap(([node, { hasCampaigned }]) => (hasCampaigned ? node : []))
     return { candidates: [...new Set(candidates)], voters: [...this.#cluster.members.seenVoters] }
+  }
+
+  /** `undefined` if the latest leader has no acknowledgement that was understood. */
+  replication(): Replication | undefined {
+    const { terms } = this.#cluster
+    const term = terms.get(Math.max(...[...terms.values()].map(({ leader }) => leader?.term ?? none)))
+    if (term?.leader === undefined) return undefined
+    const indexes = [...term.parts].flatMap(([node, part]) =>
+      part.acknowledgements.slice(-1).map(({ index }) => [node, index] as const),
+    )
+    return indexes.length === 0 ? undefined : { leader: term.leader.node, acknowledged: new Map(indexes) }
+  }
+
+  /** The nodes that have come nearer to the committed entries since this time. */
+  catchingUp(sinceUs: number): NodeId[] {
+    return this.#cluster.nodeIds.filter((id) => this.#cluster.node(id).catchUp.lastStepUs > sinceUs)
   }
 
   #review(): void {

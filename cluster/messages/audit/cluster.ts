@@ -17,6 +17,7 @@ import { LeaderLog, type Position } from './leader-log.ts'
 import { Members } from './members/members.ts'
 import { Ranges } from './ranges.ts'
 import { Reach } from './reach.ts'
+import { CatchUp } from './replication.ts'
 import { Election } from './rules/elections.ts'
 import { type Break, factsOf } from './rules/rules.ts'
 
@@ -155,6 +156,7 @@ export class Node {
   slowDiskUntilUs = none
   /** When it last lost all its data. */
   wipedUs = none
+  readonly catchUp = new CatchUp()
 
   /** When the process started that sent this message. */
   startOf({ wire }: RaftMessage): number {
@@ -198,6 +200,10 @@ export class Cluster {
 
   get nodeCount(): number {
     return this.#nodes.size
+  }
+
+  get nodeIds(): NodeId[] {
+    return [...this.#nodes.keys()]
   }
 
   node(id: NodeId): Node {

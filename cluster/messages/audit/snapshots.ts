@@ -51,6 +51,8 @@ export class Snapshots {
   replied(reply: RaftMessage): void {
     this.#checkTerm(reply)
     const transfer = this.#transfers.get(reply.wire.from)
+    if (transfer && reply.isYes !== false && (reply.wire.status ?? 200) < 300)
+      this.#cluster.node(reply.wire.from).catchUp.acceptedChunk(reply, offsetOf(reply.request ?? transfer.request))
     if (transfer === undefined || !accepts(reply, transfer.request)) return
     const isLast = isLastChunk(transfer.request)
     if (isLast) {
@@ -173,4 +175,12 @@ function isLastChunk({ fields: { unread } }: RaftMessage): boolean | undefined {
   const flag = unread.find(({ path, value }) => typeof value === 'boolean' && /done|last|final|eof/i.test(path))
   if (flag) return flag.value === true
   return unread.some(({ path }) => chunkField.test(path)) ? undefined : true
+}
+
+/** A number that rises with the chunks of a snapshot. Their size or count may be a part of it. */
+function offsetOf({ fields: { unread } }: RaftMessage): number {
+  const numbers = unread.flatMap(({ path, value }) =>
+    typeof value === 'number' && /offset|chunk|part/i.test(path) ? value : [],
+  )
+  return numbers.reduce((sum, each) => sum + each, 0)
 }

@@ -1,5 +1,5 @@
 /** Removes faults from a plan. */
-import type { LivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
+import type { LivenessCheck, Task } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { labelsOf, type PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 
@@ -8,7 +8,12 @@ export function withoutKind(whole: Plan, kind: string): Plan {
   if (kind === longChecks) return withoutLongChecks(whole)
   const isKind = ({ fault, target }: Pick<PlannedFault, 'fault' | 'target'>): boolean =>
     fault === kind || `${fault}:${target.pick}` === kind
-  const plan = withTasks(whole, (tasks) => tasks.filter((task) => !('fault' in task && task.fault === kind)))
+  const plan = withTasks(whole, (tasks) =>
+    tasks.flatMap((task): Task | [] => {
+      if ('fault' in task) return task.fault === kind ? [] : task
+      return task.using === kind ? { task: task.task } : task
+    }),
+  )
   const list = (plan.scenarios?.list ?? []).map((scenario) =>
     withoutSteps(
       scenario,

@@ -19,7 +19,7 @@ import {
   subjectOf,
 } from '../inputs/subject.ts'
 import { drawNemesis } from './draw/faults.ts'
-import { withFewerChecks, withLivenessChecks } from './draw/liveness-checks.ts'
+import { withFewerChecks, withLivenessChecks, withNeededFollowers } from './draw/liveness-checks.ts'
 import { type Draw, drawClients, drawSettings } from './draw/settings.ts'
 import { withEndings, withSlowSyncs } from './draw/syncs-and-endings.ts'
 import type { Ranges } from './ranges/ranges.ts'
@@ -74,9 +74,10 @@ function drawPlan(subject: Subject, options: PlanOptions): Plan {
   }
 
   // 3. Later versions add to the plan. These additions may use faults that the profile lacks.
-  const { hasEndings, hasFewerChecks, hasLivenessChecks, hasSlowSyncs } = versions[seed.version]
+  const { hasEndings, hasFewerChecks, hasLivenessChecks, hasSlowSyncs, needsFollowers } = versions[seed.version]
   if (hasSlowSyncs) plan = withSlowSyncs(plan, open, seed)
   if (hasLivenessChecks) plan = withLivenessChecks(plan, open, seed)
+  if (needsFollowers) plan = withNeededFollowers(plan, open)
   if (ranges.isDrill && subject.mode === 'sim') return withoutLongChecks(plan)
   if (hasFewerChecks) plan = withFewerChecks(plan, open, seed)
   return hasEndings ? withEndings(plan, { ...open, opener: ranges.opener }) : plan
@@ -114,7 +115,7 @@ function restricted(subject: Subject, without: readonly string[], lacking: Set<s
   return { ...subject, whyNotInjected }
 }
 
-/** The audit only watches, so it changes nothing else in the plan. */
+/** The audit changes nothing else in the plan. */
 function withAudit(plan: Plan, { kind, name }: Subject, isAudited: boolean | undefined): Plan {
   if (isAudited && kind.protocol === undefined) {
     throw new UsageError({

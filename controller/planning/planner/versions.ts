@@ -21,6 +21,7 @@ interface Version {
   readonly scenarios?: Readonly<Record<string, Scenario>>
   readonly hasSlowSyncs?: true
   readonly hasLivenessChecks?: true
+  readonly needsFollowers?: true
   readonly hasEndings?: true
   readonly hasFewerChecks?: true
   readonly beginsSmall?: true
@@ -47,6 +48,7 @@ export const versions: Readonly<Record<SeedVersion, Version>> = {
     hasLivenessChecks: true,
     hasEndings: true,
     hasFewerChecks: true,
+    needsFollowers: true,
     beginsSmall: true,
   },
 }

@@ -3,6 +3,7 @@
  * `Session.start` has their order.
  */
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
+import type { LivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
 import type { Recovery } from '../../../nemesis/plan/plan.ts'
 import type { HungResult } from '../../../nemesis/recovery/hung-nodes.ts'
 import type { SessionParts } from './parts.ts'
@@ -124,10 +125,14 @@ export class FinalChecks {
 
   /** Checks the liveness of the calm cluster, if the main phase has left a doubt whether a majority serves. */
   checkLiveness(next: () => void): void {
+    const { livenessChecks } = this.#options
+    this.#close(livenessChecks.lastCatchUp(), () => this.#close(livenessChecks.closing(), next))
+  }
+
+  #close(livenessCheck: LivenessCheck | undefined, next: () => void): void {
     const { enter, livenessChecks, state } = this.#options
-    const livenessCheck = state.isInterrupted ? undefined : livenessChecks.closing()
-    if (livenessCheck === undefined) return next()
-    enter('liveness')
+    if (livenessCheck === undefined || state.isInterrupted) return next()
+    if (state.phase !== 'liveness') enter('liveness')
     livenessChecks.close(livenessCheck, next)
   }
 

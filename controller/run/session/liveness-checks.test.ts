@@ -1,6 +1,7 @@
 /** @module-tag slow */
 import { describe, expect, test } from 'vitest'
 import { contactOf } from '../../../cluster/definitions/clients/client-errors.ts'
+import { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import { historyTimeUs, type LivenessCheck, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { explanationOf } from '../../../results/headline/headline.ts'
@@ -270,6 +271,51 @@ describe('a node that needs long to catch up', () => {
     const readUs = history.find(({ timeUs }) => timeUs > 5e6)!.timeUs
     expect((readUs - 1e6 - evidence[0]!.endedUs!) / 1e6 - seconds).toBeCloseTo(0.5, 0)
     expect(seconds > 120).toBe(hasOpenRecovery)
+  })
+})
+
+describe('without `applied`, a follower', () => {
+  const check = [{ ...catchUp, using: 'partition' }]
+  const behind = (node: string, seconds: number, faults = [fault('kill', node, 1000, 1000, check)]): ModelRun => ({
+    plan: { ...checked, examination: [away('followers-away')], faults },
+    model: {
+      isBare: true,
+      countsFollowers: true,
+      follows: (_node, { hasRestarted, sinceRestartMs }) => !hasRestarted || sinceRestartMs > seconds * 1000,
+    },
+  })
+  const showing = (indexes: Record<string, number>, catchingUp: string[] = []): MessageAudit =>
+    Object.assign(new MessageAudit(), {
+      replication: () => ({ leader: 'n1', acknowledged: new Map(Object.entries(indexes)) }),
+      catchingUp: () => catchingUp,
+    })
+
+  test.each<[string, ModelRun, string]>([
+    ['catches up at once', behind('n3', 0), 'valid'],
+    ['needs most of the bound', { ...behind('n3', 110), audit: showing({ n2: 9 }) }, 'valid'],
+    ['never catches up', { ...behind('n3', Infinity), audit: showing({ n2: 9, n3: 4 }) }, noProgress],
+    [
+      'still advances after the bound',
+      { ...behind('n3', 500), audit: showing({ n2: 9 }, ['n3']) },
+      'valid, no-progress',
+    ],
+    [
+      'is left behind after the last check',
+      behind('n3', Infinity, [fault('pause', 'n2', 1000, 100, check), fault('kill', 'n3', 7000, 5000)]),
+      noProgress,
+    ],
+  ])('%s', (_name, run, expected) => {
+    expect(verdictOf(run)).toBe(expected)
+  })
+
+  test.each([3, 4, 5])('is found among %i nodes whose messages are not understood', (nodes) => {
+    for (let number = 2; number <= nodes; number++)
+      expect(verdictOf({ ...behind(`n${number}`, Infinity), nodes })).toBe(noProgress)
+  })
+
+  test('costs no fault if it has acknowledged the latest entry', () => {
+    const { absences } = runModel({ ...behind('n3', 0), audit: showing({ n2: 9, n3: 9 }) })
+    expect(absences.filter(({ isCalm }) => !isCalm)).toEqual([])
   })
 })
 

@@ -1,10 +1,11 @@
 /**
- * Decides when a session checks the liveness of its system. The plan asks for most liveness checks. Two more follow from what the run shows,
+ * Decides when a session checks the liveness of its system. The plan asks for most liveness checks. Three more follow from what the run shows,
  * if the system promises progress:
  *
  * - While a connected majority stalls, its faults last until it serves.
  * - If that would prove nothing, or no fault has lasted long enough for a failover, the run ends by taking the same nodes
  *   away from the calm cluster.
+ * - If the recovery cannot see whether the last faults have left a follower behind, the run ends with the plan's `catch-up`.
  */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import type { Cancel } from '../../../cluster/base/clock.ts'
@@ -25,6 +26,7 @@ import {
   type LivenessResult,
   type Majority,
 } from '../../../nemesis/plan/liveness-check.ts'
+import { tasksOf } from '../../../nemesis/plan/plan.ts'
 import type { Baseline } from '../../../nemesis/recovery/baseline.ts'
 import type { Schedule } from '../../../nemesis/schedule.ts'
 import { reignsOf } from '../../../results/analysis/timeline/reigns.ts'
@@ -131,10 +133,18 @@ export class LivenessChecks {
     this.#livenessChecker.stop()
   }
 
+  /** The liveness check for a follower that the last faults may have left behind, unseen by the recovery. */
+  lastCatchUp(): LivenessCheck | undefined {
+    const { baseline, plan } = this.#options
+    const task = tasksOf(plan).find((each) => 'using' in each)
+    if (task === undefined || !this.#mayClose || baseline?.unserved !== undefined) return undefined
+    return this.#livenessChecker.mayHideLag ? [task] : undefined
+  }
+
   /** The liveness check that decides what the main phase has left open, if there is any. */
   closing(): LivenessCheck | undefined {
     const absences = this.#absences
-    if (!this.#checksStalls || this.#service.needsClients || absences.some(hasFailed)) return undefined
+    if (!this.#mayClose) return undefined
     const open =
       absences.find(({ excuse: exemption }) => exemption?.needsCalm) ?? this.#undecided ?? this.#withoutFailover()
     if (open === undefined) return undefined
@@ -149,7 +159,7 @@ export class LivenessChecks {
     ]
   }
 
-  /** Performs the result of `closing`. */
+  /** Performs the result of `lastCatchUp` or `closing`. */
   close(livenessCheck: LivenessCheck, done: () => void): void {
     this.#livenessChecker.checkLiveness(livenessCheck, { faulted: [], isCalm: true }, done)
   }
@@ -224,6 +234,10 @@ export class LivenessChecks {
     const { clients, parts } = this.#options
     const all = matchedOperations(clients.history.events)
     return all.filter(({ invocation }) => !parts.workload.operations[invocation.f]?.readOnly)
+  }
+
+  get #mayClose(): boolean {
+    return this.#checksStalls && !this.#service.needsClients && !this.#absences.some(hasFailed)
   }
 
   get #absences(): Absence[] {

@@ -25,6 +25,8 @@ export interface Model {
   electionMs?(node: NodeId): number
   /** Whether the node receives entries now. Default: if it reaches the leader. */
   follows?(node: NodeId, state: { hasRestarted: boolean; sinceRestartMs: number; isWriting: boolean }): boolean
+  /** A commit counts only the nodes that receive entries. Default: all that reach the leader. */
+  readonly countsFollowers?: boolean
   /** The leader is lost after this time without requests. Default: never. */
   readonly idleMs?: number
   /** Replaces the response of a node that runs. */
@@ -173,7 +175,8 @@ class ModelCluster {
     if (!(forwards ? peers.includes(node) : node === this.#leader))
       return { type: 'fail', error: 'not the leader', contact: 'responded' }
     this.#askedUs = this.#clock.monotonicUs()
-    if (peers.length < (request.f === 'read' ? toRead : toCommit)) return 'silent'
+    const counted = this.#model.countsFollowers ? this.#receivers({ isWriting: true }) : peers
+    if (counted.length < (request.f === 'read' ? toRead : toCommit)) return 'silent'
     if (peers.length < this.system.nodes.length && call.timeoutMs < slowMs) return 'silent'
     if (request.f === 'read') return { type: 'ok', output: { value: (this.#data.get(request.key) ?? null) as number } }
     this.#writes++
@@ -191,12 +194,16 @@ class ModelCluster {
   }
 
   #replicate({ isWriting }: { isWriting: boolean }): void {
-    for (const node of this.#peersOf(this.#leader)) {
+    for (const node of this.#receivers({ isWriting })) this.#applied.set(node, this.#writes)
+  }
+
+  #receivers({ isWriting }: { isWriting: boolean }): NodeId[] {
+    return this.#peersOf(this.#leader).filter((node) => {
       const sinceRestartMs = (this.#clock.monotonicUs() - (this.#restarted.get(node) ?? 0)) / 1000
       const state = { hasRestarted: this.#restarted.has(node), sinceRestartMs, isWriting }
       const follows = this.#model.follows?.(node, state) ?? true
-      if (follows || node === this.#leader) this.#applied.set(node, this.#writes)
-    }
+      return follows || node === this.#leader
+    })
   }
 
   #peersOf(node: NodeId | undefined): NodeId[] {

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../../cluster/interfaces/runtime.ts'
-import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan, tasksOf } from '../../../../nemesis/plan/plan.ts'
 import { planProblem } from '../../../../nemesis/plan/plan-schema.ts'
 import { withoutKind, withTasks } from '../../inputs/fewer-faults.ts'
 import type { PlanOptions } from '../../inputs/options.ts'
@@ -13,10 +13,6 @@ const plansOf = (options: Partial<PlanOptions>, prefix = 'v4-'): Plan[] =>
   Array.from({ length: 12 }, (_none, at) =>
     planOf({ system: raft, isSimulated: true, ...options, seed: `${prefix}${at}` }),
   )
-
-function tasksOf(plan: Plan) {
-  return [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].flatMap((each) => each.examination ?? [])
-}
 
 beforeAll(() => assumeMachine({}))
 
@@ -77,4 +73,19 @@ test('a plan without a kind of fault has it in no liveness check', () => {
     expect(faultsOf(withoutKind(plan, 'partition')).map(({ fault }) => fault)).not.toContain('partition')
     expect(JSON.stringify(withTasks(plan, () => []))).not.toContain('examination')
   }
+})
+
+test.each<[Partial<PlanOptions>, string | undefined]>([
+  [{}, 'partition'],
+  [{ without: ['partition'] }, 'pause'],
+  [{ without: ['long-checks'] }, 'partition'],
+  [{ faults: ['kill:follower'], nodes: 3 }, 'kill'],
+  [{ faults: ['kill:follower'], nodes: 5 }, undefined],
+  [{ system: other, isSimulated: false }, undefined],
+  [{ seed: 'v5-1' }, undefined],
+])('with %j, the fault that makes a follower necessary is %s', (options, expected) => {
+  const plan = planOf({ system: raft, isSimulated: true, seed: 'v6-1', ...options })
+  const usedBy = (each: Plan) => tasksOf(each).flatMap((task) => ('using' in task ? task.using : []))[0]
+  expect([planProblem(plan), usedBy(plan)]).toEqual([undefined, expected])
+  expect(usedBy(withoutKind(plan, expected ?? ''))).toBeUndefined()
 })

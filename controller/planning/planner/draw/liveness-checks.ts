@@ -9,7 +9,7 @@ import {
 import { promisedProgress } from '../../../../cluster/interfaces/system-kind.ts'
 import type { FaultTask, LivenessCheck, Task } from '../../../../nemesis/plan/liveness-check.ts'
 import { faultsOf, type Plan, type PlannedFault } from '../../../../nemesis/plan/plan.ts'
-import { withoutLongChecks } from '../../inputs/fewer-faults.ts'
+import { withoutLongChecks, withTasks } from '../../inputs/fewer-faults.ts'
 import { workloadFor } from '../../inputs/parts.ts'
 import type { Seed } from '../../inputs/seed.ts'
 import { simulatesPrograms, supportOf } from '../../inputs/subject.ts'
@@ -57,29 +57,41 @@ const catchUp: Task = { task: 'catch-up' }
 /** Decides whether the run has liveness checks, and which faults they may use. */
 export function withLivenessChecks(plan: Plan, ranges: Ranges, { isVaried }: Seed): Plan {
   const { given, subject } = ranges
-  const { bug, inline, kind, preset } = subject
+  const { bug, kind, preset } = subject
   const isPromised = promisedProgress(kind) !== false
   // With default settings, only a promise is worth the time. A known bug names all that exposes it.
   const isWanted = isVaried || (isPromised && bug === undefined)
   // Silent clients would distort the share of successes.
   if (!isWanted || plan.availability !== undefined || faultsOf(plan).length === 0) return plan
-  const whyNot = supportOf(subject, plan.system)
-  const faults = wantedFaults(ranges, workloadFor(kind, plan.workload.name, inline)).names.filter(
-    (each) => !whyNot(each),
-  )
+  const faults = allowedFaults(plan, ranges)
   const hasOpenRecovery = isPromised && kind.isBlackBox && (given.recoveryMs ?? preset.recoveryMs) === undefined
   const times = [given.durationMs, preset.timeLimitS, kind.vary?.timeLimitS, ranges.faultLengthMs, ranges.calmMs]
   // On real processes, a run that takes many times longer than announced would be a surprise.
   const hasOpenPace = simulatesPrograms(subject) && times.every((each) => each === undefined)
   const random = seededRandom(plan.seed).fork('examinations')
   return {
-    ...withTasks(isVaried && isPromised && given.calmMs === undefined ? withoutCalm(plan) : plan, {
+    ...withDrawnTasks(isVaried && isPromised && given.calmMs === undefined ? withoutCalm(plan) : plan, {
       faults,
       random,
     }),
     ...(hasOpenRecovery && { hasOpenRecovery }),
     ...(hasOpenPace && { hasOpenPace }),
   }
+}
+
+/** Lets each `catch-up` after faults make a follower necessary for a majority. The built-in store reports its lag itself. */
+export function withNeededFollowers(plan: Plan, ranges: Ranges): Plan {
+  const { kind } = ranges.subject
+  if (!kind.isBlackBox || !promisedProgress(kind) || plan.system.nodes < 3) return plan
+  const faults = allowedFaults(plan, ranges)
+  const roles = plan.system.nodes < 5 ? (['minority', 'one', 'follower'] as const) : (['minority'] as const)
+  const using = (['partition', 'pause', 'kill'] as const).find((fault) =>
+    roles.some((role) => allows(faults, `${fault}:${targets[fault][role]}`)),
+  )
+  if (using === undefined) return plan
+  return withTasks(plan, (tasks) =>
+    tasks === plan.examination ? tasks : tasks.map((task) => (task.task === 'catch-up' ? { ...task, using } : task)),
+  )
 }
 
 /**
@@ -94,6 +106,13 @@ export function withFewerChecks(plan: Plan, { subject }: Ranges, { isVaried, num
   return { ...rest, ...(examination && { examination, hasBriefWaits: true }) }
 }
 
+function allowedFaults(plan: Plan, ranges: Ranges): string[] {
+  const { subject } = ranges
+  const whyNot = supportOf(subject, plan.system)
+  const { names } = wantedFaults(ranges, workloadFor(subject.kind, plan.workload.name, subject.inline))
+  return names.filter((each) => !whyNot(each))
+}
+
 /** The liveness check after a scenario ends when the cluster is healthy, so a fixed break would only cost time. */
 function withoutCalm(plan: Plan): Plan {
   if (plan.scenarios === undefined) return plan
@@ -101,7 +120,7 @@ function withoutCalm(plan: Plan): Plan {
   return { ...plan, scenarios }
 }
 
-function withTasks(plan: Plan, { faults, random }: TaskOptions): Plan {
+function withDrawnTasks(plan: Plan, { faults, random }: TaskOptions): Plan {
   const { scenarios, system } = plan
   const tasksOf = (kinds: readonly (Kind | 'idle')[], stream: Random): Task[] =>
     kinds.flatMap((kind): Task | [] => {
