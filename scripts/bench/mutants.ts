@@ -8,10 +8,10 @@ import { execa } from 'execa'
 import { definition } from '../../calibration/false-fixes/project.ts'
 import { type Mutant, mutantsOf, sets, writeMutant } from '../../calibration/mutants/mutants.ts'
 import { readFindings } from '../../results/findings/store.ts'
-import { outcomes } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/run.ts'
 import { wholeNumber } from './contenders.ts'
 import { cpuSecondsOfTree } from './cpu-time.ts'
+import { blamesStore, finishedRuns } from './finished-runs.ts'
 
 interface Options {
   readonly limit: number
@@ -53,26 +53,29 @@ function judgementOf({ harmless }: Mutant): string {
   return harmless ? 'harmless' : 'harmful'
 }
 
-/** Only a failure of the store counts, and no `harness` or `vacuous` run. */
 async function fails(mutant: Mutant): Promise<boolean> {
   const { limit, real, release, projects = scratch } = options
   const cwd = resolve(projects, mutant.name)
   writeMutant(mutant, cwd)
-  const words = real ? ['campaign', '--for', `${limit}s`] : ['simulate', '--runs', '10000', '--jobs', '1']
+  const words = real
+    ? ['campaign', '--for', `${limit}s`, '--name', 'bench']
+    : ['simulate', '--runs', '10000', '--jobs', '1']
   const child = execa(process.execPath, [resolve(release, 'controller/launch.js'), ...words, '--system', definition], {
     cwd,
     env: { XDG_CACHE_HOME: join(scratch, 'cache'), NO_COLOR: '1' },
     stdin: 'ignore',
     all: true,
     reject: false,
+    forceKillAfterDelay: 60_000,
   })
   assert(child.pid, 'Node.js did not start')
   const cpuS = await cpuSecondsOfTree(child.pid, child, (spentS) => {
-    if (!real && spentS > limit && !child.killed) child.kill('SIGINT')
+    const isOver = real ? finishedRuns(join(cwd, 'results/campaigns/bench')).some(blamesStore) : spentS > limit
+    if (isOver && !child.killed) child.kill('SIGINT')
   })
   const { all, exitCode } = await child
   writeFileSync(`${cwd}.log`, all)
-  const finding = readFindings(join(cwd, defaultRoot)).find(({ outcome }) => outcomes[outcome].exitCode === 1)
+  const finding = readFindings(join(cwd, defaultRoot)).find(blamesStore)
   const failure = finding?.signature ?? `none (exit code ${exitCode})`
   console.log(`| ${mutant.name} | ${judgementOf(mutant)} | ${failure} | ${Math.round(cpuS)} |`)
   return finding !== undefined

@@ -1,14 +1,13 @@
 /** Gives each built-in bug its own campaign on real processes, as a black box with the audit: `npm run bench:real -- --help`. */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command } from 'commander'
 import { execa } from 'execa'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
-import { finishedFile } from '../../controller/campaign/results.ts'
 import { duration } from '../../controller/commands/options.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
-import { outcomes } from '../../results/store/outcome.ts'
+import { blamesStore, finishedRuns } from './finished-runs.ts'
 
 interface Options {
   readonly for: string
@@ -44,12 +43,8 @@ console.log(`found: ${found} of ${names.length}`)
 
 async function campaignWith(bug: string): Promise<{ failed: CampaignRun | undefined; runs: number; seconds: number }> {
   const scratch = mkdtempSync(join(tmpdir(), 'bench-'))
-  const file = join(scratch, 'campaigns/bench', finishedFile)
-  // The last line may be incomplete.
-  const finished = (): CampaignRun[] =>
-    (existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []).map((line) => JSON.parse(line))
-  const firstFailed = (): CampaignRun | undefined =>
-    finished().find(({ outcome }) => outcomes[outcome].exitCode === outcomes.illegal.exitCode)
+  const finished = (): CampaignRun[] => finishedRuns(join(scratch, 'campaigns/bench'))
+  const firstFailed = (): CampaignRun | undefined => finished().find(blamesStore)
   const startMs = performance.now()
   const campaign = execa(
     process.execPath,
