@@ -10,6 +10,7 @@ import type { RaftMessage } from './reader.ts'
 /** Each text completes "the messages did not show". */
 export const situationTexts = {
   'second-candidate': 'a voter that restarted, and was asked by another candidate of the same term',
+  'rival-candidate': 'a candidate that was asked by another candidate of the same term',
   'late-candidate': 'a request for a vote that arrived when its term had another leader',
   'shorter-log': 'a candidate with a shorter log of the same term',
   'longer-log': 'a candidate whose log was at least as long, but ended in an older term',
@@ -106,6 +107,7 @@ export class Situations {
       const hasVoted = vote?.term === term && vote.candidate !== wire.from
       if (hasVoted && vote.timeUs < startedUs && startedUs <= timeUs) yield 'second-candidate'
       if ((this.#reigns.get(term)?.leader ?? wire.from) !== wire.from) yield 'late-candidate'
+      if (campaignedTerm === term && !this.#reigns.has(term)) yield 'rival-candidate'
       if (hasVoted || campaignedTerm === term) return
     }
     const { lastIndex, lastTerm } = fields

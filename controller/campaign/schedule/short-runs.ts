@@ -65,11 +65,12 @@ const evenRow = ['no-majority', 'handover', 'latecomer']
 
 /** From version 6 of the seeds on, the rules of Raft and an even cluster come early. */
 const rowsOfV6: typeof rows = [
-  ['old-append', 'forgotten-vote', 'late-append', 'longer-log', 'quiet-failover', 'shorter-log'],
+  ['old-append', 'forgotten-vote', 'own-vote', 'late-append', 'longer-log', 'quiet-failover', 'shorter-log'],
   evenRow,
   ...rows.slice(0, 2),
   ['after-vote', 're-election', 'second-term', 'late-vote', 'split-vote'],
   ['second-crash', 'forgotten-vote', 'shorter-log', 'second-crash'],
+  ['conflicting-snapshot', 'late-snapshot'],
   ...rows.slice(2),
 ]
 

@@ -75,7 +75,7 @@ function drawPlan(subject: Subject, options: PlanOptions): Plan {
 
   // 3. Later versions add to the plan. These additions may use faults that the profile lacks.
   const { hasEndings, hasFewerChecks, hasLivenessChecks, hasSlowSyncs, needsFollowers } = versions[seed.version]
-  if (hasSlowSyncs) plan = withSlowSyncs(plan, open, seed)
+  if (hasSlowSyncs && !ranges.isDrill) plan = withSlowSyncs(plan, open, seed)
   if (hasLivenessChecks) plan = withLivenessChecks(plan, open, seed)
   if (needsFollowers) plan = withNeededFollowers(plan, open)
   if (ranges.isDrill && subject.mode === 'sim') return withoutLongChecks(plan)
@@ -83,10 +83,10 @@ function drawPlan(subject: Subject, options: PlanOptions): Plan {
   return hasEndings ? withEndings(plan, { ...open, opener: ranges.opener }) : plan
 }
 
-/** The user waits for the first run, and three simulated programs take about half the time of five. */
+/** The user waits for the first runs, and three simulated programs take about half the time of five. */
 function smallAtFirst(ranges: Ranges, { number, version }: Seed): Ranges {
-  const isFirst = versions[version].beginsSmall && number === 1 && simulatesPrograms(ranges.subject)
-  return isFirst && ranges.nodes.includes(3) ? { ...ranges, nodes: [3], rareNodes: [] } : ranges
+  const isEarly = number <= (versions[version].smallRuns ?? -1) && simulatesPrograms(ranges.subject)
+  return isEarly && ranges.nodes.includes(3) ? { ...ranges, nodes: [3], rareNodes: [] } : ranges
 }
 
 /** Resolves the system for `drawPlan`, and applies the options that no draw depends on. */

@@ -124,6 +124,7 @@ const rulesOfThree = drill(3, [
   'forgotten-vote',
   'late-append',
   'quiet-failover',
+  'own-vote',
   'late-ack',
   'late-vote',
   'shorter-log',
@@ -145,12 +146,13 @@ const rulesOfFive = drill(5, [
 const rareEvents = drill(3, [
   'after-snapshot',
   'after-recovery',
+  'conflicting-snapshot',
   'rewind',
   'usurper',
-  'figure-8',
-  'after-overload',
   'after-truncation',
   'late-snapshot',
+  'after-overload',
+  'figure-8',
 ])
 
 /** The tables up to version 5 are released, so a change of a row or of their order changes the plans of printed seeds. */

@@ -24,7 +24,8 @@ interface Version {
   readonly needsFollowers?: true
   readonly hasEndings?: true
   readonly hasFewerChecks?: true
-  readonly beginsSmall?: true
+  /** The seeds up to this number prefer three nodes. Default: none. */
+  readonly smallRuns?: number
   /** Why it draws a fault only on request, although the runtime has it by now. */
   whyUndrawn?(fault: string, subject: Subject): string | undefined
 }
@@ -49,7 +50,7 @@ export const versions: Readonly<Record<SeedVersion, Version>> = {
     hasEndings: true,
     hasFewerChecks: true,
     needsFollowers: true,
-    beginsSmall: true,
+    smallRuns: 10,
   },
 }
 

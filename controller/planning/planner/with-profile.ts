@@ -16,7 +16,7 @@ import { allows } from './scenarios/script.ts'
 /** A run with a few scenarios has played them all by then, so a new run finds more. */
 const shortRunMs = 20_000
 /** The time for each scenario of a drill on simulated programs. Their clients are mostly silent, so it costs little. */
-const drillMs = 4000
+const drillMs = 5500
 
 /** The ranges of a run with this seed, and the picker for its settings. */
 export function profiled(

@@ -11,6 +11,7 @@ export type ShownPlays = Readonly<Record<string, boolean>>
 export const scenarioAims: ReadonlyMap<string, Situation> = new Map([
   ['after-vote', 'second-candidate'],
   ['forgotten-vote', 'second-candidate'],
+  ['own-vote', 'rival-candidate'],
   ['split-vote', 'late-candidate'],
   ['shorter-log', 'shorter-log'],
   ['longer-log', 'longer-log'],

@@ -42,6 +42,8 @@ const texts: Readonly<Record<string, string>> = {
   're-election': 'a former leader leads again, while its followers stay away',
   'quiet-failover': 'a new leader does not know of the last commit, and gets reads but no write',
   'no-majority': 'two sides each lack one node for a majority',
+  'own-vote': 'two candidates of one term ask each other for a vote',
+  'conflicting-snapshot': 'a deposed leader installs a snapshot that ends within its uncommitted entries',
   'second-crash': 'a follower dies before a sync, acknowledges that entry, and then loses power',
   rewind: 'an isolated leader gets a read after its clock went back',
   exile: 'leaders are isolated in turn, and the remaining majority must make progress',

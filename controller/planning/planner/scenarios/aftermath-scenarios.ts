@@ -73,16 +73,28 @@ export const aftermathScenarios: Readonly<Record<string, Scenario>> = {
       s.silence()
       const leader = s.choose('leader', 1)
       const node = s.choose('follower', 1, [leader])
-      const crash = s.hit('crash-point:before-sync', node)
-      s.wait(0.2, 0.2)
-      s.write(leader, 3)
-      s.wait(0.2, 0.2)
-      s.endSoon(s.hit('power', node))
+      // Only half of the power cuts leave a part of a record.
+      for (let left = s.version >= 6 ? 3 : 0; left > 0; left--) {
+        s.end(cutPowerInWrite(s, { leader, node }))
+        s.ready(node)
+        s.pass('stored', node)
+      }
+      const crash = cutPowerInWrite(s, { leader, node })
       const hold = s.hold('onward', 'stored', node)
       s.end(crash)
       restartAndExpose(s, node, hold)
     },
   },
+}
+
+/** The node stays down until the returned fault ends. */
+function cutPowerInWrite(s: Script, { leader, node }: { readonly leader: Label; readonly node: Label }): string {
+  const crash = s.hit('crash-point:before-sync', node)
+  s.wait(0.2, 0.2)
+  s.write(leader, 3)
+  s.wait(0.2, 0.2)
+  s.endSoon(s.hit('power', node))
+  return crash
 }
 
 /** Restarts the node, keeps it alone until its requests for votes reveal its state, makes it lead, or several of these. */
@@ -119,7 +131,7 @@ function isolatedFollower(s: Script): Isolated {
 }
 
 /** Isolates the leader, gives it writes that it cannot commit, and waits for its successor. */
-function deposedWithTail(s: Script, tail: 'short' | 'long'): Isolated {
+export function deposedWithTail(s: Script, tail: 'short' | 'long'): Isolated {
   s.silence()
   const node = s.choose('leader', 1)
   const cut = s.hit('partition', node)

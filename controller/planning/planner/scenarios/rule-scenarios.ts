@@ -1,5 +1,6 @@
 /** Scenarios that each put one rule of figure 2 of the Raft paper to the test. `elections.ts` has their common parts. */
 import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import { deposedWithTail } from './aftermath-scenarios.ts'
 import { askAfterRestart, chooseRoles, leadAgain, nominate, type Roles, settle, strandWrites } from './elections.ts'
 import { writeAtSuccessor } from './late-scenarios.ts'
 import type { Scenario, Script } from './script.ts'
@@ -13,6 +14,28 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
     needs: [...common.needs, 'kill'],
     uses: ['pause', 'power'],
     write: (s) => askAfterRestart(s, (voter) => s.hit(worstDeath(s), voter)),
+  },
+
+  /** Several nodes stand in the same term, and their requests cross. One of them is the last leader, if it may restart. */
+  'own-vote': {
+    ...common,
+    write(s) {
+      settle(s)
+      const all = s.choose('leader', s.nodes)
+      // A longer delay lets more nodes stand, but the first may have given up by then.
+      for (const delay of s.has('kill') ? [0.35, 0.6] : [0.5]) {
+        const leader = s.choose('leader', 1)
+        const requests = s.hold('onward', 'candidacy', all, all)
+        if (s.has('kill')) s.endSoon(s.hit('kill', leader))
+        else s.hit('partition', leader)
+        s.held(requests, 4)
+        s.wait(delay, delay)
+        s.end(requests)
+        s.wait(0.2, 0.2)
+        s.election([])
+        s.wait(0.2, 0.2)
+      }
+    },
   },
 
   /** The first candidate lacks the last committed entry. The voters may restart when they have learned of its term. */
@@ -152,6 +175,35 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
       writeAtSuccessor(s, others)
       s.endSoon(s.hit('kill', node))
       s.ready(node)
+    },
+  },
+
+  /**
+   * A deposed leader installs a snapshot that ends within its uncommitted entries. It stands for election right after that,
+   * and again when it has stored further entries and restarted.
+   */
+  'conflicting-snapshot': {
+    ...common,
+    needs: [...common.needs, 'kill'],
+    write(s) {
+      const { cut, node } = deposedWithTail(s, 'long')
+      s.manyWrites([node], 9)
+      // The restart drops the appends that wait in its connections. They would remove the conflict.
+      s.endSoon(s.hit('kill', node))
+      s.ready(node)
+      const installed = s.hold('onward', 'installed', node)
+      s.end(cut)
+      s.held(installed, 4)
+      s.wait(1.5, 1.5)
+      s.end(installed)
+      s.wait(0.3, 0.3)
+      s.election([node])
+      s.write(s.choose('leader', 1, [node]), 1)
+      s.wait(1, 1)
+      s.hold('onward', 'any', node)
+      s.endSoon(s.hit(s.anyDeath(), node))
+      s.ready(node)
+      s.wait(1.5, 1.5)
     },
   },
 }
