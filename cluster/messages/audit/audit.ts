@@ -135,6 +135,7 @@ export class MessageAudit implements WireListener {
     const term = cluster.term(fields.term)
     if (term === undefined) return
     if (kind === 'vote' || kind === 'pre-vote') voteRequested(cluster, message, term)
+    if (kind === 'vote') this.#snapshots.voteRequested(message)
     if (kind === 'append') {
       this.#appended(message)
       this.#reached.holds(wire.from, message)

@@ -140,8 +140,8 @@ function reignOf(cluster: Cluster, reply: RaftMessage): number {
 
 /**
  * A leader may send an entry before it has stored it, and may commit it on the copies of its followers alone. If these are
- * no majority, it has counted its own copy, which must then be on its disk (thesis 10.2.1). It can have learned the commit
- * in no other way if the entry is of its own term, and no later term has reached it.
+ * no majority, it has counted its own copy, which must then be on its disk (thesis 10.2.1). This holds only for an entry of
+ * its own term, and until a later term reaches it. Otherwise another leader may have told it of the commit.
  */
 function countsOwnCopy(cluster: Cluster, leader: Leader, index: number, voters: Voters): boolean {
   if (cluster.termAt(leader.term, index) !== leader.term || cluster.node(leader.node).highestTerm > leader.term)

@@ -60,6 +60,27 @@ describe.each([true, false])('refusals after a snapshot, with paired replies: %s
   })
 })
 
+test.each<[string, Variant & { last?: string }, string[]]>([
+  ['ends in an older term', {}, ['acknowledged-entry-forgotten']],
+  ['ends at the snapshot', { last: '14/2' }, []],
+  ['may have lost it in a restart', { before: (s) => s.restart('n1') }, []],
+  ['may still be installing it', { pauseUs: 10_000 }, []],
+  ['may have missed a chunk', { chunk: { offset: 2, done: true } }, []],
+  ['is the only one with a snapshot', { isOnlySnapshot: true }, []],
+])('a candidate whose log, after a snapshot, %s', (_name, variant, expected) => {
+  const { before, isOnlySnapshot, last = '13/1', pauseUs = 600_000, ...shape } = variant
+  const s = begin()
+  if (!isOnlySnapshot) snapshot(s, 'n3')
+  s.answer(s.append('n2', 'n3', afterSnapshot))
+  snapshot(s, 'n1', shape)
+  before?.(s)
+  s.nowUs += pauseUs
+  s.ask('n1', 'n3', 3, last)
+  s.answer(s.ask('n2', 'n3', 4, '15/2'))
+  s.answer(s.append('n2', 'n1', { ...afterSnapshot, term: 4 }))
+  expect(s.audit.result().broken.map(({ rule }) => rule)).toEqual(expected)
+})
+
 const refuse = (s: Script) => s.answer(s.append('n2', 'n1', afterSnapshot), false)
 
 test.each<[string, (s: Script) => unknown, object, string[]]>([

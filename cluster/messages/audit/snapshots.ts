@@ -7,6 +7,7 @@ import type { Assumption } from './assumptions/assumptions.ts'
 import { type Cluster, pushRecent } from './cluster.ts'
 import { isBehind, surelyHeld } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
+import { lastOf } from './votes.ts'
 
 /** Fewer refusals may respond to requests that were already on their way. */
 const manyRefusals = 4
@@ -25,6 +26,8 @@ interface Transfer {
   hasChunks?: boolean
   refusals: number
   firstRefusal?: RaftMessage
+  /** The follower has asked for votes with an older log, so this transfer does not show how the store installs. */
+  isDisputed?: boolean
 }
 
 export class Snapshots {
@@ -94,7 +97,29 @@ export class Snapshots {
     const transfer = this.#transfers.get(wire.to)
     this.#transfers.delete(wire.to)
     if (transfer?.acknowledgement === undefined || fields.prevIndex !== transfer.last.index) return
-    this.#cluster.habits[transfer.refusals === 0 ? 'installsAtOnce' : 'installsLater'] = true
+    if (transfer.refusals > 0) this.#cluster.habits.installsLater = true
+    else if (!transfer.isDisputed) this.#cluster.habits.installsAtOnce = true
+  }
+
+  /**
+   * `acknowledged-entry-forgotten`. A snapshot has only committed entries, so a log that includes it never ends before its
+   * last entry, or in an older term. The cases 1, 2 and 4 of `appendRefused` apply here too.
+   */
+  voteRequested(request: RaftMessage): void {
+    const { from, sentUs } = request.wire
+    const [transfer, end] = [this.#transfers.get(from), lastOf(request)]
+    if (transfer?.acknowledgement === undefined || end === undefined || !isBehind(end, transfer.last)) return
+    const { acknowledgement, last } = transfer
+    const { term = none } = request.fields
+    // A request for a higher term was made after the acknowledgement, however long it has waited for its connection.
+    const isLater = term > (transfer.request.fields.term ?? term)
+    if (!isLater || this.#hasRestarted(acknowledgement)) return
+    transfer.isDisputed = true
+    if (!this.#hadTime(acknowledgement, sentUs) || mayLackChunk(transfer)) return
+    const now = end.term > 0 ? `ended at ${entryText(end)}` : 'was empty'
+    const sentence = `${from} acknowledged a snapshot up to ${entryText(last)}, and later its log ${now}`
+    const broken = { rule: 'acknowledged-entry-forgotten', term, index: last.index, sentence } as const
+    this.#cluster.suspect(broken, [acknowledgement, request], ['disks', 'installs', 'last-position', 'real-votes'])
   }
 
   /**
@@ -122,10 +147,8 @@ export class Snapshots {
     const sentence = `${from} acknowledged a snapshot up to ${entryText(last)}, and then refused ${transfer.refusals} requests of the same leader that follow this entry`
     const quoted = [acknowledgement, transfer.firstRefusal, request, reply]
     cluster.hints.add('refused-after-snapshot', () => sentence, quoted)
-    const { pausedUntilUs, slowDiskUntilUs } = cluster.node(from)
-    const sinceUs = Math.max(transfer.firstRefusal.wire.sentUs, pausedUntilUs, slowDiskUntilUs)
-    if (reply.wire.sentUs - sinceUs < longInstallUs || this.#mayBeAhead(from, last)) return
-    if (acknowledgement.isYes === undefined && acknowledgement.fields.match === undefined && transfer.hasChunks) return
+    if (!this.#hadTime(transfer.firstRefusal, reply.wire.sentUs)) return
+    if (this.#mayBeAhead(from, last) || mayLackChunk(transfer)) return
     const broken = { rule: 'acknowledged-snapshot-refused', term, index: last.index, sentence } as const
     cluster.suspect(broken, quoted, ['disks', 'installs', ...assumes])
   }
@@ -148,6 +171,12 @@ export class Snapshots {
     this.#cluster.suspect({ rule: 'term-went-back', term, sentence }, [earlier, reply], ['disks'])
   }
 
+  /** Whether a node has had the time for an installation since it sent this message, while no fault slowed it. */
+  #hadTime({ wire }: RaftMessage, untilUs: number): boolean {
+    const { pausedUntilUs, slowDiskUntilUs } = this.#cluster.node(wire.from)
+    return untilUs - Math.max(wire.sentUs, pausedUntilUs, slowDiskUntilUs) >= longInstallUs
+  }
+
   #mayBeAhead(id: NodeId, last: Position): boolean {
     // hashicorp/raft finds the last entry of a snapshot only while its log ends there, so one more append is enough.
     const isBeyond = (each: RaftMessage) => endOf(each) > last.index && (each.fields.term ?? none) >= last.term
@@ -160,6 +189,10 @@ export class Snapshots {
   #hasRestarted({ wire }: RaftMessage): boolean {
     return (this.#cluster.node(wire.from).startsUs.at(-1) ?? none) >= wire.openedUs
   }
+}
+
+function mayLackChunk({ acknowledgement, hasChunks = false }: Transfer): boolean {
+  return hasChunks && acknowledgement?.isYes === undefined && acknowledgement?.fields.match === undefined
 }
 
 /** The reply of the paper has only a term, and accepts unless that is higher. */

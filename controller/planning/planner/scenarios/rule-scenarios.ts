@@ -187,14 +187,15 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
     needs: [...common.needs, 'kill'],
     write(s) {
       const { cut, node } = deposedWithTail(s, 'long')
-      s.manyWrites([node], 9)
-      // The restart drops the appends that wait in its connections. They would remove the conflict.
-      s.endSoon(s.hit('kill', node))
-      s.ready(node)
-      const installed = s.hold('onward', 'installed', node)
+      // Behind a partition, the first appends of its successor would only wait, and then remove the conflict.
+      const death = s.hit('kill', node)
       s.end(cut)
+      s.manyWrites([node], 9)
+      s.wait(1, 1, 1000)
+      const installed = s.hold('onward', 'installed', node)
+      s.end(death)
       s.held(installed, 4)
-      s.wait(1.5, 1.5)
+      s.wait(1.5, 1.5, 1100)
       s.end(installed)
       s.wait(0.3, 0.3)
       s.election([node])

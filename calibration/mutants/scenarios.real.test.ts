@@ -1,0 +1,31 @@
+/** Mutants that only one scenario shows. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
+import { runSimulated } from '../../controller/run/simulate/simulate.ts'
+import { definition } from '../false-fixes/project.ts'
+import { mutantsOf, writeMutant } from './mutants.ts'
+import { stores } from './stores.ts'
+
+async function outcomeOf(scenario: string, write: (project: string) => void) {
+  const project = mkdtempSync(join(tmpdir(), 'faultline-mutant-'))
+  onTestFinished(() => rmSync(project, { recursive: true }))
+  write(project)
+  const flags = `--seed v6-plain-1 --scenario ${scenario} --nodes 3 --clients 3 --with rate=10 --time 12`
+  const [plan] = plansOfCommand(['simulate', '--system', join(project, definition), ...flags.split(' ')])
+  const { outcome, cause } = (await runSimulated({ ...plan!, endsSoonAfter: 'any-failure' }, { repeats: 'never' }))
+    .outcome
+  return `${outcome}: ${cause}`
+}
+
+test.each([
+  ['own-vote', 'example-7', /^invariant: .* voted for both/],
+  ['after-recovery', 'example-15', /^node-crash: .*SyntaxError/],
+  ['conflicting-snapshot', 'streaming-23', /^node-crash: .* beyond the log/],
+])('%s fails the mutant %s, and passes its store', async (scenario, name, failure) => {
+  const mutant = mutantsOf('tuning').find((each) => each.name === name)!
+  expect(await outcomeOf(scenario, (project) => writeMutant(mutant, project))).toMatch(failure)
+  expect(await outcomeOf(scenario, stores[mutant.store].write)).toMatch(/^valid/)
+})
