@@ -59,6 +59,8 @@ export interface WireMessage {
   readonly library?: 'etcd' | 'hashicorp' | undefined
   /** The status of an HTTP response. */
   readonly status?: number
+  /** The size of the body that carried it, without compression. Absent if the decoder does not know it. */
+  readonly bytes?: number
   /** A value as `JSON.parse` returns it. `undefined` if the message has no body, or one that cannot be decoded. */
   readonly body: unknown
   /** The request that it responds to, if the transport or an id proves that. */
@@ -86,6 +88,22 @@ export interface Gap {
   readonly lacksProto?: true
 }
 
+/** A request that got the status of an error, or whose connection was closed instead of a response. */
+export interface Rejection {
+  /** The sender and the receiver of the request. */
+  readonly from: NodeId
+  readonly to: NodeId
+  readonly timeUs: number
+  /** Absent if the connection was closed or reset. */
+  readonly status?: { readonly protocol: 'http' | 'grpc'; readonly code: number }
+  readonly bytes: number
+  /** The size of the request is unknown, and `bytes` is the part that was sent. */
+  readonly isCutShort?: true
+  readonly path?: string | undefined
+  /** Absent if the request did not become a whole message. */
+  readonly requestId?: number | undefined
+}
+
 /** Is called in the order of time. A message is reported as delivered before anything that its receiver then sends. */
 export interface WireListener {
   sent(message: WireMessage): void
@@ -100,5 +118,6 @@ export interface WireListener {
   lost?(message: WireMessage, why: string): void
   /** A packet filter may drop the traffic of this link from now on, or has certainly stopped to. It is reported at once. */
   filtered?(link: Pick<Gap, 'from' | 'to'>, timeUs: number, isFiltered: boolean): void
+  rejected?(rejection: Rejection): void
   gap(gap: Gap): void
 }

@@ -122,6 +122,7 @@ function both(recorder: MessageRecorder, audit: MessageAudit): WireListener {
     read: recorder.read,
     filtered: (...change) => recorder.filtered(...change),
     lost: (...loss) => recorder.lost(...loss),
+    rejected: (rejection) => recorder.rejected(rejection),
     gap(gap) {
       recorder.gap(gap)
       audit.gap(gap)

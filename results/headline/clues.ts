@@ -9,6 +9,7 @@ import type {
   Handling,
   LastInput,
   Loop,
+  Oversize,
   Replication,
   Silence,
   Source,
@@ -21,6 +22,7 @@ const list = new Intl.ListFormat('en-GB')
 
 export function standstillSentence(standstill: Standstill): string {
   if (standstill.type === 'loop') return loopSentence(standstill)
+  if (standstill.type === 'oversize') return oversizeSentence(standstill)
   return standstill.type === 'silence' ? silenceSentence(standstill) : replicationSentence(standstill)
 }
 
@@ -133,6 +135,20 @@ function resultText(loop: Loop, isMutual: boolean): string {
   if (oldLeader !== undefined) return `${result}, while ${oldLeader} still got through as leader`
   return passive ? `${result}, while ${list.format(passive)} asked for no votes` : result
 }
+
+/** `From 12.000 s to 42.000 s, n1 sent n3 141 appends of 104,211 bytes, and n3 refused them with the status 413` */
+function oversizeSentence(oversize: Oversize): string {
+  const { bytes, isCutShort, kind, path, receivers, senders, status } = oversize
+  const what = plural(oversize.count, kind ? (requestNames[kind] ?? kind) : path ? `\`${path}\` request` : 'request')
+  const size = isCutShort ? `at least ${count(bytes[0])}` : [...new Set(bytes)].map((each) => count(each)).join(' to ')
+  const to = list.format(receivers)
+  const result = status
+    ? `${to} refused them with the ${status.protocol === 'grpc' ? 'gRPC ' : ''}status ${status.code}${statusNames[status.code] ?? ''}`
+    : 'each time the connection was closed without a response'
+  return `From ${moment(oversize.fromUs)} to ${moment(oversize.toUs)}, ${list.format(senders)} sent ${to} ${what} of ${size} bytes, and ${result}`
+}
+
+const statusNames: Readonly<Record<number, string>> = { 8: ' (RESOURCE_EXHAUSTED)', 413: ' (Content Too Large)' }
 
 function entriesText([least, most]: Range): string {
   return least === most ? `entry ${count(least)}` : `entries ${count(least)} to ${count(most)}`

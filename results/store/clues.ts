@@ -2,6 +2,7 @@
 
 import type { Stack } from '../../cluster/interfaces/stacks.ts'
 import type { QuotedLine } from '../../cluster/interfaces/system.ts'
+import type { Rejection } from '../../cluster/interfaces/wire.ts'
 import type { Answer, Range } from '../../cluster/messages/record/flows.ts'
 import type { Trail } from './trail.ts'
 
@@ -22,7 +23,7 @@ export interface Clues {
 }
 
 /** What the nodes did instead of making progress. */
-export type Standstill = Loop | Silence | Replication
+export type Standstill = Loop | Oversize | Silence | Replication
 
 interface Between {
   readonly senders: readonly string[]
@@ -50,6 +51,16 @@ export interface Loop extends Between {
   readonly oldLeader?: string
   /** The nodes that refused their votes, and asked for none. */
   readonly passive?: readonly string[]
+}
+
+/** Large requests that one node kept rejecting in the same way. */
+export interface Oversize extends Between, Pick<Rejection, 'status' | 'isCutShort' | 'path'> {
+  readonly type: 'oversize'
+  readonly toUs: number
+  /** Their kind in Raft, if it is known. */
+  readonly kind?: string
+  readonly count: number
+  readonly bytes: Range
 }
 
 export interface Silence extends Between {

@@ -478,6 +478,7 @@ test.each<[string, (s: Script) => void]>([
 
 test.each([
   [503, ['http-error']],
+  [413, ['request-too-large']],
   [429, []],
   [409, ['refused-old-position']],
 ])('the status %i in response to an acknowledged position gives the hints %j', (status, hints) => {

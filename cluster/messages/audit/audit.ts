@@ -23,6 +23,7 @@ import { type BlindSpot, blindness, blindSpots, uncertainty } from './advice/bli
 import { Samples } from './advice/samples.ts'
 import { type Assumption, assumptionsOf, rolesOf } from './assumptions/assumptions.ts'
 import { Cluster, type Suspicion } from './cluster.ts'
+import { Contents } from './contents.ts'
 import { Events } from './events.ts'
 import { Followers } from './followers.ts'
 import { acknowledgementDelivered, leaderSent } from './leaders.ts'
@@ -70,6 +71,7 @@ export class MessageAudit implements WireListener {
   readonly #snapshots = new Snapshots(this.#cluster)
   readonly #reached = new Reached(this.#cluster)
   readonly #followers = new Followers(this.#cluster, this.#snapshots, this.#reached)
+  readonly #contents = new Contents(this.#cluster)
   readonly #openRequests = new OpenRequests(this.#cluster)
   /** The first one of each rule and its assumptions. An exemption for it holds for all later ones. */
   readonly #suspicions = new Map<string, Suspicion>()
@@ -98,6 +100,11 @@ export class MessageAudit implements WireListener {
     this.#events.observe(event)
     this.#situations.observe(event)
     if (event.type === 'trace' && event.event.type === 'role') this.#understanding.inGroup('event', event.event.group)
+  }
+
+  /** The keys of the clients show which part of an entry is its command. */
+  keyUsed(key: string): void {
+    this.#contents.keyUsed(key)
   }
 
   /** The members must be changed through the returned control. Otherwise a node that has returned never counts as a voter again. */
@@ -141,6 +148,7 @@ export class MessageAudit implements WireListener {
       this.#reached.holds(wire.from, message)
     }
     if (kind === 'append' || kind === 'snapshot') leaderSent(cluster, message, term)
+    if (kind === 'append') this.#contents.sent(message)
   }
 
   delivered(wire: WireMessage, timeUs: number): void {
@@ -207,7 +215,7 @@ export class MessageAudit implements WireListener {
     const isMisleading = (hint: string): boolean =>
       assumptions.failedAt(Number.POSITIVE_INFINITY, ['one-group', 'terms', ...(neededByHints[hint] ?? [])]) !==
         undefined || broken.some(({ rule }) => rule === provenForms[hint])
-    const readings = hints.readings((message) => quote(message)).filter(({ name }) => !isMisleading(name))
+    const readings = hints.readings(quote).filter(({ name }) => !isMisleading(name))
     const mapping = Object.fromEntries(kinds.map(({ kind, fields }) => [kind, fields]))
     const given = Object.entries(this.#settings.fields ?? {}).flatMap(([role, names]) => (names === false ? [] : role))
     const seenRoles = assumptions.habits.isLibrary ? given : this.reader.givenRolesSeen()
@@ -344,6 +352,7 @@ const neededByHints: Readonly<Record<string, readonly Assumption[]>> = {
 /** The rules whose violation makes a hint redundant. */
 const provenForms: Readonly<Record<string, MessageRule>> = {
   'refused-old-position': 'acknowledged-entry-forgotten',
+  'two-entries-at-one-index': 'leader-contradicts-itself',
   'reply-term-behind': 'term-went-back',
   'refused-after-snapshot': 'acknowledged-snapshot-refused',
 }

@@ -94,9 +94,7 @@ export class Followers {
     }
     part.reach.appendDelivered(request, (entry) => mayHold(cluster, wire.to, entry))
     if (entryTerms.at(-1) === fields.term) node.sharedWithMaker = Math.max(node.sharedWithMaker, end)
-    const inbox = this.#inbox(wire.to, wire.from)
-    cluster.hints.appendDelivered(inbox.appends.at(-1), request)
-    inbox.add(request)
+    this.#inbox(wire.to, wire.from).add(request)
     this.#snapshots.appendDelivered(request)
     if (fields.prevIndex === undefined) return node.anyEntries.add(none, end)
     for (let at = 0; at < entryTerms.length; at++) {

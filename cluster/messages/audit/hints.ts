@@ -1,5 +1,4 @@
 /** Patterns in messages that often come from a bug. Correct stores can show them too, so they never change an outcome. */
-import { isDeepStrictEqual } from 'node:util'
 import type { NodeId, QuotedLine, Reading } from '../../interfaces/system.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import { Backtracking } from './rules/backtracking.ts'
@@ -21,8 +20,10 @@ const advice = {
   'candidate-voted-for-another':
     'the start of an election. A candidate votes for itself and stores that, so it has no vote left in this term.',
   'two-entries-at-one-index':
-    "where the leader changes its log. It must never replace an entry, and an entry's fields should not change after it was sent.",
+    "where the leader changes its log, and where it fills a batch. It must never replace or skip an entry, and an entry's fields should not change after it was sent.",
   'http-error': 'the log of the node at this time. The sender must treat the error as no reply, and not as a success.',
+  'request-too-large':
+    'the limit of the server for a request, and where the leader fills a batch or sends a snapshot. It must split what exceeds that limit.',
 } as const
 
 /** Messages do not show the follower's terms, and a correct leader steps back by one through terms of one entry. */
@@ -33,6 +34,8 @@ const passivity = { us: 5_000_000, terms: 8 }
 interface Hint {
   readonly sentence: string
   readonly quoted: readonly RaftMessage[]
+  /** The entries that a quote must show. */
+  readonly indexes: readonly number[]
 }
 
 interface Committing {
@@ -51,18 +54,23 @@ export class Hints {
   readonly #passive = new Map<NodeId, { readonly first: RaftMessage; terms: number; term: number | undefined }>()
   #lagging: { readonly term: number; readonly first: RaftMessage; messages: number } | undefined
 
-  add(name: keyof typeof advice, sentence: () => string, quoted: readonly RaftMessage[]): void {
-    if (!this.#hints.has(name)) this.#hints.set(name, { sentence: sentence(), quoted })
+  add(
+    name: keyof typeof advice,
+    sentence: () => string,
+    quoted: readonly RaftMessage[],
+    indexes: readonly number[] = [],
+  ): void {
+    if (!this.#hints.has(name)) this.#hints.set(name, { sentence: sentence(), quoted, indexes })
   }
 
-  readings(quote: (message: RaftMessage) => QuotedLine): Reading[] {
+  readings(quote: (message: RaftMessage, indexes?: readonly number[]) => QuotedLine): Reading[] {
     return [
-      ...this.#backtracking.readings(manySteps, quote),
-      ...[...this.#hints].map(([name, { sentence, quoted }]) => ({
+      ...this.#backtracking.readings(manySteps, (message) => quote(message)),
+      ...[...this.#hints].map(([name, { sentence, quoted, indexes }]) => ({
         name,
         sentence,
         lookAt: advice[name],
-        lines: quoted.map(quote),
+        lines: quoted.map((message) => quote(message, indexes)),
       })),
     ]
   }
@@ -77,6 +85,7 @@ export class Hints {
           () => `${wire.from} responded to a request of ${wire.to} with the status ${wire.status}`,
           [request, message],
         )
+      if (wire.status === 413) this.#tooLarge(request, message)
       const [own = Number.NaN, asked = Number.NaN] = [fields.term, request.fields.term]
       if (isYes && own < asked && kind !== 'pre-vote-reply')
         this.add(
@@ -87,6 +96,15 @@ export class Hints {
     }
     if (kind === 'vote-reply' && isYes === false && isVoter && !isUnprocessed(message)) this.#voteRefused(message)
     else if (this.#passive.size > 0 && kind !== 'pre-vote-reply' && kind !== 'other') this.#passive.delete(wire.from)
+  }
+
+  #tooLarge(request: RaftMessage, reply: RaftMessage): void {
+    const { bytes, from, to } = request.wire
+    const size = () => (bytes === undefined ? '' : ` of ${bytes.toLocaleString('en-US')} bytes`)
+    this.add('request-too-large', () => `${to} refused a request${size()} from ${from} with the status 413`, [
+      request,
+      reply,
+    ])
   }
 
   #voteRefused(reply: RaftMessage): void {
@@ -118,16 +136,6 @@ export class Hints {
     const sentence = () =>
       `${append.wire.from} sent the commit index ${commit} when a majority had acknowledged entry ${committable}, and had been behind for ${lag.us / 1e6} s`
     this.add('commit-lags', sentence, [first, append])
-  }
-
-  /** Compares the first entries of two appends in a row to one follower. */
-  appendDelivered(before: RaftMessage | undefined, append: RaftMessage): void {
-    const { entries, prevIndex, term } = append.fields
-    if (prevIndex === undefined || before?.fields.prevIndex !== prevIndex || before.fields.term !== term) return
-    const [one, other] = [before.fields.entries?.[0], entries?.[0]]
-    if (one === undefined || other === undefined || isDeepStrictEqual(one, other)) return
-    const sentence = () => `${append.wire.from} sent two different entries for index ${prevIndex + 1} in term ${term}`
-    this.add('two-entries-at-one-index', sentence, [before, append])
   }
 
   appendRefused(append: RaftMessage, reply: RaftMessage): void {

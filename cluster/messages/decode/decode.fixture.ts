@@ -13,7 +13,7 @@ export type Seen = Pick<WireMessage, 'from' | 'body' | 'path' | 'status'> & { re
 export function listening(): { listener: WireListener; messages: Seen[]; delivered: number[]; gaps: Gap[] } {
   const [messages, delivered, gaps]: [Seen[], number[], Gap[]] = [[], [], []]
   const listener: WireListener = {
-    sent: ({ id, to, sentUs, openedUs, headers, greeting, isPairGuessed, request, ...message }) =>
+    sent: ({ id, to, sentUs, openedUs, bytes, headers, greeting, isPairGuessed, request, ...message }) =>
       messages.push({ ...message, ...(request && { request: request.id }) }),
     delivered: ({ id }) => delivered.push(id),
     gap: (gap) => gaps.push(gap),

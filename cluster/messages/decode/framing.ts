@@ -23,6 +23,7 @@ export interface FramingOptions {
   readonly decode?: ((bytes: Buffer, path?: string) => Decoded | undefined) | undefined
   readonly streams?: readonly string[]
   readonly onFrame?: (frame: Frame) => void
+  readonly onGrpcError?: Direction['onGrpcError']
   /** The first `offset` bytes of the stream are whole requests, responses or messages. HTTP/2 has no such boundaries. */
   readonly onBoundary?: (offset: number) => void
   /** The rest of the stream is ignored. */
@@ -60,6 +61,7 @@ export class Framing implements Holder {
         options.memory?.check(this)
         if (this.#reader === undefined) throw new GivenUp()
       },
+      onGrpcError: options.onGrpcError,
       boundary: () => onBoundary?.(this.#input.offset),
     })
   }

@@ -17,6 +17,7 @@ export function* readRequests(direction: Direction): Reading {
     const exchange: Exchange = { method, path, headers: head, requestCount: 0 }
     addExchange(direction, number, exchange)
     const headers = headersOf(head)
+    exchange.announcedBytes = headers.length
     yield* readBody(direction, { exchange, headers: head }, { length: 0, ...headers })
     if (!headers.isWebSocket) continue
     // A client waits for the response before it sends more.

@@ -44,6 +44,8 @@ export function* readHttp2(direction: Direction): Reading {
       const headers = headerDecoder.decode(yield* headerBlock(input, frame))
       const isInterim = headers.get(':status')?.startsWith('1')
       if (!streams.has(id) && !isInterim) streams.set(id, openStream(direction, id, headers))
+      const [exchange, code] = [exchanges.get(id), Number(headers.get('grpc-status'))]
+      if (exchange && code > 0) direction.onGrpcError?.(exchange, code)
       if (streams.size > openStreamsAtMost) streams.delete(streams.keys().next().value ?? id)
     }
     const stream = streams.get(id)
@@ -108,6 +110,7 @@ function addData(direction: Direction, stream: Stream, bytes: Buffer): void {
   while (isGrpc && body.length >= 5) {
     const unread = body.peek()
     const end = 5 + unread.readUInt32BE(1)
+    if (direction.isFromOpener && stream.exchange) stream.exchange.announcedBytes = end - 5
     if (unread.length < end) break
     body.skip(end)
     emit(direction, unread[0] === 0 ? { ...stream, encoding: undefined } : stream, unread.subarray(5, end))

@@ -8,6 +8,7 @@ import { protobufDecoder } from './protobuf.ts'
 import type { Exchange, Frame } from './reading/frame.ts'
 import { LackingProto, messageBytesAtMost, OtherProtocol, Undecodable } from './reading/input.ts'
 import { DecoderMemory } from './reading/memory.ts'
+import { Rejections } from './rejections.ts'
 import { type Ids, idsIn, OpenRequests } from './replies.ts'
 
 /** The listener gets at most one gap of each kind for each link, and one for other protocols. */
@@ -29,7 +30,12 @@ export function decodingTap(
     nextId: 0,
     nowUs: 0,
   }
-  return { open: (from, to, openedUs, port) => openConnection({ run, openedUs, port, state: {} }, { from, to }) }
+  return {
+    open(from, to, openedUs, port) {
+      const rejections = new Rejections((rejection) => listener.rejected?.({ from, to, ...rejection }))
+      return openConnection({ run, openedUs, port, rejections, state: {} }, { from, to })
+    },
+  }
 }
 
 /** What all connections share. */
@@ -50,6 +56,7 @@ interface Connection {
   readonly run: Run
   readonly openedUs: number
   readonly port: WireMessage['port']
+  readonly rejections: Rejections
   /** For the definition's `decode`. It also identifies the connection. */
   readonly state: Record<string, unknown>
 }
@@ -66,10 +73,12 @@ function openConnection(connection: Connection, { from, to }: Pick<WireMessage, 
       const [own, other] = sender === from ? [forward, backward] : [backward, forward]
       own.end(timeUs)
       other.isHalfClosed = true
+      connection.rejections.ended(timeUs, { isByOpener: sender === from })
     },
     close(timeUs) {
       forward.end(timeUs)
       backward.end(timeUs)
+      connection.rejections.ended(timeUs, { isByOpener: false })
       forward.release()
       backward.release()
     },
@@ -120,6 +129,8 @@ class Stream {
         ((bytes, path) => callDecode(decode, bytes, { ...this.#side, transport: path ? 'http' : 'tcp', path })),
       streams: connection.run.streams,
       onFrame: (frame) => this.#onFrame(frame),
+      onGrpcError: (exchange, code) =>
+        connection.rejections.failed(exchange, { protocol: 'grpc', code }, connection.run.nowUs),
       onFailure: (error) => this.#gap(error),
       memory: connection.run.memory,
       kept: {
@@ -137,6 +148,8 @@ class Stream {
   sent(bytes: Uint8Array, timeUs: number): void {
     this.#connection.run.nowUs = timeUs
     this.#framing.push(bytes)
+    // Without a known transport, the bytes cannot be divided into requests.
+    if (this.#side.isFromOpener && this.#framing.transport) this.#connection.rejections.sent(bytes.length, timeUs)
     this.#delayedSinceUs = undefined
   }
 
@@ -186,6 +199,7 @@ class Stream {
       this.#gap(error)
     }
     this.#held.last = sizeOf(frame)
+    if (!this.#side.isFromOpener) this.#responded(frame)
     for (const content of contents) {
       const bodies = frame.library ? undefined : this.#connection.run.batches.split(content.body)
       // The transport does not say which message of a batch is the reply.
@@ -195,6 +209,12 @@ class Stream {
     }
     // The receiver may have had the whole body before the transport showed that it was complete.
     this.delivered(0, this.#connection.run.nowUs)
+  }
+
+  #responded({ exchange, status: code = 200 }: Frame): void {
+    const { rejections, run } = this.#connection
+    if (exchange && code >= 400) rejections.failed(exchange, { protocol: 'http', code }, run.nowUs)
+    else rejections.responded()
   }
 
   #send(frame: Frame, content: Decoded, heldBytes: number): void {
@@ -212,6 +232,7 @@ class Stream {
     const path = type ?? (isFromOpener ? exchange?.path : undefined)
     const message: Mutable<WireMessage> = { id: run.nextId++, from, to, sentUs: run.nowUs, openedUs, body }
     if (this.#delayedSinceUs !== undefined) message.delayedSinceUs = this.#delayedSinceUs
+    if ('payload' in frame) message.bytes = frame.payload.length
     if (path !== undefined) message.path = path
     if (library !== undefined) message.library = library
     if (status !== undefined) message.status = status
@@ -231,6 +252,7 @@ class Stream {
     }
     this.#inFlight.push({ message, readableAt, id: isResponse ? undefined : ids.id, bytes: sizeOf(frame), heldBytes })
     this.#held.inFlight += heldBytes
+    if (isFromOpener) this.#connection.rejections.requested(message, readableAt)
     run.listener.sent(message)
     if (readableAt - (this.#inFlight[0]?.readableAt ?? 0) > messageBytesAtMost) {
       for (const dropped of this.#inFlight.splice(0, this.#inFlight.length >> 1))

@@ -7,7 +7,7 @@ import { masked } from '../../base/secrets.ts'
 import type { Stack, Stacks } from '../../interfaces/stacks.ts'
 import type { NodeMessage } from '../../interfaces/system.ts'
 import { instantAt } from '../../interfaces/tape.ts'
-import { datedUs, type Gap, type WireListener, type WireMessage } from '../../interfaces/wire.ts'
+import { datedUs, type Gap, type Rejection, type WireListener, type WireMessage } from '../../interfaces/wire.ts'
 import { MessageMap } from '../message-map.ts'
 import { raftText } from '../raft/describe.ts'
 import type { RaftReader } from '../raft/reader.ts'
@@ -36,8 +36,16 @@ export interface RecordedTraffic {
   isComplete(): boolean
   /** All flows. Their examples are made only on demand. */
   flows(): Flow<() => NodeMessage>[]
+  /** The latest rejections that may be due to the size of a request, in order. */
+  rejections(): RecordedRejection[]
   /** The messages that the recorder still has, in order. */
   find(isWanted: (message: Heading) => boolean): NodeMessage[]
+}
+
+export interface RecordedRejection extends Rejection {
+  /** Both are absent if the request is not known. */
+  readonly kind?: string | undefined
+  readonly request?: () => NodeMessage
 }
 
 type Heading = Pick<WireMessage, 'id' | 'from' | 'to'> &
@@ -50,6 +58,11 @@ const distanceFactors = { heartbeat: 30, usual: 1, rare: 1 / 100 }
 const quotedAtMost = 500
 const duplicatesAtMost = 3
 const gapsAtMost = 1_000
+const rejectionsAtMost = 4_000
+/** "Content Too Large" and RESOURCE_EXHAUSTED. */
+const statusForSize = { http: 413, grpc: 8 }
+/** Hardly any server has a lower limit. */
+const largeBytes = 8_192
 
 /** It has no reference to the `WireMessage`, whose body may be large. */
 interface Entry extends Pick<WireMessage, 'id' | 'from' | 'to' | 'sentUs'> {
@@ -78,6 +91,7 @@ export class MessageRecorder implements WireListener {
   readonly #reader: RaftReader
   readonly #reel: Reel<Entry> | undefined
   readonly #gaps: Gap[] = []
+  readonly #rejections: { readonly rejection: Rejection; readonly entry: Entry | undefined }[] = []
   readonly #flows = new Flows<Entry>()
   readonly #summaries: Summaries
   readonly #limits: RecorderLimits
@@ -171,6 +185,16 @@ export class MessageRecorder implements WireListener {
     if (entry) entry.lost = why
   }
 
+  rejected(rejection: Rejection): void {
+    const { bytes, requestId, status } = rejection
+    const isForSize = status !== undefined && status.code === statusForSize[status.protocol]
+    if (!isForSize && bytes < largeBytes) return
+    const entry = requestId === undefined ? undefined : this.#entries.findLast(({ id }) => id === requestId)
+    // A request that a node passes on for a client gets an error in any stall.
+    if (!isForSize && status && entry && !entry.summary.raft) return
+    if (this.#rejections.push({ rejection, entry }) > rejectionsAtMost) this.#rejections.shift()
+  }
+
   filtered(link: Pick<Gap, 'from' | 'to'>, timeUs: number, isFiltered: boolean): void {
     this.blindSpots?.filtered(link, timeUs, isFiltered)
   }
@@ -239,6 +263,13 @@ export class MessageRecorder implements WireListener {
     return {
       isComplete: () => this.gaps.length === 0,
       flows,
+      rejections: () =>
+        this.#rejections.map(({ rejection, entry }) => ({
+          ...rejection,
+          timeUs: rejection.timeUs - startUs,
+          path: rejection.path && masked(cut(rejection.path, 200)),
+          ...(entry && { kind: entry.summary.raft?.kind, request: () => quote(entry) }),
+        })),
       find: (isWanted) =>
         this.#entries
           .filter(({ id, from, to, summary, receivedUs }) =>

@@ -57,6 +57,7 @@ test.each<[string, Failure, boolean]>([
     const { hurriesAfterCrash = false, wanted = false, isProven } = failure
     const listeners: ((violation: object) => void)[] = []
     const audit = {
+      keyUsed: () => undefined,
       subscribe: listeners.push.bind(listeners),
       observe() {},
       electorate() {},

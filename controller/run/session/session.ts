@@ -279,6 +279,7 @@ export class Session {
       events: this.#log.events,
       onHistory: (event) => {
         this.#options.onHistory(event)
+        if (event.type === 'invoke' && event.key !== undefined) this.#options.audit?.keyUsed(event.key)
         this.#failFast?.observe(event)
       },
       onMistake: fail,

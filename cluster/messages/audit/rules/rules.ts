@@ -91,7 +91,8 @@ export const rules: Readonly<Record<MessageRule, Rule>> = {
     lookAt:
       'where the leader builds AppendEntries. prevLogTerm must be the term at nextIndex - 1 of that follower, read ' +
       'when the request is made. A value from before a loop or a wait goes stale under write load. If an ' +
-      'entry has a higher term than its request, the node has read its log after it was deposed.',
+      'entry has a higher term than its request, the node has read its log after it was deposed. A batch must ' +
+      'end at the first entry that does not fit.',
   },
   'accepted-without-previous-entry': {
     invariant: 'log-matching',

@@ -63,6 +63,8 @@ export interface Exchange {
   request?: WireMessage | undefined
   /** The memory of that message. */
   requestBytes?: number
+  /** The size that the opener has announced for its latest message, which may be incomplete. */
+  announcedBytes?: number | undefined
 }
 
 /** One direction of a connection, as its reader sees it. */
@@ -76,6 +78,8 @@ export interface Direction {
   /** Returns the reader of a body that has its own framing. */
   readerOf(head: BodyHead): StreamReader | undefined
   emit(frame: Frame): void
+  /** Reports a call that has ended with an error. Its status is in headers, and in no frame. */
+  readonly onGrpcError?: ((exchange: Exchange, code: number) => void) | undefined
   /** Reports that the bytes read so far are whole units of the transport. */
   boundary(): void
 }

@@ -170,8 +170,10 @@ export class Socket {
   /** As in Linux, unread data turns the close into a reset. */
   close(isReset = this.#received.some((segment) => typeof segment !== 'string')): void {
     if (this.#isClosed) return
-    if (isReset) this.#sendSegment('reset')
-    else this.end()
+    if (isReset) {
+      this.tapped?.ended?.(this.#path.link.from, this.#nowUs)
+      this.#sendSegment('reset')
+    } else this.end()
     this.#isClosed = true
     this.#received.length = 0
     this.onReadable = undefined

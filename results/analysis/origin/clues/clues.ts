@@ -8,6 +8,7 @@ import { brokenBefore, nearUs, type Records } from '../../records/records.ts'
 import { type Stall, stallOf } from '../../records/stalls.ts'
 import type { Period } from '../../timeline/timeline.ts'
 import { commonError, repeatedLine } from './log-lines.ts'
+import { oversizeOf } from './oversize.ts'
 import { floodOf, standstillOf } from './standstill.ts'
 
 /** The clues before they are stored, with whole messages. */
@@ -48,11 +49,11 @@ function stalled(records: Records): Seen | undefined {
   // The terms and indexes of several shards cannot be compared.
   if (stall === undefined || records.reigns.some(({ shard }) => shard !== undefined)) return undefined
   const healthy = healthyBefore(stall, records)
-  const shown = standstillOf(traffic?.flows() ?? [], stall, healthy)
+  const shown = oversizeOf(traffic?.rejections() ?? [], stall) ?? standstillOf(traffic?.flows() ?? [], stall, healthy)
   if (shown === undefined) return undefined
   const { standstill, exchange } = shown
   const isSeen = standstill.type === 'loop' && standstill.answer !== 'none' && standstill.answer !== 'lost'
-  if (!isSeen && !traffic?.isComplete()) return undefined
+  if (!isSeen && standstill.type !== 'oversize' && !traffic?.isComplete()) return undefined
   const nodes = [...standstill.senders, ...standstill.receivers]
   const fromUs = Math.max(stall.fromUs, standstill.fromUs)
   const logged = repeatedLine(logLines?.() ?? [], { nodes, healthy, fromUs, toUs: stall.toUs })

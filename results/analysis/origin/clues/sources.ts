@@ -24,7 +24,7 @@ export function sourcesOf({ facts, seen, trail }: Explained, records: Records): 
   if (stacks === undefined) return []
   const stack = node === undefined ? undefined : stacks.ofDeath(node, timeUs)?.crash
   const crash: Source[] = node === undefined || stack === undefined ? [] : [{ type: 'crash', node, timeUs, stack }]
-  const looping = seen.standstill?.type === 'loop' ? seen.messages.flatMap(ofMessage) : []
+  const looping = ['loop', 'oversize'].includes(seen.standstill?.type ?? '') ? seen.messages.flatMap(ofMessage) : []
   const wrong = wrongResponseOf(facts, records)
   const [rule, response] = [ofRule(records), wrong ? ofResponse(wrong, trail, records) : []]
   return [crash, looping, ...(facts.some(isAtWrongNode) ? [response, rule] : [rule, response])].flat()

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { QuotedLine } from '../../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
-import type { WireMessage } from '../../../../cluster/interfaces/wire.ts'
+import type { Rejection, WireMessage } from '../../../../cluster/interfaces/wire.ts'
 import { RaftReader } from '../../../../cluster/messages/raft/reader.ts'
 import { MessageRecorder } from '../../../../cluster/messages/record/recorder.ts'
 import { clueLines } from '../../../headline/clues.ts'
@@ -299,4 +299,29 @@ test.each([
   const observed = { operations: [], events, faults: [], invariant, traffic: traffic.recorder.traffic(0) }
   const origin = originOf({ type: 'rule', timesUs: [1.2e6] }, observed)
   expect(explain({ type: 'rule', origin }).why).toContain(sentence)
+})
+
+test.each<[Partial<Rejection>, string]>([
+  [
+    { status: { protocol: 'http', code: 413 } },
+    '200 appends of 100,100 to 100,299 bytes, and n3 refused them with the status 413',
+  ],
+  [
+    { status: { protocol: 'grpc', code: 8 }, requestId: undefined, path: '/Append', bytes: 5e6 },
+    '200 `/Append` requests of 5,000,000 bytes, and n3 refused them with the gRPC status 8',
+  ],
+  [
+    { isCutShort: true, requestId: undefined },
+    '200 requests of at least 100,100 bytes, and each time the connection was closed',
+  ],
+  [{ bytes: 300 }, 'no leader lasted'],
+  [{ to: 'n2' }, 'no leader lasted'],
+  [{ timeUs: 11e6 }, 'no leader lasted'],
+])('large requests that a lagging node keeps rejecting explain its elections: %j', (rejection, expected) => {
+  const { why } = explained('n3', (t, round) => {
+    t.call('n3', 'n1', ballot(round), granted(round, false))
+    const { id: requestId } = t.send('n1', 'n3', append(100, 5, 100, round))
+    t.recorder.rejected({ from: 'n1', to: 'n3', timeUs: t.nowUs, bytes: 100_000 + round, requestId, ...rejection })
+  })
+  expect(why).toContain(expected)
 })

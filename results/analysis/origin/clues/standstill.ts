@@ -38,7 +38,7 @@ interface Scene extends Stall {
 }
 
 /** Fewer requests are no loop. */
-const repeatsAtLeast = 3
+export const repeatsAtLeast = 3
 const ofLeaders = ['snapshot', 'append', 'heartbeat']
 /** A message that is not one of Raft is a loop if it has become this much more frequent. */
 const unusualFactor = 5
