@@ -254,9 +254,10 @@ export class MessageAudit implements WireListener {
     return indexes.length === 0 ? undefined : { leader: term.leader.node, acknowledged: new Map(indexes) }
   }
 
-  /** The nodes that have come nearer to the committed entries since this time. */
+  /** The nodes that have come nearer to the committed entries since this time. Empty if a commit did not wait for them. */
   catchingUp(sinceUs: number): NodeId[] {
-    return this.#cluster.nodeIds.filter((id) => this.#cluster.node(id).catchUp.lastStepUs > sinceUs)
+    if (this.#cluster.committedUs > sinceUs) return []
+    return this.#cluster.nodeIds.filter((id) => this.#cluster.catchUpOf(id).lastStepUs > sinceUs)
   }
 
   #review(): void {

@@ -156,7 +156,7 @@ export class Node {
   slowDiskUntilUs = none
   /** When it last lost all its data. */
   wipedUs = none
-  readonly catchUp = new CatchUp()
+  catchUp: CatchUp | undefined
 
   /** When the process started that sent this message. */
   startOf({ wire }: RaftMessage): number {
@@ -183,8 +183,9 @@ export class Cluster {
   readonly hints = new Hints()
   readonly terms = new Map<number, Term>()
   readonly members = new Members((id) => this.node(id))
-  /** The highest index that any leader has surely committed. */
+  /** The highest index that any leader has surely committed, and when it last rose. */
   committed = none
+  committedUs = none
   /** The first commit index of the run. Every node may have it from the setup. */
   initialCommit = none
   firstFaultUs = Number.POSITIVE_INFINITY
@@ -212,6 +213,12 @@ export class Cluster {
     const node = new Node()
     this.#nodes.set(id, node)
     return node
+  }
+
+  catchUpOf(id: NodeId): CatchUp {
+    const node = this.node(id)
+    node.catchUp ??= new CatchUp(this)
+    return node.catchUp
   }
 
   /**

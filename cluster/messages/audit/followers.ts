@@ -186,7 +186,7 @@ export class Followers {
     const index = Math.min(previous.index + stored, match ?? reply.fields.lastIndex ?? Number.POSITIVE_INFINITY)
     if (index > (part.acknowledgements.at(-1)?.index ?? none)) {
       pushRecent(part.acknowledgements, { index, reply }, 16)
-      cluster.node(from).catchUp.acknowledged(reply, { index, committed: cluster.committed })
+      cluster.catchUpOf(from).acknowledged(reply, index)
     }
     cluster.members.replicated(reply, { commit: Math.min(index, request.fields.commit ?? none), term: leader.term })
   }
@@ -263,7 +263,7 @@ export class Followers {
     }
     const likely = request ?? inbox.appends.at(-1)
     if (likely?.fields.term === leader.term) cluster.hints.appendRefused(likely, reply)
-    cluster.node(from).catchUp.refused(reply, likely?.fields.prevIndex)
+    cluster.catchUpOf(from).refused(reply, likely?.fields.prevIndex)
     const previous = request && previousOf(request)
     if (request === undefined || previous === undefined || requests.some(({ fields }) => fields.term !== leader.term))
       return

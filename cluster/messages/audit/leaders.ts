@@ -209,6 +209,7 @@ function checkCommit(cluster: Cluster, leader: Leader, message: RaftMessage, ann
   const index = habits.exactCommits >= manyCommits && !habits.countsCommits ? announced : announced - 1
   if (cluster.committed === none) cluster.initialCommit = announced
   leader.commit = { index, message }
+  if (index > cluster.committed) cluster.committedUs = message.wire.sentUs
   cluster.committed = Math.max(cluster.committed, index)
   if (countsOwnCopy(cluster, leader, index, voters)) node.ownCommit = { index, term: leader.term, promise: message }
   if (isFree) node.knownCommit = Math.max(node.knownCommit, announced)

@@ -26,6 +26,22 @@ test.each<[string, (s: Script, step: number) => void, string[]]>([
   ['gets one chunk after another', (s, step) => chunk(s, 3 * step), ['n3']],
   ['gets a snapshot that keeps starting again', (s, step) => chunk(s, 3 * (step % 2)), []],
   ['already has all committed entries', (s, step) => append(s, 'n2', 12 + step), []],
+  [
+    'has them, and refuses appends that come too early',
+    (s, step) => {
+      append(s, 'n2', 13 + step, false)
+      append(s, 'n2', 12 + step)
+    },
+    [],
+  ],
+  [
+    'is not needed for the commits',
+    (s, step) => {
+      s.answer(s.append('n1', 'n2', { term: 1, prev: `${12 + step}/1`, entries: [1], commit: 12 + step }))
+      append(s, 'n3', step)
+    },
+    [],
+  ],
 ])('whether a follower is catching up if it %s', (_name, play, expected) => {
   const s = new Script().begin(['n2'])
   for (const step of [0, 1, 2]) play(s, step)

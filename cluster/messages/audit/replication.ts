@@ -13,14 +13,19 @@ export interface Replication {
 /** The steps of one follower toward the committed entries. Each must go further than the last, so a loop makes none. */
 export class CatchUp {
   lastStepUs = none
+  readonly #cluster: { readonly committed: number }
   #acknowledged = none
   /** Since its log last grew: the lowest position that it has refused, and the furthest chunk of a snapshot. */
   #refused = Number.POSITIVE_INFINITY
   #chunk = none
 
-  acknowledged(reply: RaftMessage, { index, committed }: { readonly index: number; readonly committed: number }): void {
+  constructor(cluster: { readonly committed: number }) {
+    this.#cluster = cluster
+  }
+
+  acknowledged(reply: RaftMessage, index: number): void {
     if (index > this.#acknowledged) {
-      if (this.#acknowledged < committed) this.lastStepUs = reply.wire.sentUs
+      this.#step(reply)
       this.#refused = Number.POSITIVE_INFINITY
       this.#chunk = none
     }
@@ -30,12 +35,18 @@ export class CatchUp {
   refused(reply: RaftMessage, index = none): void {
     if (index < 0 || index >= this.#refused) return
     this.#refused = index
-    this.lastStepUs = reply.wire.sentUs
+    // A later leader may replace entries that the follower has acknowledged.
+    this.#acknowledged = Math.min(this.#acknowledged, index)
+    this.#step(reply)
   }
 
   acceptedChunk(reply: RaftMessage, offset: number): void {
     if (offset <= this.#chunk) return
     this.#chunk = offset
-    this.lastStepUs = reply.wire.sentUs
+    this.#step(reply)
+  }
+
+  #step({ wire }: RaftMessage): void {
+    if (this.#acknowledged < this.#cluster.committed) this.lastStepUs = wire.sentUs
   }
 }

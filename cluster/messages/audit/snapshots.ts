@@ -55,7 +55,7 @@ export class Snapshots {
     this.#checkTerm(reply)
     const transfer = this.#transfers.get(reply.wire.from)
     if (transfer && reply.isYes !== false && (reply.wire.status ?? 200) < 300)
-      this.#cluster.node(reply.wire.from).catchUp.acceptedChunk(reply, offsetOf(reply.request ?? transfer.request))
+      this.#cluster.catchUpOf(reply.wire.from).acceptedChunk(reply, offsetOf(reply.request ?? transfer.request))
     if (transfer === undefined || !accepts(reply, transfer.request)) return
     const isLast = isLastChunk(transfer.request)
     if (isLast) {

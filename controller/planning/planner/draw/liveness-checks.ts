@@ -8,7 +8,7 @@ import {
 } from '../../../../cluster/base/random.ts'
 import { promisedProgress } from '../../../../cluster/interfaces/system-kind.ts'
 import type { FaultTask, LivenessCheck, Task } from '../../../../nemesis/plan/liveness-check.ts'
-import { faultsOf, type Plan, type PlannedFault } from '../../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan, type PlannedFault, tasksOf } from '../../../../nemesis/plan/plan.ts'
 import { withoutLongChecks, withTasks } from '../../inputs/fewer-faults.ts'
 import { workloadFor } from '../../inputs/parts.ts'
 import type { Seed } from '../../inputs/seed.ts'
@@ -82,7 +82,7 @@ export function withLivenessChecks(plan: Plan, ranges: Ranges, { isVaried }: See
 /** Lets each `catch-up` after faults make a follower necessary for a majority. The built-in store reports its lag itself. */
 export function withNeededFollowers(plan: Plan, ranges: Ranges): Plan {
   const { kind } = ranges.subject
-  if (!kind.isBlackBox || !promisedProgress(kind) || plan.system.nodes < 3) return plan
+  if (!kind.isBlackBox || !promisedProgress(kind) || plan.system.nodes < 3 || tasksOf(plan).length === 0) return plan
   const faults = allowedFaults(plan, ranges)
   const roles = plan.system.nodes < 5 ? (['minority', 'one', 'follower'] as const) : (['minority'] as const)
   const using = (['partition', 'pause', 'kill'] as const).find((fault) =>
@@ -122,20 +122,20 @@ function withoutCalm(plan: Plan): Plan {
 
 function withDrawnTasks(plan: Plan, { faults, random }: TaskOptions): Plan {
   const { scenarios, system } = plan
-  const tasksOf = (kinds: readonly (Kind | 'idle')[], stream: Random): Task[] =>
+  const drawTasks = (kinds: readonly (Kind | 'idle')[], stream: Random): Task[] =>
     kinds.flatMap((kind): Task | [] => {
       if (kind === 'idle') return { task: kind }
       return kind === 'restart' || system.nodes >= 3 ? (drawTask(kind, faults, stream) ?? []) : []
     })
   const after = (id: string): LivenessCheck => {
     const stream = random.fork(id)
-    const tasks = tasksOf(weighted(stream, afterFaults), stream)
+    const tasks = drawTasks(weighted(stream, afterFaults), stream)
     // Catching up shows a node that is stuck, but repairs one that has lost data. So it comes first only by chance.
     const isFirst = tasks.some((task) => 'fault' in task) && stream.chance(0.5)
     return [...(isFirst ? [catchUp] : []), ...tasks, catchUp]
   }
   const calm = random.fork('calm')
-  const opening = tasksOf([...(calm.chance(0.3) ? (['idle'] as const) : []), 'leader-away', 'followers-away'], calm)
+  const opening = drawTasks([...(calm.chance(0.3) ? (['idle'] as const) : []), 'leader-away', 'followers-away'], calm)
   const list = scenarios?.list.map((scenario) => ({ ...scenario, examination: after(scenario.id) })) ?? []
   const endsBurst = (fault: PlannedFault): boolean => scenarios === undefined && isLastOfBurst(fault, plan.faults)
   return {
