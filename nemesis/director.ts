@@ -136,7 +136,7 @@ export class Director {
       yield* healthy()
       checkLiveness?.(opening)
     }
-    for (let round = 1; scenarios.list.length > 0; round++) {
+    for (let round = 1; scenarios.list.length > 0 && (round === 1 || !scenarios.playsOnce); round++) {
       for (const scenario of scenarios.list) {
         yield { ms: settleMs }
         if (hasOddList()) yield { ms: oddListMs, until: () => !hasOddList() }

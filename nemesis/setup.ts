@@ -2,7 +2,7 @@
 import { controlsOf, type Fault } from '../cluster/interfaces/fault.ts'
 import type { Setup } from '../cluster/interfaces/runtime.ts'
 import type { WorkloadSpec } from '../cluster/interfaces/workload-spec.ts'
-import { faultsOf, nodeNames, type Plan } from './plan/plan.ts'
+import { faultsOf, nodeNames, type Plan, payloadsOf } from './plan/plan.ts'
 import { faultIn } from './registry.ts'
 
 /** `known` has the faults that the plan may name. */
@@ -17,5 +17,6 @@ export function setupOf(plan: Plan, workload: WorkloadSpec, known: Readonly<Reco
     usedControls: [...new Set([...names].flatMap((name) => controlsOf(faultIn(known, name))))],
     opTimeoutMs,
     sessions: sessionTtl === undefined ? undefined : { ttl: sessionTtl, opTimeoutMs },
+    ...(payloadsOf(plan) && { hasPayloads: true }),
   }
 }

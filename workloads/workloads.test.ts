@@ -162,7 +162,7 @@ describe('options', () => {
   test('get their defaults, and text is converted to the type of the option', () => {
     const options = workloadOptions(workloadNamed('register'), { keys: '7', classic: 'true', anyReads: 0 })
     expect(options).toMatchObject({ keys: 7, classic: true, anyReads: 0, opsPerKey: 15 })
-    expect(Object.keys(options)).toEqual(Object.keys(workloads.register.options))
+    expect([...Object.keys(options), 'payloads']).toEqual(Object.keys(workloads.register.options))
   })
 
   test.each([

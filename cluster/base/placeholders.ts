@@ -90,7 +90,7 @@ export function fillEnvironment(text: string): string {
 export function fillJson(value: unknown, context: object): unknown {
   if (typeof value === 'string') {
     const whole = wholePlaceholder.exec(value)?.[1]
-    const found = whole === undefined ? fill(value, context) : lookUp(whole, context)
+    const found = whole === undefined ? fill(value, context) : lookUp(unquoted(whole, context), context)
     return found instanceof Words ? found.list : found
   }
   if (Array.isArray(value)) return value.map((each) => fillJson(each, context))
@@ -98,6 +98,12 @@ export function fillJson(value: unknown, context: object): unknown {
   return Object.fromEntries(
     Object.entries(value).map(([name, each]) => [fillName(name, context), fillJson(each, context)]),
   )
+}
+
+/** With `isVerbatim` in the context, an argument that is a string already skips the filter `json`. */
+function unquoted(placeholder: string, context: object): string {
+  const [, name] = ('isVerbatim' in context && /^(value|from|to)\|json\b/.exec(placeholder)) || []
+  return name && typeof extract(context, name) === 'string' ? placeholder.replace('|json', '') : placeholder
 }
 
 /** Fills in the name of a field. Braces around an unknown word are part of the name. */

@@ -99,6 +99,8 @@ export interface Delivery {
   readonly isDirect?: boolean
   /** The ids from the `Response` of the request that this one repeats. */
   readonly ids?: RequestIds | undefined
+  /** Its strings stand for numbers. */
+  readonly hasPayloads?: boolean
 }
 
 /** What a client has seen besides the reply. It is for reports, and never enters the history. */

@@ -108,6 +108,8 @@ export interface Setup {
   readonly opTimeoutMs?: number | undefined
   /** Present if the clients use sessions and retry. */
   readonly sessions?: SessionSettings | undefined
+  /** The clients may write large strings. Default: false. */
+  readonly hasPayloads?: boolean
 }
 
 /** Even a fast system may miss a shorter timeout, so no check of the recovery relies on one. Campaigns draw longer ones. */
@@ -253,6 +255,8 @@ export interface World {
   readonly crashPoints?: number
   /** Whether a node may receive one write of another node in several reads. Default: false. */
   readonly splitsSegments?: boolean
+  /** With `splitsSegments`, the first 64 KiB of each write arrive in parts of at most this size. Default: 64 KiB. */
+  readonly segmentBytes?: number
   /** Whether a node may receive several writes of another node in one read. Default: false. */
   readonly mergesSegments?: boolean
   /** Half of the connections between nodes have an extra delay of up to this. Default: 0. */

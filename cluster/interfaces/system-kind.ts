@@ -4,6 +4,7 @@ import type { KnownBug, OptionSpec, Options, RunSettings, Variations } from '../
 import type { AuditSettings } from './audit-settings.ts'
 import type { Control, Fault } from './fault.ts'
 import type { MessageFormats } from './message-formats.ts'
+import type { PayloadSupport } from './payloads.ts'
 import type { RealRuntime, SimulatedRuntime } from './runtime.ts'
 import type { NodeId } from './system.ts'
 
@@ -20,6 +21,8 @@ export interface SystemKind {
   firstNumber?(options: Options): number
   readonly options: Readonly<Record<string, OptionSpec>>
   readonly operations: readonly string[]
+  /** Default: it gets payloads only on request, and its client escapes them. */
+  readonly payloads?: PayloadSupport
   /** The only workloads that it serves. Default: all that its operations allow. */
   readonly workloads?: readonly string[]
   /** The faults of its definition. */

@@ -148,6 +148,7 @@ export const etcd = defineSystem({
 
 export const etcdSystem = {
   ...thirdPartySystem(etcd),
+  payloads: { isDrawn: true },
   frequentSnapshots: {
     options: { 'snapshot-count': 10 },
     sentOnlyIf: 'it has restarted while a follower was behind',

@@ -20,7 +20,7 @@ const maxPolled = 10
  * NATS JetStream with a key-value bucket on all nodes or, for the workload `log`, a stream. Reads go to the leader of the
  * bucket. Each key of a log is a subject of the stream, and a position is a sequence number of the stream.
  */
-export const natsSystem = thirdPartySystem(
+const nats = thirdPartySystem(
   defineSystem({
     summary: 'key-value buckets and streams of NATS JetStream; versions before 2.9.21 lose updates without any fault',
     minNodes: 2, // A cluster of one node never becomes ready.
@@ -123,6 +123,8 @@ export const natsSystem = thirdPartySystem(
     packages: ['@nats-io/transport-node', '@nats-io/jetstream', '@nats-io/kv'],
   }),
 )
+
+export const natsSystem = { ...nats, payloads: { isDrawn: true } }
 
 /** NATS 2.9 refuses a configuration that names the setting. */
 function syncSetting(interval: unknown = 'default'): string {

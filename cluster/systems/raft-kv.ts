@@ -48,6 +48,7 @@ export const raftKvSystem = builtInSystem({
   sessions: { attempts: attemptsPerTimeout },
   frequentSnapshots: { options: { snapshotEvery: 20, keepEntries: 0 } },
   hasOpenSize: true,
+  payloads: { isDrawn: true },
   // Shorter time-outs, as in simulation, would only replace leaders all the time on a busy machine.
   vary: {
     nodes: [3, 3, 5],

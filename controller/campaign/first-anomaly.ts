@@ -16,7 +16,7 @@ import { DamagedRunError, StoreError, writeOutcome } from '../../results/store/s
 import { systemNamed } from '../planning/inputs/parts.ts'
 import { misreadNotes } from '../run/judge/notes.ts'
 import { inProjectTurn, WaitInterrupted } from '../run/project-turn.ts'
-import { testOnProcesses } from '../run/responses/own-cluster.ts'
+import { onProcesses, testResponses } from '../run/responses/own-cluster.ts'
 import { type Finding, firstMisread } from '../run/responses/verdicts.ts'
 import { Interrupted, testResponsesIsolated } from '../run/simulate/isolated.ts'
 
@@ -78,7 +78,9 @@ export class ResponseTests {
     const flags = systemNamed(plan.system.name).runtimes.sim?.isolation?.flags ?? []
     try {
       return await inProjectTurn<readonly Finding[]>(plan, { signal: this.#signal }, () =>
-        mode === 'real' ? testOnProcesses(plan, this.#signal) : testResponsesIsolated({ plan, flags }, this.#signal),
+        mode === 'real'
+          ? onProcesses(plan, testResponses, { signal: this.#signal })
+          : testResponsesIsolated({ plan, flags }, this.#signal),
       )
     } catch (error) {
       // A test that cannot run must not cost the finding.

@@ -125,6 +125,7 @@ export class CampaignResults implements Results {
   readonly #setupWarnings = new Set<string>()
   /** An option may connect a function in some runs only, so this has those that all valid runs lacked. */
   #untestedInHost: CampaignRun['untestedInHost']
+  #acceptedPayloads: CampaignRun['acceptedPayloads']
 
   constructor(options: ResultsOptions) {
     this.#options = options
@@ -206,6 +207,8 @@ export class CampaignResults implements Results {
     const { untestedInHost = [] } = run
     if (run.outcome === 'valid')
       this.#untestedInHost = untestedInHost.filter((name) => this.#untestedInHost?.includes(name) ?? true)
+    const probes = [this.#acceptedPayloads ?? [], run.acceptedPayloads ?? []].flat()
+    this.#acceptedPayloads = probes.sort((a, b) => b.kinds.length - a.kinds.length || b.bytes - a.bytes)[0]
     for (const warning of setupWarnings) this.#setupWarnings.add(warning)
     const { id, mode, outcome, seconds, seedNumber = 0 } = run
     const tries = (this.#tries.get(id) ?? 0) + 1
@@ -384,6 +387,7 @@ export class CampaignResults implements Results {
       ...(tooFewResults !== '' && { tooFewResults }),
       ...(this.mistake === undefined ? {} : { mistake: this.mistake }),
       ...(setupWarnings.length > 0 && { setupWarnings }),
+      ...(this.#acceptedPayloads && { acceptedPayloads: this.#acceptedPayloads }),
       ...(this.#untestedInHost?.length ? { untestedInHost: this.#untestedInHost } : {}),
       findings: findings.map((finding) => rowOf(finding, root)),
       ...(stillOpen.length > 0 && { stillOpen }),

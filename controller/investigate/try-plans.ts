@@ -56,6 +56,8 @@ export interface TryOptions extends Pick<RunsOptions, 'isParallel'> {
   readonly skipsLongPlans?: boolean
   /** The time that a real run takes beyond its main phase, until a run has shown it. Default: 5 s. */
   readonly overheadMs?: number
+  /** See `PlannedRun`. */
+  readonly repeatsProbe?: boolean
   /** Shortens the waits of real runs. Default: they wait for the whole bound. */
   readonly hurry?: Hurry | undefined
   /** Called after each run, while its files still exist. */
@@ -101,7 +103,15 @@ export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: T
       while (options.skipsLongPlans && plan !== undefined && !fits(plan)) plan = left.next().value
       if (plan === undefined || !fits(plan)) return undefined
       const id = String(++given)
-      return { id, mode, group: whileShrinking, plan, isTry: true, ...(hurry && { ending: { boundMs: hurry.ms } }) }
+      return {
+        id,
+        mode,
+        group: whileShrinking,
+        plan,
+        isTry: true,
+        ...(options.repeatsProbe && { repeatsProbe: true }),
+        ...(hurry && { ending: { boundMs: hurry.ms } }),
+      }
     },
     onFinished(ended) {
       const finished = hurry ? withoutHasteFailures(ended, hurry) : ended

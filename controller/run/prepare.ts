@@ -17,6 +17,7 @@ import { createDirectory, type DirectoryOptions, type RunDirectory } from './dir
 import { describeEnvironment } from './environment.ts'
 import type { HistorySize } from './history-limits.ts'
 import { Nodes } from './nodes.ts'
+import { withProbedPayloads } from './payloads/probe.ts'
 import { type Display, showRun } from './phases.ts'
 import { revisionOf } from './revision.ts'
 import type { Ending } from './session/end-policy.ts'
@@ -86,7 +87,8 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     ...(kind.protocol && { protocol: kind.protocol }),
     ...(runtime.network && { network: runtime.network(setup.usedControls ?? [], recordsMessages) }),
   }
-  const stored = createDirectory(plan, environment, options)
+  const probed = await withProbedPayloads(plan, { mode: 'real', parts, signal: options.signal })
+  const stored = createDirectory(probed, environment, options)
   stored.reserveOutcome()
   const unlock = lockDirectory(stored.dir)
   try {
@@ -98,7 +100,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     traffic.follow(system)
     const display = options.isShown ? showRun(plan, kind) : undefined
     const nodes = new Nodes(system, stored)
-    return { plan, parts, environment, stored, clock, nodes, traffic, audit, display, unlock }
+    return { plan: probed, parts, environment, stored, clock, nodes, traffic, audit, display, unlock }
   } catch (error) {
     unlock?.()
     throw error

@@ -14,6 +14,7 @@ import { type Report, storeRun } from './store-run.ts'
 /** What the caller of a run needs. All else is in the run's directory. */
 export interface EndedRun extends Report, Pick<SessionResult, 'evidence' | 'shortened'> {
   readonly dir: string
+  readonly acceptedPayloads: Plan['acceptedPayloads']
   readonly systemVersion: string | undefined
   readonly codeFingerprint: string | undefined
   readonly spent: TimeSpent
@@ -52,6 +53,7 @@ async function runNow(plan: Plan, options: RunOptions): Promise<EndedRun> {
     return {
       ...storeRun(run, recording, outcome),
       dir: run.stored.dir,
+      acceptedPayloads: run.plan.acceptedPayloads,
       systemVersion: run.environment.systemVersion,
       codeFingerprint: fingerprintOfRun(run.environment.codeFingerprint, codeAtEnd),
       spent: timeSpent(recording, { beganMs, recordedMs }),

@@ -13,6 +13,7 @@ import {
 } from '../../cluster/base/schema.ts'
 import { directions, places } from '../../cluster/interfaces/fault-target.ts'
 import { holdExtents } from '../../cluster/interfaces/hold.ts'
+import { payloadKinds } from '../../cluster/interfaces/payloads.ts'
 import { type Plan, planVersion, type TriggerEvent } from './plan.ts'
 import { labelsOf, type PlannedScenario, type Step } from './scenario.ts'
 
@@ -134,6 +135,13 @@ const plan = object({
   }),
   label: v.optional(v.string()),
   workload: object({ name: v.string(), options, isOwn: v.optional(v.boolean()) }),
+  acceptedPayloads: v.optional(
+    object({
+      kinds: v.array(oneOf(payloadKinds)),
+      bytes: v.pipe(v.number(), v.minValue(0), v.maxValue(10e6)),
+      refused: v.record(oneOf(payloadKinds), v.string()),
+    }),
+  ),
   clients: wholeAbove0,
   durationMs: v.pipe(above0, withinWeek),
   opTimeoutMs: v.pipe(above0, withinWeek),
@@ -152,12 +160,14 @@ const plan = object({
     object({
       failoverMs: v.pipe(above0, within32Bits),
       calmMs: v.optional(amount),
+      playsOnce: v.optional(v.literal(true)),
       healthyWrites: v.optional(wholeAbove0),
       list: v.array(
         object({
           id: v.string(),
           name: v.string(),
           steps: v.array(step),
+          keepsCheck: v.optional(v.literal(true)),
           isCutShort: v.optional(v.literal(true)),
           examination: livenessCheck,
         }),
@@ -185,6 +195,7 @@ const plan = object({
       branches: v.optional(v.array(object({ atMs: v.pipe(v.number(), v.minValue(0)), seed: v.string() }))),
       encodesMessages: v.optional(v.boolean()),
       splitsSegments: v.optional(v.boolean()),
+      segmentBytes: v.optional(wholeAbove0),
       mergesSegments: v.optional(v.boolean()),
       connectionDelayUs: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(60e6))),
       crashPoints: v.optional(v.pipe(v.number(probability), v.minValue(0, probability), v.maxValue(1, probability))),

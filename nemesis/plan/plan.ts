@@ -6,8 +6,10 @@
 import type { Options } from '../../cluster/base/settings.ts'
 import type { ResolvedTarget, Target } from '../../cluster/interfaces/fault-target.ts'
 import type { Refusal } from '../../cluster/interfaces/operation.ts'
+import type { AcceptedPayloads } from '../../cluster/interfaces/payloads.ts'
 import type { World } from '../../cluster/interfaces/runtime.ts'
 import type { NodeId } from '../../cluster/interfaces/system.ts'
+import { askedKinds } from '../../workloads/payloads/payload.ts'
 import type { LivenessCheck, Task } from './liveness-check.ts'
 import type { Scenarios } from './scenario.ts'
 
@@ -68,6 +70,8 @@ export interface Plan {
     /** It is code of the user, even if a built-in workload has the same name. Default: false. */
     readonly isOwn?: boolean
   }
+  /** What the store has taken of the workload's payloads. A run that needs it and lacks it begins with the probe. */
+  readonly acceptedPayloads?: AcceptedPayloads
   readonly clients: number
   /** Length of the main phase. */
   readonly durationMs: number
@@ -175,6 +179,17 @@ export function openingOf({
 }: Plan): { livenessCheck: LivenessCheck; atMs: number } | undefined {
   const timesMs = faults.flatMap(({ begin }) => ('atMs' in begin ? begin.atMs : begin.notBeforeMs))
   return livenessCheck && { livenessCheck, atMs: Math.min(1000, durationMs / 2, ...timesMs) }
+}
+
+/** The payloads that the clients write. `undefined` if they write numbers. */
+export function payloadsOf({ acceptedPayloads, workload }: Plan): Omit<AcceptedPayloads, 'refused'> | undefined {
+  const kinds = askedKinds(workload).filter((kind) => acceptedPayloads?.kinds.includes(kind))
+  return acceptedPayloads && kinds.includes('letters') ? { kinds, bytes: acceptedPayloads.bytes } : undefined
+}
+
+/** Sets the workload's option `payloads`. */
+export function withPayloads(plan: Plan, payloads: string): Plan {
+  return { ...plan, workload: { ...plan.workload, options: { ...plan.workload.options, payloads } } }
 }
 
 export function nodeNames(system: Pick<Plan['system'], 'names' | 'nodes' | 'firstNumber'>): readonly NodeId[] {

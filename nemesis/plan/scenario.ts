@@ -16,6 +16,8 @@ export interface PlannedScenario {
   readonly isCutShort?: true
   /** Follows each play. Default: none. */
   readonly examination?: LivenessCheck
+  /** That liveness check is a part of the scenario, and stays in a run without long checks. Default: false. */
+  readonly keepsCheck?: true
 }
 
 /** The name that a step `choose` has given to some nodes, such as `old`. */
@@ -138,6 +140,8 @@ export interface Scenarios {
   readonly healthyWrites?: number
   /** They run one after the other, and start over until the main phase ends. */
   readonly list: readonly PlannedScenario[]
+  /** They do not start over. Default: false. */
+  readonly playsOnce?: true
 }
 
 /** The chosen nodes that a step refers to. */

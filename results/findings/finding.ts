@@ -1,5 +1,6 @@
 /** A finding and the runs of a campaign, as they are stored. */
 
+import type { AcceptedPayloads } from '../../cluster/interfaces/payloads.ts'
 import type { HostFunction } from '../../cluster/interfaces/system.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { RunCoveragePoints } from '../analysis/coverage/of-run.ts'
@@ -243,6 +244,8 @@ export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemNa
   readonly setupWarnings?: readonly string[]
   /** As in its outcome. */
   readonly untestedInHost?: readonly HostFunction[]
+  /** See `Plan`. */
+  readonly acceptedPayloads?: AcceptedPayloads
   /** The hints of a valid run, and the patterns of the errors that it logged before any fault. Listed like `situations`. */
   readonly hints?: readonly RunHint[]
   readonly usualLogErrors?: readonly string[]

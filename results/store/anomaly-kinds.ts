@@ -13,7 +13,7 @@ type OfTransactions =
   | 'write skew'
 type OfLogsAndSets = 'lost write' | 'skipped entry' | 'lost element'
 
-export type KnownKind = AnomalyKind | OfTransactions | OfLogsAndSets | 'replicas that differ'
+export type KnownKind = AnomalyKind | OfTransactions | OfLogsAndSets | 'replicas that differ' | 'damaged value'
 
 export function isKind(kind: string | undefined, ...known: readonly KnownKind[]): boolean {
   return known.some((each) => each === kind)

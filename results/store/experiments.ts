@@ -1,10 +1,13 @@
 /** The experiments that show what a failure needs. `results/text/run/experiments.ts` writes the sentences. */
+import type { PayloadKind } from '../../cluster/interfaces/payloads.ts'
 
 /** How an experiment differs from the reproducer. Faults are named as in plans, such as `power`. */
 export type Variation =
   | { readonly type: 'no-faults' }
   | { readonly type: 'without'; readonly fault: string }
   | { readonly type: 'instead'; readonly fault: string; readonly replacement: string }
+  /** Without `letters`, the clients write numbers. */
+  | { readonly type: 'without-payloads'; readonly kind: PayloadKind }
 
 export type Experiment = Variation & {
   /** The tries that showed the failure, of those that showed it or passed. */

@@ -39,6 +39,10 @@ export const register = defineWorkload({
     cas: weightOf('compare-and-sets, which expect the value their client last saw', 20),
     deletes: weightOf('deletes', 5),
     classic: { summary: 'write only 0 to 4, and compare with random values; harder to check', default: false },
+    payloads: {
+      summary: 'write strings for the numbers: all, none, or some of letters+unicode+quotes+newlines+empty+large',
+      default: 'auto',
+    },
   },
   generator(options, random) {
     const seen = new SeenValues()

@@ -30,11 +30,14 @@ export interface Cued {
 
 export interface CuedClientsOptions {
   readonly system: System
+  /** Default: that of the system. */
+  readonly connect?: System['connect'] | undefined
   readonly history: History
   readonly workload: Workload
   readonly options: WorkloadOptions
   /** Ops beyond this number of open ones are not sent. */
   readonly mostOpen: number
+  readonly writesPerKey?: number
   silence(): () => void
 }
 
@@ -47,7 +50,7 @@ export interface KeyRequests {
 const defaultTimeoutMs = 5000
 const rememberedKeys = 8
 /** Many indeterminate writes on one key would be slow to check. */
-const writesPerKey = 8
+const usualWritesPerKey = 8
 /** The probes of the recovery use the values below this one. */
 const firstValue = 100_000
 
@@ -93,6 +96,7 @@ export class CuedClients implements Cues {
   }
 
   write(node: NodeId, { count = 1, timeoutMs = defaultTimeoutMs } = {}): Cued {
+    const { writesPerKey = usualWritesPerKey } = this.#options
     const writes = Array.from({ length: Math.min(count, this.#options.mostOpen) }, () => this.#writes++).flatMap(
       (number) => this.#requests?.write(`cue${Math.floor(number / writesPerKey)}`, number) ?? [],
     )
@@ -150,7 +154,7 @@ export class CuedClients implements Cues {
   #send(node: NodeId, request: Request, timeoutMs: number, done: (isOk: boolean) => void): void {
     const { history, system } = this.#options
     const client = this.#idleClients.pop() ?? history.addClient()
-    const connection = this.#idleConnections.get(node) ?? system.connect(node)
+    const connection = this.#idleConnections.get(node) ?? this.#options.connect?.(node) ?? system.connect(node)
     this.#idleConnections.delete(node)
     const timeOut = (): void => ended({ type: 'info', error: 'time-out', contact: 'timed-out' })
     let hasEnded = false

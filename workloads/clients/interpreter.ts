@@ -16,6 +16,8 @@ import type { RepeatedWrites } from './repeated-writes.ts'
 
 export interface InterpretOptions {
   readonly system: System
+  /** Default: that of the system. */
+  readonly connect?: System['connect'] | undefined
   readonly clock: Clock
   /** Draws how long clients wait after failures. The generator has its own random stream for ops. */
   readonly random: Random
@@ -158,7 +160,7 @@ class Interpreter implements Interpretation {
     const wanted = client.view.nodeFor(op.destination, leaders)
     const node = prefersLeader ? client.view.preferred(wanted) : wanted
     const { request } = op
-    const connection = client.connections.get(node) ?? system.connect(node)
+    const connection = client.connections.get(node) ?? this.#options.connect?.(node) ?? system.connect(node)
     client.connections.set(node, connection)
     for (const other of client.connections.values()) if (other !== connection) other.closeStream?.(request.f)
     client.state = 'open'

@@ -20,6 +20,8 @@ import type { OperationSpecs } from '../../cluster/interfaces/workload-spec.ts'
 
 export interface RepeatedWritesOptions {
   readonly system: System
+  /** Default: that of the system. */
+  readonly connect?: System['connect'] | undefined
   readonly clock: Clock
   readonly random: Random
   readonly operations: OperationSpecs
@@ -105,7 +107,7 @@ export class RepeatedWrites {
   }
 
   #send(node: NodeId, { ids, request }: Attempt, done: Parameters<Connection['call']>[2]): void {
-    const connection = this.#options.system.connect(node)
+    const connection = this.#options.connect?.(node) ?? this.#options.system.connect(node)
     const close = (): void => connection.close()
     this.#cancels.add(close)
     const ended: typeof done = (reply, response) => {

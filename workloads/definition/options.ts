@@ -4,6 +4,7 @@ import { seededRandom } from '../../cluster/base/random.ts'
 import { readOptions } from '../../cluster/base/settings.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
 import type { WorkloadOptions } from '../../cluster/interfaces/workload-spec.ts'
+import { askedKinds } from '../payloads/payload.ts'
 import { guaranteeOf } from './guarantee.ts'
 import type { Workload } from './workload.ts'
 
@@ -68,7 +69,10 @@ export function workloadOptions(workload: Workload, given: Given = {}): Workload
       { cause },
     )
   }
-  return options
+  askedKinds({ options }) // Throws for an unknown kind.
+  // The plans of released seeds lack this option.
+  const { payloads, ...released } = options
+  return payloads === 'auto' ? released : options
 }
 
 function missingFrom({ operations }: Workload, known: readonly string[]): { f: string; weight: string | undefined }[] {

@@ -42,9 +42,13 @@ export function operationsOf(
   else if (read?.version !== undefined)
     throw new DefinitionError('operations.read has version; expected an operation cas that sends {version}')
   const plain = Object.keys(operations).filter((name) => Object.keys(operations[name] ?? {}).length === 0)
-  return operationsFor([...sends.keys()], (client: Client, request) =>
-    plain.includes(request.f) ? client.program.call(request) : sends.get(request.f)?.(client, argumentsOf(request)),
-  )
+  // `json` and `unjson` together carry numbers through a store of strings. Quoted, no payload would be empty or have a line break.
+  const storesStrings = read?.value?.endsWith('|unjson') === true
+  return operationsFor([...sends.keys()], (client: Client, request) => {
+    if (plain.includes(request.f)) return client.program.call(request)
+    const isVerbatim = storesStrings && presentOperation()?.delivery.hasPayloads
+    return sends.get(request.f)?.(client, { ...argumentsOf(request), ...(isVerbatim && { isVerbatim }) })
+  })
 }
 
 /** `field` is the path to `fields` in the definition. `resultOf` converts the value of a success, which may contain bigints. */

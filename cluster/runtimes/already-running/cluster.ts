@@ -5,6 +5,7 @@ import { definitionWarnings } from '../../definitions/check-definition.ts'
 import { writtenOf } from '../../definitions/clients/advice.ts'
 import { operationNames } from '../../definitions/clients/signatures.ts'
 import { commandFor } from '../../definitions/command-words.ts'
+import { payloadSupportOf } from '../../definitions/yaml/payload-support.ts'
 import type { ClusterSettings, RealRuntime, Reasons } from '../../interfaces/runtime.ts'
 import { leaderReports, type SystemKind } from '../../interfaces/system-kind.ts'
 import { shown } from '../../machine/processes/run-command.ts'
@@ -26,6 +27,7 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
     options,
     definitionWarnings: () => definitionWarnings(definition),
     written: writtenOf(definition),
+    payloads: { ...payloadSupportOf(writtenOf(definition)), isDrawn: false },
     isBlackBox: true,
     ...(definition.promises && { promises: definition.promises }),
     ...(definition.protocol && { protocol: definition.protocol }),

@@ -12,6 +12,7 @@ import { planOf } from '../../planning/planner/planner.ts'
 import { testResponsesIsolated } from '../../run/simulate/isolated.ts'
 import { trialOf, withRemedy } from '../../run/simulate/trial.ts'
 import type { Checklist } from './checklist.ts'
+import { tryPayloads } from './payloads.ts'
 
 /** Real runs do not need the simulation, so this step never fails the check. */
 export async function trySimulation(checklist: Checklist, plan: Plan): Promise<void> {
@@ -64,6 +65,7 @@ async function checkPlan(checklist: Checklist, plan: Plan): Promise<void> {
   // Only a definition can misread a response.
   if (isolation === undefined || !('definition' in kind)) return
   checklist.addFindings(await testResponsesIsolated({ plan, flags: isolation.flags }))
+  if (checklist.exitCode === 0) await tryPayloads(checklist, plan, 'sim')
 }
 
 function simulateCommand({ system }: Pick<Plan, 'system'>): string {

@@ -38,6 +38,7 @@ import { grpcAdvice } from './grpc.ts'
 import { awaitVoters, tryMembers } from './members.ts'
 import { judgeMessages } from './messages.ts'
 import { type NodeJudge, repeatedErrors } from './nodes.ts'
+import { tryPayloads } from './payloads.ts'
 import { adviseSimulation, trySimulation } from './simulation.ts'
 import { seconds, Testbed } from './testbed.ts'
 
@@ -95,6 +96,10 @@ export async function runSteps(check: Check): Promise<void> {
   if (kind.runtimes.sim?.isolation && !isOver) await trySimulation(checklist, plan)
   testbed.reportNodes()
   for (const note of check.judge.notes()) checklist.note(note)
+  if (checklist.exitCode === 0 && check.runtime.startsNodes) {
+    await new Promise<void>((done) => system.stop(done))
+    await tryPayloads(checklist, plan, 'real')
+  }
   const pace = recommend(checklist, fittingPace(failover, restartMs, subjectOf(given).preset), kind)
   if (checklist.exitCode === 0) console.log(`\nRun a test: ${repeatCommand({ ...given, ...pace })}`)
   else console.log('\nFix what has failed, and check again.')

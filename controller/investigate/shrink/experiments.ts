@@ -1,7 +1,7 @@
-/** The last phase of a search: shows what a failure needs, by trying its reproducer with milder or fewer faults. */
+/** The last phase of a search: shows what a failure needs, by trying its reproducer with fewer payloads, and milder or fewer faults. */
 
 import { basename } from 'node:path'
-import { faultsOf } from '../../../nemesis/plan/plan.ts'
+import { faultsOf, payloadsOf, withPayloads } from '../../../nemesis/plan/plan.ts'
 import { traitsOf } from '../../../nemesis/registry.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
 import { hasName } from '../../../results/findings/relation.ts'
@@ -28,14 +28,24 @@ export interface Experiments {
 /** `rate` is that of the loop. Experiments for which no time is left are omitted. */
 export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts): Promise<Experiments> {
   if (rate.hits === 0) return { experiments: [] }
-  if (faultsOf(loop.plan).length === 0) return { experiments: [{ type: 'no-faults', ...rate }] }
+  const hasFaults = faultsOf(loop.plan).length > 0
+  const hasLostPayloads = loop.plan.acceptedPayloads?.kinds.length && !payloadsOf(loop.plan)
+  const known: Variation[] = [
+    ...(hasFaults ? [] : [{ type: 'no-faults' } as const]),
+    ...(hasLostPayloads ? [{ type: 'without-payloads', kind: 'letters' } as const] : []),
+  ]
   const needsMore = ({ hits, passes, tries }: Tally): boolean =>
     tries < mostTries && hits === 0 && passes === tries && !isBeyondChance(passes, rate)
-  const all = variationsOf(loop, attempts.mode).map(({ variation, varied }) => ({
-    variation,
-    loop: varied,
-    tally: untried,
-  }))
+  const all = [...payloadVariationsOf(loop), ...(hasFaults ? variationsOf(loop, attempts.mode) : [])].map(
+    ({ variation, varied }) => ({
+      variation,
+      loop: varied,
+      tally: untried,
+    }),
+  )
+  // Of the kinds of payloads, only the needed ones are reported. One failure without a kind, or with numbers, rules it out.
+  const isRuledOut = (variation: Variation, hits: number): boolean =>
+    variation.type === 'without-payloads' && variation.kind !== 'letters' && hits + (all[0]?.tally.hits ?? 0) > 0
   if (attempts.mode === 'sim') {
     const showsNeed = ({ tally, variation }: (typeof all)[number]): boolean =>
       variation.type === 'without' && tally.hits === 0 && isBeyondChance(tally.passes, rate)
@@ -46,6 +56,7 @@ export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts):
         each,
         ({ hits, passes, tries }, running) =>
           hits >= enoughHits ||
+          isRuledOut(each.variation, hits) ||
           tries + running >= mostTries ||
           (hits === 0 && chanceOfPasses(passes, rate) < enoughChance),
       )
@@ -54,12 +65,13 @@ export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts):
     const left = [...all]
     await attempts.sideBySide(loop, () => {
       const next = left.shift()
-      return next && attempts.addUntil(next, (tally) => !needsMore(tally))
+      return next && attempts.addUntil(next, (tally) => !needsMore(tally) || isRuledOut(next.variation, tally.hits))
     })
   }
   const kept = new Map<string, FinishedRun>()
   // A vacuous try, or one with another failure, says nothing about this one.
   const experiments = all.flatMap(({ variation, tally: { best, hits, passes } }): Experiment[] => {
+    if (isRuledOut(variation, hits)) return []
     const counted = { ...variation, hits, tries: hits + passes }
     if (hits === 0) return passes === 0 ? [] : [{ ...counted, ...(isBeyondChance(passes, rate) && { isNeeded: true }) }]
     // A failure with another name may be another bug, so it neither shows nor refutes that the fault is needed.
@@ -68,7 +80,16 @@ export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts):
     kept.set(keptIn, best)
     return [{ ...counted, keptIn }]
   })
-  return { experiments, kept }
+  return { experiments: [...known.map((variation) => ({ ...variation, ...rate })), ...experiments], kept }
+}
+
+/** One for each kind of payload. The first has numbers. */
+function payloadVariationsOf(loop: Loop): ReturnType<typeof variationsOf> {
+  const { kinds = [] } = payloadsOf(loop.plan) ?? {}
+  return kinds.map((kind) => {
+    const others = kind === 'letters' ? 'none' : kinds.filter((each) => each !== kind).join('+')
+    return { variation: { type: 'without-payloads', kind }, varied: changed(loop, withPayloads(loop.plan, others)) }
+  })
 }
 
 /** One for each kind of fault. Those with a milder fault say most, so they come first. */

@@ -2,12 +2,14 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import { payloadKinds } from '../../../cluster/interfaces/payloads.ts'
+import { faultsOf, type Plan, payloadsOf, withPayloads } from '../../../nemesis/plan/plan.ts'
 import { planProblem } from '../../../nemesis/plan/plan-schema.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
 import { illegalRun } from '../../../results/store/examples.fixture.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
+import { experimentSentences } from '../../../results/text/run/experiments.ts'
 import { simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { type FinishedRun, simulate } from '../../run/parallel/finished-run.ts'
@@ -300,6 +302,22 @@ test.each<[string, (plan: Plan) => OutcomeName, object[]]>([
   ['a partition, if the tries without one are vacuous', (tried) => (has(tried, 'partition') ? 'stuck' : 'vacuous'), []],
 ])('the experiments of a failure that needs %s', async (_what, outcomeOf, expected) => {
   expect((await shrink({ plan }, stuck, { forMs, trials: trialsWith(outcomeOf) })).experiments).toEqual(expected)
+})
+
+test.each<[string, (plan: Plan) => boolean, string[]]>([
+  ['none', () => true, ['fails with numbers instead of payloads: 10 of 10 tries']],
+  [
+    'one kind',
+    (tried) => payloadsOf(tried)?.kinds.includes('newlines') === true,
+    [
+      'needs strings as values; passed 6 of 6 tries with numbers',
+      'needs values with line breaks; passed 6 of 6 tries without them',
+    ],
+  ],
+])('says which payloads a failure needs: %s', async (_what, isStuck, sentences) => {
+  const probed = { ...withPayloads(plan, 'all'), acceptedPayloads: { kinds: payloadKinds, bytes: 1000, refused: {} } }
+  const { experiments } = await shrink({ plan: probed }, stuck, { forMs, trials: stuckIf(isStuck) })
+  expect(experimentSentences(experiments).slice(1)).toEqual(sentences)
 })
 
 test.each([

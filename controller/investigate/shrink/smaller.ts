@@ -1,6 +1,6 @@
 /** The ways to make a loop smaller. */
 import type { LivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
-import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan, payloadsOf, withPayloads } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario, Step } from '../../../nemesis/plan/scenario.ts'
 import { withoutSteps, withTasks } from '../../planning/inputs/fewer-faults.ts'
 import { defaults } from '../../planning/inputs/options.ts'
@@ -33,8 +33,9 @@ export function withoutFiller(loop: Loop): Loop[] {
   return [withScenarios(brief, list), brief]
 }
 
-/** The faults come first, as they matter most to a reader, and real processes rarely leave time for all passes. */
+/** Payloads and faults come first, as they matter most to a reader, and real processes rarely leave time for all passes. */
 export const mainPasses: readonly Pass[] = [
+  (loop) => (payloadsOf(loop.plan) ? [changed(loop, withPayloads(loop.plan, 'none'))] : []),
   (loop) => fewer(loop.plan.scenarios?.list ?? []).map((list) => withScenarios(loop, list)),
   (loop) => fewer(loop.plan.faults).map((faults) => changed(loop, { faults })),
   fewerTasks,
@@ -207,7 +208,7 @@ function shorterFaults(loop: Loop): Loop[] {
 function usualOptions(loop: Loop): Loop[] {
   const { system, workload } = loop.plan
   const parts = partsOf(loop.plan)
-  const { keys: _keys, rate: _rate, ...others } = parts.workload.options
+  const { keys: _keys, payloads: _payloads, rate: _rate, ...others } = parts.workload.options
   const isDrawn = (name: string): boolean => !parts.system.isBlackBox || name in (parts.system.vary?.options ?? {})
   const drawn = Object.fromEntries(Object.entries(parts.system.options).filter(([name]) => isDrawn(name)))
   return [

@@ -266,6 +266,7 @@ export class Experiments {
     const isUrgent = (finished: FinishedRun): boolean =>
       runs.code === 'current' && runs.reason !== 'rate' && judged(own, finished).result === 'failed'
     const { interrupted, tries } = await tryPlans(this.#plans(plans), this.#trials(isFirstOfKind), {
+      repeatsProbe: runs.code === 'current',
       forMs,
       isParallel,
       // The plans of the other runs come first, and a fix must pass them.

@@ -141,6 +141,7 @@ function cutsOff(reproducer: Reproducer, finished: FinishedRun, isPricedIn: bool
 /** Says what a try lacks that the failed run had. */
 function whyUntested(reproducer: Reproducer, finished: FinishedRun): string | undefined {
   if (remainingGrowth(reproducer, finished)) return 'The memory of a node kept growing'
+  if (finished.refusedPayloads) return `The store no longer takes ${finished.refusedPayloads}`
   const { faults, keptFingerprint, operations = fewOks * 2, rule, weakenedRules } = reproducer
   const { outcome, effects = [], branchFingerprint } = finished
   if (keptFingerprint !== undefined && branchFingerprint !== keptFingerprint) return 'The run changed before its branch'

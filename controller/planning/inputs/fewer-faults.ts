@@ -32,8 +32,11 @@ export const longChecks = 'long-checks'
  */
 export function withoutLongChecks({ examination: opening = [], sweep: _sweep, ...plan }: Plan): Plan {
   const failover = opening.filter(({ task }) => task === 'leader-away')
+  const kept = plan.scenarios?.list.filter(({ keepsCheck }) => keepsCheck).map(({ examination }) => examination)
   return {
-    ...withTasks(plan, (tasks) => tasks.filter(({ task }) => task === 'catch-up').slice(-1)),
+    ...withTasks(plan, (tasks) =>
+      kept?.includes(tasks) ? tasks : tasks.filter(({ task }) => task === 'catch-up').slice(-1),
+    ),
     ...(failover.length > 0 && { examination: failover }),
   }
 }

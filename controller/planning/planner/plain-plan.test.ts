@@ -77,7 +77,7 @@ test('everything that is not given has its default', () => {
     seed: 'v2-plain-1',
     hasDrawnFaults: true,
     system: { name: 'raft-kv', nodes: 5, options: defaultsOf(systems['raft-kv'].options) },
-    workload: { name: 'register', options: defaultsOf(workloads.register.options) },
+    workload: { name: 'register', options: { ...defaultsOf(workloads.register.options), payloads: undefined } },
     clients: 10,
     durationMs: 30_000,
     opTimeoutMs: 1_000,

@@ -37,3 +37,16 @@ test('the first simulated run has three nodes, unless another size is given', ()
   const sizes = [{ system }, { system, nodes: 5 }].map((common) => firstTen('sim', 'v6-1', common)[0]?.system.nodes)
   expect(sizes).toEqual([3, 5])
 })
+
+test.for([
+  ['sim', system, [2]],
+  ['sim', 'raft-kv', [2]],
+  ['sim', 'docs/example/host/my-raft.yaml', [2]],
+  ['real', system, [4]],
+  ['real', 'calibration/systems/store.ts', []],
+] as const)('one of the first five runs has payloads, unless the client is code: %s %s', ([mode, system, places]) => {
+  const plans = firstTen(mode, 'v6-1', { system })
+  expect(plans.flatMap(({ workload }, at) => (workload.options.payloads ? at : []))).toEqual(places)
+  for (const at of places)
+    expect(plans[at]?.scenarios?.list.map(({ examination }) => examination?.[0]?.task)).toEqual(['lead', 'lead'])
+})

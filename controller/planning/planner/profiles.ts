@@ -4,6 +4,8 @@
  */
 
 import { hold } from '../../../nemesis/faults/hold-fault.ts'
+import { workloadFor } from '../inputs/parts.ts'
+import { simulatesPrograms } from '../inputs/subject.ts'
 import { changesMembers, supportAtLargest } from './ranges/needs.ts'
 import type { Ranges } from './ranges/ranges.ts'
 
@@ -155,6 +157,21 @@ const rareEvents = drill(3, [
   'figure-8',
 ])
 
+/** Writes strings of mixed sizes and contents in place of numbers. */
+const payloads: Row = {
+  scenarios: ['short-backlog', 'long-backlog'],
+  isDrill: true,
+  healthyWrites: fewWrites,
+  applies: (ranges) => {
+    const { bug, inline, kind } = ranges.subject
+    const hasRegister =
+      ranges.workloads.includes('register') && workloadFor(kind, 'register', inline).source === undefined
+    const isWanted = kind.payloads?.isDrawn === true || isSet(ranges, 'payloads')
+    return isWanted && hasRegister && kind.operations.includes('write') && bug === undefined
+  },
+  narrow: rangesOfPayloads,
+}
+
 /** The tables up to version 5 are released, so a change of a row or of their order changes the plans of printed seeds. */
 export const profilesOfV3: Readonly<Record<string, Profile>> = {
   mixed: { weight: 4, ...mixed },
@@ -206,6 +223,7 @@ export const profilesOfV6: Readonly<Record<string, Profile>> = {
   evenCluster: { weight: 0, lastDigit: 4, ...evenCluster },
   rulesOfFive: { weight: 0, lastDigit: 6, ...rulesOfFive },
   rareEvents: { weight: 0, lastDigit: 8, ...rareEvents },
+  payloads: { weight: 0, lastDigit: 3, ...payloads },
 }
 
 /** Empty if every size is even, as each run then has one. */
@@ -221,6 +239,30 @@ function drawsMembership(ranges: Ranges): boolean {
 /** A user's own fault may be named `hold`. A system that excludes slow links does not tolerate late messages either. */
 function mayHold({ isExcluded, subject }: Ranges): boolean {
   return subject.known.hold === hold && !isExcluded('weather')
+}
+
+/** Whether the user or the definition has chosen this option of the workload. */
+function isSet({ given, subject }: Ranges, option: string): boolean {
+  return [given, subject.preset, subject.kind.vary].some((each) => each?.workloadOptions?.[option] !== undefined)
+}
+
+function rangesOfPayloads(ranges: Ranges): Partial<Ranges> {
+  const { drawWorld, given, nodes, onlyScenarios, opTimeoutsMs, subject } = ranges
+  // With many keys, a damaged value survives until it is read.
+  const own = Object.entries({ payloads: ['all'], keys: [16], rate: [2] }).filter(([name]) => !isSet(ranges, name))
+  return {
+    workloads: ['register'],
+    workloadOptions: (workload) => ({ ...ranges.workloadOptions(workload), ...Object.fromEntries(own) }),
+    hotKeys: () => [],
+    nodes: [Math.min(...nodes)],
+    opTimeoutsMs: [Math.max(...opTimeoutsMs)],
+    ...((given.startsWith ?? []).every((name) => onlyScenarios?.includes(name)) && { order: onlyScenarios }),
+    // The first plays use up the budget of bytes.
+    playsOnce: true,
+    ...(simulatesPrograms(subject) && {
+      drawWorld: (random, size) => ({ ...drawWorld?.(random, size), splitsSegments: true, segmentBytes: 8192 }),
+    }),
+  }
 }
 
 function rangesOfDiskSteps({ faults, given, subject, workloadOptions }: Ranges): Partial<Ranges> {

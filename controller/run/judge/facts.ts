@@ -18,6 +18,7 @@ import type { Promising } from './liveness/exemptions.ts'
 import { livenessOf } from './liveness/liveness.ts'
 import { type Misread, misreadIn } from './misread/misread.ts'
 import { samplesOf } from './misread/samples.ts'
+import { withDamagedValues } from './payloads.ts'
 import { withRepetitions } from './repetitions.ts'
 import { type RuleResult, withRules } from './rules/rules.ts'
 import { mainEndUs, type SessionResult } from './session-result.ts'
@@ -79,6 +80,7 @@ export function factsOf(plan: Plan, workload: Workload, result: SessionResult, c
         )
       : undefined
   const verdict = misread ? { ...misread.verdict, counts: checked.counts } : checked
+  const explained = withRepetitions(withClearestExamples(verdict, outside), repetitions)
   return {
     plan,
     workload,
@@ -89,7 +91,7 @@ export function factsOf(plan: Plan, workload: Workload, result: SessionResult, c
     changes,
     audited,
     outside,
-    decided: withRepetitions(withClearestExamples(verdict, outside), repetitions),
+    decided: withDamagedValues(explained, recorded, result.payloads),
     misread,
     measured: measure(workload, recorded),
     available: availabilityOf(plan, result, recorded),
@@ -115,6 +117,7 @@ function observedOf(
     reads: Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly),
     isolation: 'isolation' in plan.workload.options ? plan.system.options.isolation?.toString() : undefined,
     hasCutSegments: Boolean(plan.world?.splitsSegments || plan.world?.mergesSegments),
+    payloads: result.payloads,
     invariant: audited.invariant,
     invariants: audited.invariants,
   }

@@ -18,6 +18,7 @@ import { failoverOf } from './liveness/failover.ts'
 import { maelstromNotes } from './maelstrom-notes.ts'
 import { suspectsIn } from './misread/misread.ts'
 import { lagNotes, misreadNotes, notesOf, progressNotes, segmentNotes, shortenedNotes } from './notes.ts'
+import { payloadNotes } from './payloads.ts'
 import { needlessFaults } from './reasons.ts'
 import { coverageOf } from './rules/message-notes.ts'
 import type { SessionResult } from './session-result.ts'
@@ -114,6 +115,7 @@ function allNotes(facts: Facts, reasons: readonly Reason[], problems: readonly P
   return [
     ...(facts.misread ? [] : misreadNotes(plan, problems)),
     ...notes,
+    ...payloadNotes(plan, problems, result.payloads),
     ...progressNotes(result),
     ...shortenedNotes(result, plan),
     ...(problems.length > 0 ? [...undoneNameNotes(problems, result.events), ...segmentNotes(plan)] : []),

@@ -10,6 +10,7 @@ import type { Baseline } from '../../../nemesis/recovery/baseline.ts'
 import type { Traffic } from '../../../results/store/outcome.ts'
 import type { Repetitions } from '../../../workloads/clients/repeated-writes.ts'
 import type { Responses } from '../../../workloads/clients/responses.ts'
+import type { PayloadFacts } from '../../../workloads/payloads/wrapper.ts'
 
 /** What a session has recorded, from which the outcome is decided. The first three fields are those of a `LoadedRun`. */
 export interface SessionResult {
@@ -35,6 +36,8 @@ export interface SessionResult {
   /** Why the system did not start. Absent if it did. */
   readonly startError?: Error
   readonly traffic?: Traffic
+  /** Absent if the clients wrote numbers. */
+  readonly payloads?: PayloadFacts
   /** Absent if no write had a client id and a serial. */
   readonly repetitions?: Repetitions
   /** Whether the tester carries all messages, and no node sent one to a node in any phase. Default: false. */

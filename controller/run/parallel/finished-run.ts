@@ -16,7 +16,8 @@ import { systemNamed } from '../../planning/inputs/parts.ts'
 import { numberOf } from '../../planning/inputs/seed.ts'
 import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 import type { SessionResult } from '../judge/session-result.ts'
-import { runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
+import { newlyRefused } from '../payloads/probe.ts'
+import { planAsRun, runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
 import { asWord, type PlannedRun } from './planned-run.ts'
 
 export interface FinishedRun {
@@ -25,6 +26,8 @@ export interface FinishedRun {
   readonly outcome: Outcome
   /** The kinds of faults that took effect. */
   readonly effects?: readonly string[]
+  /** Names the payloads of the plan that the store no longer takes. Only a run with `repeatsProbe` has it. */
+  readonly refusedPayloads?: string
   /** Only a failed run has it, to guide a search. */
   readonly evidence?: readonly FaultEvidence[]
   /** The length of the main phase, if it ended early. */
@@ -52,6 +55,7 @@ export async function simulate(
   options: Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'onProgress' | 'onFailure'> = {},
 ): Promise<FinishedRun> {
   const { isTry } = planned
+  const refusal = await refusalIn(planned, options.signal)
   const signaturesOf = (outcome: Outcome): string[] =>
     kindsOf(failuresOf(labelOf(planned.plan), outcome)).map(({ signature }) => signature)
   const repeats = (outcome: Outcome): boolean => signaturesOf(outcome).some((each) => !repeated.has(each))
@@ -63,7 +67,7 @@ export async function simulate(
   })
   for (const each of isTry ? [] : signaturesOf(run.outcome)) repeated.add(each)
   const coveragePoints = coveragePointsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
-  const finished = finishedRun({ ...planned, plan }, run.outcome, {
+  const finished = finishedRun({ ...planned, plan: planAsRun(plan, run) }, run.outcome, {
     seconds: run.seconds,
     ...(run.codeFingerprint && { codeFingerprint: run.codeFingerprint }),
     situations: coveragePoints,
@@ -73,6 +77,7 @@ export async function simulate(
   const isRecorded = options.keepsInterrupted && (run.messages !== undefined || run.isUnrepeated)
   return {
     ...withFaults(finished, run),
+    ...refusal,
     responses: responseCountsOf(run.history),
     ...(branchFingerprint && { branchFingerprint }),
     ...(unrepeatedFailure && { unrepeatedFailure }),
@@ -95,6 +100,14 @@ async function simulateWithEnding(
   if (outcomes[run.outcome.outcome].exitCode === 1 || run.isUnrepeated) return { plan, run }
   // The judge has not upheld the failure, so the rest of the plan has yet to be tested.
   return { plan: whole, run: await runSimulated(whole, { ...options, ending: limits, onFailure: undefined }) }
+}
+
+export async function refusalIn(
+  { mode, plan, repeatsProbe }: PlannedRun,
+  signal?: AbortSignal,
+): Promise<Pick<FinishedRun, 'refusedPayloads'>> {
+  const refusedPayloads = repeatsProbe && (await newlyRefused(plan, { mode, signal }))
+  return refusedPayloads ? { refusedPayloads } : {}
 }
 
 /** Adds what became of the faults of a run. */
@@ -149,6 +162,7 @@ export function finishedRun(
     ...(outcome.isDiskFull && { isDiskFull: true }),
     ...(outcome.setupWarnings && { setupWarnings: outcome.setupWarnings }),
     ...(outcome.untestedInHost && { untestedInHost: outcome.untestedInHost }),
+    ...(plan.acceptedPayloads && { acceptedPayloads: plan.acceptedPayloads }),
     ...(hints.length > 0 && { hints }),
     ...(outcome.hasFailedOver !== undefined && { hasFailedOver: outcome.hasFailedOver }),
     ...(outcome.usualLogErrors && { usualLogErrors: outcome.usualLogErrors }),

@@ -16,7 +16,7 @@ import { mayLackOnlyTime } from '../judge/reasons.ts'
 import type { RunOptions } from '../prepare.ts'
 import { WaitInterrupted } from '../project-turn.ts'
 import { runReal } from '../run.ts'
-import { type FinishedRun, finishedRun, storedCounts, withFaults } from './finished-run.ts'
+import { type FinishedRun, finishedRun, refusalIn, storedCounts, withFaults } from './finished-run.ts'
 import { Load } from './load.ts'
 import type { PlannedRun } from './planned-run.ts'
 
@@ -84,15 +84,18 @@ export async function doRealHere(planned: PlannedRun, options: RealOptions): Pro
 
 async function finishReal(planned: PlannedRun, options: RealOptions): Promise<FinishedRun> {
   const { root, signal, removesInterrupted, consent } = options
+  const refusal = await refusalIn(planned, signal)
   const startMs = performance.now()
-  const { outcome, dir, systemVersion, codeFingerprint, evidence, shortened, spent } = await runReal(planned.plan, {
+  const ended = await runReal(planned.plan, {
     ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),
     ending: planned.ending,
     root,
     signal,
     ...consent,
   })
-  const finished = finishedRun(planned, outcome, {
+  const { acceptedPayloads, outcome, dir, systemVersion, codeFingerprint, evidence, shortened, spent } = ended
+  const plan = { ...planned.plan, ...(acceptedPayloads && { acceptedPayloads }) }
+  const finished = finishedRun({ ...planned, plan }, outcome, {
     seconds: (performance.now() - startMs) / 1000,
     spent,
     dir,
@@ -103,7 +106,7 @@ async function finishReal(planned: PlannedRun, options: RealOptions): Promise<Fi
   const hadNoTime = signal.aborted || (shortened?.isOutOfTime === true && mayLackOnlyTime(outcome))
   const isCutShort = hadNoTime && !planned.isTry && outcomes[outcome.outcome].exitCode !== 1
   if (isCutShort && removesInterrupted) rmSync(dir, { recursive: true, force: true })
-  return { ...withFaults(finished, { evidence, shortened }), ...(isCutShort && { isCutShort }) }
+  return { ...withFaults(finished, { evidence, shortened }), ...refusal, ...(isCutShort && { isCutShort }) }
 }
 
 async function inChild(planned: PlannedRun, options: RealOptions): Promise<FinishedRun | undefined> {

@@ -1,4 +1,4 @@
-/** Tests what responses mean on a cluster that is started only for this, so that the run of each seed stays as it is. */
+/** Tests a definition on a cluster that is started only for this, so that the run of each seed stays as it is. */
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,17 +10,31 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
 import { setupOf } from '../../../nemesis/setup.ts'
 import { withGuardedResults } from '../../../workloads/definition/guard.ts'
-import { partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
+import { type Parts, partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { checkHealthy } from './healthy.ts'
 import { callIsolated } from './isolated.ts'
 import { type Finding, judgeIsolated } from './verdicts.ts'
 
+/** A cluster that has started, and gets no fault. */
+export interface OwnCluster {
+  readonly plan: Plan
+  readonly system: System
+  readonly clock: Clock
+  readonly signal?: AbortSignal | undefined
+}
+
+type Test<Result> = (cluster: OwnCluster) => Promise<Result[]>
+
 /** Uses the system, options and workload of the plan. Finds nothing if the signal is aborted. */
-export async function testOnProcesses(plan: Plan, signal?: AbortSignal): Promise<Finding[]> {
-  const { faults, system: kind, workload } = partsOf(plan)
+export async function onProcesses<Result>(
+  plan: Plan,
+  test: Test<Result>,
+  { parts = partsOf(plan), signal }: { readonly parts?: Parts | undefined; readonly signal?: AbortSignal | undefined },
+): Promise<Result[]> {
+  const { faults, system: kind, workload } = parts
   const logDirectory = mkdtempSync(join(tmpdir(), 'faultline-check-'))
   const clock = realClock()
-  const aborted = new Promise<Finding[]>((done) => signal?.addEventListener('abort', () => done([])))
+  const aborted = new Promise<Result[]>((done) => signal?.addEventListener('abort', () => done([])))
   try {
     const system = await runtimeOf(plan.system.name, kind, 'real').create({
       ...setupOf(plan, withGuardedResults(workload), faults),
@@ -30,14 +44,14 @@ export async function testOnProcesses(plan: Plan, signal?: AbortSignal): Promise
       clock,
     })
     const stop = (): Promise<void> => new Promise((done) => system.stop(done))
-    return await Promise.race([startAndTest(plan, system, clock, signal), aborted]).finally(stop)
+    return await Promise.race([startAndTest({ plan, system, clock, signal }, test), aborted]).finally(stop)
   } finally {
     rmSync(logDirectory, { recursive: true, force: true })
   }
 }
 
 /** The same in the process that simulates Node.js programs, where the timers of the test use virtual time. */
-export async function testInSimulation(plan: Plan): Promise<Finding[]> {
+export async function inSimulation<Result>(plan: Plan, test: Test<Result>): Promise<Result[]> {
   const { faults, system: kind, workload } = partsOf(plan)
   const simulation = await runtimeOf(plan.system.name, kind, 'sim').create({
     ...setupOf(plan, workload, faults),
@@ -46,9 +60,9 @@ export async function testInSimulation(plan: Plan): Promise<Finding[]> {
     durationMs: plan.durationMs,
   })
   const { clock, system } = simulation
-  let ended: PromiseSettledResult<Finding[]> | undefined
+  let ended: PromiseSettledResult<Result[]> | undefined
   clock.after(0, async () => {
-    ended = (await Promise.allSettled([startAndTest(plan, system, clock)]))[0]
+    ended = (await Promise.allSettled([startAndTest({ plan, system, clock }, test)]))[0]
   })
   try {
     await simulation.runUntil(() => ended !== undefined)
@@ -59,10 +73,9 @@ export async function testInSimulation(plan: Plan): Promise<Finding[]> {
   return ended.value
 }
 
-async function startAndTest(plan: Plan, system: System, clock: Clock, signal?: AbortSignal): Promise<Finding[]> {
+/** Tests what the responses mean. */
+export async function testResponses({ clock, plan, signal, system }: OwnCluster): Promise<Finding[]> {
   const { system: kind, workload } = partsOf(plan)
-  const error = await new Promise<Error | undefined>((done) => system.start(done))
-  if (error || signal?.aborted) return []
   const probes = probesOf(plan, workload, kind.operations)
   await new Promise((done) => measureBaseline({ ...probes, system, clock, done }))
   const subject = { workload, operations: kind.operations, timeoutMs: probes.timeoutMs, written: kind.written }
@@ -70,4 +83,9 @@ async function startAndTest(plan: Plan, system: System, clock: Clock, signal?: A
   if (signal?.aborted || findings.some(({ isEvident }) => isEvident)) return findings
   const isolated = judgeIsolated(await callIsolated(system, subject, signal))
   return isolated ? [...findings, isolated] : findings
+}
+
+async function startAndTest<Result>(cluster: OwnCluster, test: Test<Result>): Promise<Result[]> {
+  const error = await new Promise<Error | undefined>((done) => cluster.system.start(done))
+  return error || cluster.signal?.aborted ? [] : test(cluster)
 }

@@ -6,7 +6,7 @@ import type { Random } from '../../../cluster/base/random.ts'
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
 import type { Request } from '../../../cluster/interfaces/operation.ts'
 import { type NodeId, type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { type Plan, payloadsOf } from '../../../nemesis/plan/plan.ts'
 import { isAcknowledgedWrite } from '../../../nemesis/triggers.ts'
 import { CuedClients } from '../../../workloads/clients/cues.ts'
 import type { History } from '../../../workloads/clients/history.ts'
@@ -14,6 +14,7 @@ import { type Interpretation, interpret } from '../../../workloads/clients/inter
 import { RepeatedWrites } from '../../../workloads/clients/repeated-writes.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import type { Generator } from '../../../workloads/generators/generator.ts'
+import { PayloadWrapper, type Sender } from '../../../workloads/payloads/wrapper.ts'
 
 export interface ClientsOptions {
   readonly plan: Plan
@@ -47,6 +48,8 @@ export class Clients {
   readonly history: History
   readonly cues: CuedClients
   readonly repeats: RepeatedWrites
+  /** Absent if the clients write numbers. The requests that no history records always have numbers. */
+  readonly payloads: PayloadWrapper | undefined
   readonly #readBackRandom: Random
   readonly #silences: Cancel[] = []
   #isMain = true
@@ -65,16 +68,22 @@ export class Clients {
     this.history = options.history
     const { clock, exactlyOnce, history, isSimulated, plan, random, system, workload } = options
     this.#readBackRandom = random.fork('read back')
+    const payloads = payloadsOf(plan)
+    this.payloads = payloads && new PayloadWrapper(payloads, plan.seed)
     this.cues = new CuedClients({
       system,
+      connect: this.#connectorOf('cued'),
       history,
       workload,
       options: plan.workload.options,
       mostOpen: isSimulated ? mostCued.simulated : mostCued.real,
+      // More payloads then remain for snapshots, and for the final reads.
+      ...(payloads && { writesPerKey: 4 }),
       silence: () => this.#silence(),
     })
     this.repeats = new RepeatedWrites({
       system,
+      connect: this.#connectorOf('ordinary'),
       clock,
       random: random.fork('repeats'),
       operations: workload.operations,
@@ -94,6 +103,7 @@ export class Clients {
     }
     this.#interpreter = interpret({
       ...options,
+      connect: this.#connectorOf('ordinary'),
       clients: plan.clients,
       generator,
       prefersLeader,
@@ -164,6 +174,11 @@ export class Clients {
     this.#awaited = undefined
     // Not synchronously, because a client is recording this event.
     this.#options.clock.after(0, awaited.served)
+  }
+
+  #connectorOf(sender: Sender): System['connect'] | undefined {
+    const { payloads } = this
+    return payloads && ((node) => payloads.around(this.#options.system.connect(node), sender))
   }
 
   #silence(): Cancel {

@@ -29,7 +29,7 @@ export function resultOf(
   noted: Noted,
 ): SessionResult {
   const { events, frozen, leaders, shortened, startError, traffic, workloadErrors } = noted
-  const { history, repeats } = parts?.clients ?? {}
+  const { history, payloads, repeats } = parts?.clients ?? {}
   const { results: checked = [] } = parts?.livenessChecks ?? {}
   const onlyLeader = leaders.previous === undefined ? leaders.newest : undefined
   return {
@@ -50,6 +50,7 @@ export function resultOf(
     ...(workloadErrors.length > 0 && { workloadErrors }),
     ...(startError && { startError }),
     ...(repeats?.repetitions && { repetitions: repeats.repetitions }),
+    ...(payloads && { payloads: payloads.facts }),
     ...(traffic && { traffic }),
     ...(system.messageCounts?.()?.betweenNodes === 0 && { hasSilentNodes: true }),
     isInterrupted: noted.isInterrupted,

@@ -117,6 +117,10 @@ export class Session {
     return this.#parts?.clients.history
   }
 
+  get payloads(): SessionResult['payloads'] {
+    return this.#parts?.clients.payloads?.facts
+  }
+
   activeFaults(): readonly PlannedFault[] {
     return this.#parts?.schedule.active() ?? []
   }

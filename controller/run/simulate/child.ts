@@ -41,7 +41,8 @@ const laterFlags = [
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
 
 const { simulateHere } = await import('./simulate-here.ts')
-const { testInSimulation } = await import('../responses/own-cluster.ts')
+const { trySamples } = await import('../payloads/samples.ts')
+const { inSimulation, testResponses } = await import('../responses/own-cluster.ts')
 startWatchdog({
   limitS: Number(process.env.FAULTLINE_LOOP_LIMIT ?? defaultLoopLimitS),
   fd: watchdogFd,
@@ -62,7 +63,11 @@ function afterFirstJob(): void {
 }
 
 async function perform(request: Request): Promise<Response> {
-  return 'responsesOf' in request ? { findings: await testInSimulation(request.responsesOf) } : simulate(request)
+  if ('plan' in request) return simulate(request)
+  const { responsesOf: plan, samples } = request
+  return samples
+    ? { tried: await inSimulation(plan, (cluster) => trySamples(cluster, samples)) }
+    : { findings: await inSimulation(plan, testResponses) }
 }
 
 async function simulate({ plan, announcesFailure, isObserved, knownLoops, ...options }: Job): Promise<Response> {

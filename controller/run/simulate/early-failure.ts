@@ -3,9 +3,12 @@ import type { HistoryEvent } from 'porcupine-ts/formats'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { moment } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
+import { matchedOperations } from '../../../results/store/operations.ts'
 import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
+import type { PayloadFacts } from '../../../workloads/payloads/wrapper.ts'
 import { decideKeyValue } from '../judge/key-value.ts'
+import { withDamagedValues } from '../judge/payloads.ts'
 import type { FirstFailure } from '../session/violations.ts'
 
 /** The simulation waits for the explanation, so a key with more events gets none. */
@@ -17,10 +20,12 @@ export function earlyFailureText(
   { key, reason, timeUs }: FirstFailure,
   workload: Workload,
   history: readonly HistoryEvent[],
+  payloads?: PayloadFacts,
 ): string {
   const model = key === undefined ? undefined : keyValueModelOf(workload)
   const events = history.filter((event) => event.key === key)
-  const anomaly = model && events.length <= mostEvents ? decideKeyValue(model, events).anomaly : undefined
+  const verdict = model && events.length <= mostEvents ? decideKeyValue(model, events) : undefined
+  const anomaly = verdict && withDamagedValues(verdict, matchedOperations(events), payloads).anomaly
   const text = anomaly?.class === lost ? `stale read or ${anomaly.sentence}` : (anomaly?.sentence ?? reason)
   return visible(masked(`failed at ${moment(timeUs)} (not yet repeated): ${text}`))
 }

@@ -4,6 +4,7 @@ import type { UsageFacts } from '../../../cluster/base/usage.ts'
 import type { Cutoff, EndlessLoop, Inspection, Refusal } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { Sample, TriedSample } from '../payloads/samples.ts'
 import type { Finding } from '../responses/verdicts.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 
@@ -28,8 +29,8 @@ export interface Job {
 /** The descriptors of the simulating process for these messages, and for the thread of its watchdog. */
 export const [channelFd, watchdogFd] = [3, 4]
 
-/** A run, or a test of what the responses of a plan's system mean. */
-export type Request = Job | { readonly responsesOf: Plan }
+/** A run, or a test of what the responses of a plan's system mean. With `samples`, it is the probe of payloads. */
+export type Request = Job | { readonly responsesOf: Plan; readonly samples?: readonly Sample[] }
 
 export type ObserverCall =
   | { readonly trace: readonly [timeUs: number, node: string, what: string] }
@@ -44,6 +45,7 @@ export type Response =
       readonly loop?: EndlessLoop | undefined
     }
   | { readonly findings: readonly Finding[] }
+  | { readonly tried: readonly TriedSample[] }
   | { readonly refusal: string; readonly facts?: Omit<Refusal, 'why'> }
   | { readonly usage: UsageFacts }
 
@@ -54,7 +56,7 @@ export interface Notice {
 
 /** Whether the process exits after this response. */
 export function isLast(response: Response): boolean {
-  return 'run' in response ? response.isLast : !('findings' in response)
+  return 'run' in response ? response.isLast : 'refusal' in response || 'usage' in response
 }
 
 const headerBytes = 4

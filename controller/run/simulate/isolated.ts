@@ -9,6 +9,7 @@ import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { isFailure, type Outcome, outcomes } from '../../../results/store/outcome.ts'
+import type { Sample, TriedSample } from '../payloads/samples.ts'
 import type { Finding } from '../responses/verdicts.ts'
 import type { Job, ObserverCall } from './frames.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
@@ -104,6 +105,19 @@ export async function testResponsesIsolated(
   simulator.release()
   assert('findings' in response)
   return response.findings
+}
+
+/** Tries these payloads on a new cluster of the plan's system. Rejects like `simulateIsolated`. */
+export async function trySamplesIsolated(
+  { plan, flags }: Isolated,
+  samples: readonly Sample[],
+  signal?: AbortSignal,
+): Promise<readonly TriedSample[]> {
+  const simulator = takeSimulator(flags)
+  const response = await simulator.send({ responsesOf: plan, samples }, { signal })
+  simulator.release()
+  assert('tried' in response)
+  return response.tried
 }
 
 /** The report of a runaway node has its lines already, and its storm would take millions of stacks. */

@@ -43,6 +43,8 @@ export interface SimulatedRun extends SessionResult {
   readonly branchFingerprint?: string
   /** The fingerprint of the store's code. Only `runSimulated` adds it. */
   readonly codeFingerprint?: string
+  /** See `Plan`. Only `runSimulated` adds it. */
+  readonly acceptedPayloads?: Plan['acceptedPayloads']
   /** The messages to store, on the history's clock. Absent if they were not recorded. */
   readonly messages?: readonly NodeMessage[]
   /** What each node has printed, if the nodes are the user's programs. */
@@ -189,7 +191,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     session.poll()
     if (!isAnnounced && session.firstFailure && session.history) {
       isAnnounced = true
-      onFailure?.(earlyFailureText(session.firstFailure, workload, session.history.events))
+      onFailure?.(earlyFailureText(session.firstFailure, workload, session.history.events, session.payloads))
     }
     if (isLocating && historyMs() > Math.max(0, act?.timeUs ?? 0) / 1000) {
       isLocating = false

@@ -4,6 +4,7 @@ import { whyNodeIsUnsupported } from '../../../cluster/runtimes/nodejs/self-test
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { asSimulationUsage, asUsage, NotSimulated, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
 import { codeFingerprintOf, fingerprintOfRun } from '../code-fingerprint.ts'
+import { withProbedPayloads } from '../payloads/probe.ts'
 import { inProjectTurn, WaitInterrupted } from '../project-turn.ts'
 import { Interrupted, simulateIsolated } from './isolated.ts'
 import { type SimulatedRun, type SimulateOptions, simulateHere } from './simulate-here.ts'
@@ -44,10 +45,16 @@ export async function runSimulated(plan: Plan, options: SimulateOptions = {}): P
   }
 }
 
-async function simulateNow(plan: Plan, options: SimulateOptions): Promise<SimulatedRun> {
-  const { name } = plan.system
+/** The plan of a run as it is stored, with the result of its probe. */
+export function planAsRun(plan: Plan, { acceptedPayloads }: SimulatedRun): Plan {
+  return acceptedPayloads ? { ...plan, acceptedPayloads } : plan
+}
+
+async function simulateNow(given: Plan, options: SimulateOptions): Promise<SimulatedRun> {
+  const { name } = given.system
   const { isolation } = runtimeOf(name, systemNamed(name), 'sim')
-  if (isolation) checkSimulable(plan)
+  if (isolation) checkSimulable(given)
+  const plan = await withProbedPayloads(given, { mode: 'sim', signal: options.signal })
   const atStart = codeFingerprintOf(plan.system, 'sim')
   try {
     const run = await (isolation
@@ -56,7 +63,8 @@ async function simulateNow(plan: Plan, options: SimulateOptions): Promise<Simula
     // A changed internal can also crash each node, or fail each request, in a way that repeats.
     if (isolation && !run.history.some(({ type }) => type === 'ok')) await checkNodeSupport(plan, options)
     const codeFingerprint = fingerprintOfRun(atStart, codeFingerprintOf(plan.system, 'sim'))
-    return { ...run, ...(codeFingerprint && { codeFingerprint }) }
+    const { acceptedPayloads } = plan
+    return { ...run, ...(codeFingerprint && { codeFingerprint }), ...(acceptedPayloads && { acceptedPayloads }) }
   } catch (error) {
     if (error instanceof SimulationRefused)
       await checkNodeSupport(plan, { signal: options.signal, refusal: error.refusal })

@@ -145,7 +145,7 @@ export class Simulator {
     clearTimeout(timer)
     this.#watching = {}
     if (isLast(response) || timer !== undefined) this.close()
-    if ('run' in response || 'findings' in response) return response
+    if ('run' in response || 'findings' in response || 'tried' in response) return response
     if (signal?.aborted) throw new Interrupted()
     if ('usage' in response) throw new UsageError(response.usage)
     throw new SimulationRefused(`with seed ${seed}, ${response.refusal}`, response.facts)

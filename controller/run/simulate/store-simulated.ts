@@ -24,7 +24,7 @@ import { archiveOfLoaded, isMovable } from './kept-code/archive.ts'
 import { keep } from './kept-code/cache.ts'
 import { allowLateTrail } from './late-trail.ts'
 import type { OldCode } from './old-code.ts'
-import { Interrupted, runSimulated, type SimulatedRun } from './simulate.ts'
+import { Interrupted, planAsRun, runSimulated, type SimulatedRun } from './simulate.ts'
 
 interface StoreOptions extends DirectoryOptions, Pick<Environment, 'repeatsPlanFile'> {
   /** The run had this code instead of today's. */
@@ -62,7 +62,7 @@ export async function storeSimulated(
     ...(run.cpuSeconds && { speed: Number((run.seconds / run.cpuSeconds).toPrecision(2)) }),
     ...keptCode(plan, run, oldCode),
   }
-  const stored = createDirectory(plan, environment, { ...options, repeat, needsReplay })
+  const stored = createDirectory(planAsRun(plan, run), environment, { ...options, repeat, needsReplay })
   if (run.logs) writeLogs(join(stored.dir, 'logs'), run.logs)
   const history = createHistory(stored, plan, workload)
   for (const event of run.history) history.add(event)

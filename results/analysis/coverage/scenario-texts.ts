@@ -63,6 +63,8 @@ const texts: Readonly<Record<string, string>> = {
   shutdown: 'a node shuts down with requests in flight, perhaps without a majority',
   dwindle: 'the cluster shrinks to two voters and to one, and a voter fails at each size',
   'lost-disk': 'a member loses all its data, often after a snapshot',
+  'short-backlog': 'a follower misses some writes, is needed for a majority and leads, and all nodes restart',
+  'long-backlog': 'a follower misses hundreds of writes, is needed for a majority and leads, and all nodes restart',
 }
 
 /** Plans store the name on the right. Flags and options accept both names. */

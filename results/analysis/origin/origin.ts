@@ -103,6 +103,8 @@ function factsOf(records: Records): Facts {
 function anomalyFacts(records: Records): Facts {
   const { kind, example, responses, operations, isolation } = records
   if (responses.length === 0 || isAboutLiveness(kind)) return []
+  // The roles of the nodes do not explain a wrong byte.
+  if (isKind(kind, 'damaged value')) return []
   // The isolation level decides whether transactions miss changes of others that run at the same time.
   if (isolation !== undefined && isKind(kind, ...missedChanges))
     return [{ type: 'isolation-level', level: isolation }, ...backgroundFacts(records)]

@@ -8,6 +8,7 @@ import type { Tape } from '../../../cluster/interfaces/tape.ts'
 import type { RecordedTraffic } from '../../../cluster/messages/record/recorder.ts'
 import type { LivenessResult } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Recovery } from '../../../nemesis/plan/plan.ts'
+import type { PayloadFacts } from '../../../workloads/payloads/wrapper.ts'
 import type { ShownOperation } from '../../store/operations.ts'
 import type { Response } from '../../store/origin.ts'
 import type { Anomaly, Problem } from '../../store/outcome.ts'
@@ -48,6 +49,8 @@ export interface RunRecords extends Inside {
   readonly isolation?: string | undefined
   /** The simulated network has split or merged the TCP segments between the nodes. */
   readonly hasCutSegments?: boolean
+  /** Absent if the clients wrote numbers. */
+  readonly payloads?: PayloadFacts | undefined
   /** The first invariant that broke. */
   readonly invariant?: BrokenInvariant | undefined
   /** All of them, if several broke. */

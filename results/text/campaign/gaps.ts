@@ -8,6 +8,7 @@ import { faultTitle, faultTotalsOf } from '../../analysis/coverage/fault-kinds.t
 import { count, plural } from '../../format/figures.ts'
 import { quoted } from '../../format/shell.ts'
 import { hostGap } from '../host-gap.ts'
+import { payloadGap } from '../payload-gap.ts'
 import { neverRanTexts } from './functions.ts'
 import { type CampaignSummary, systemOf } from './of-campaign.ts'
 
@@ -30,6 +31,7 @@ const finders: readonly Finder[] = [
   (summary) => unavailableFault(summary, (row) => isBasic(row) && !isExcluded(row)),
   (summary) => unavailableFault(summary, (row) => isKill(row) && isExcluded(row)),
   (summary) => missedCoveragePoint(summary, 'leader-change', 'change of leader'),
+  ({ acceptedPayloads }) => payloadGap(acceptedPayloads),
   noRealRuns,
   noAudit,
   (summary) => missedFaults(summary, (row) => !isBasic(row) && !row.isLeftOut),

@@ -2,6 +2,7 @@
 
 import { lstatSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { AcceptedPayloads } from '../../../cluster/interfaces/payloads.ts'
 import type { HostFunction } from '../../../cluster/interfaces/system.ts'
 import type { Coverage } from '../../analysis/coverage/coverage.ts'
 import type { CoveragePointRow } from '../../analysis/coverage/rows.ts'
@@ -108,6 +109,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly setupWarnings?: readonly string[]
   /** For a Raft library in the host, the optional functions that no valid run had connected. */
   readonly untestedInHost?: readonly HostFunction[]
+  /** The probe of payloads in which the store took most. Absent if no run had one. */
+  readonly acceptedPayloads?: AcceptedPayloads
   /** The most important first. Absent in summaries of older versions. */
   readonly findings?: readonly FindingRow[]
   /** The failures of the system that it did not see, and that are neither gone nor known issues. Absent without any. */

@@ -1,4 +1,6 @@
 /** Words the experiments that show what a failure needs. */
+
+import { payloadNouns } from '../../../cluster/interfaces/payloads.ts'
 import { traitsOf } from '../../../nemesis/registry.ts'
 import { plural } from '../../format/figures.ts'
 import type { Experiment, ReproducerFacts } from '../../store/experiments.ts'
@@ -8,10 +10,9 @@ export function experimentSentences(experiments: readonly Experiment[]): string[
   return experiments.map((experiment) => {
     const { hits, tries, isNeeded, keptIn } = experiment
     const kept = keptIn === undefined ? '' : `, such as ${keptIn}`
-    const needed = experiment.type === 'no-faults' ? 'a fault' : nounOf(experiment.fault)
     const all = plural(tries, 'try', 'tries')
     if (hits > 0) return `${hits === tries ? 'fails' : 'can fail'} ${conditionOf(experiment)}: ${hits} of ${all}${kept}`
-    const how = experiment.type === 'instead' ? `with ${nounOf(experiment.replacement)} instead` : 'without one'
+    const { needed, how } = needOf(experiment)
     return `${isNeeded ? 'needs' : 'may need'} ${needed}; passed ${tries} of ${all} ${how}`
   })
 }
@@ -35,7 +36,23 @@ export function reproducerLines(facts: ReproducerFacts | undefined): string[] {
   ]
 }
 
+function needOf(experiment: Experiment): { readonly needed: string; readonly how: string } {
+  if (experiment.type === 'without-payloads')
+    return {
+      needed: payloadNouns[experiment.kind],
+      how: experiment.kind === 'letters' ? 'with numbers' : 'without them',
+    }
+  return {
+    needed: experiment.type === 'no-faults' ? 'a fault' : nounOf(experiment.fault),
+    how: experiment.type === 'instead' ? `with ${nounOf(experiment.replacement)} instead` : 'without one',
+  }
+}
+
 function conditionOf(experiment: Experiment): string {
+  if (experiment.type === 'without-payloads')
+    return experiment.kind === 'letters'
+      ? 'with numbers instead of payloads'
+      : `without ${payloadNouns[experiment.kind]}`
   if (experiment.type === 'no-faults') return 'without any fault'
   if (experiment.type === 'without') return `without ${nounOf(experiment.fault)}`
   return `with ${nounOf(experiment.replacement)} instead of ${nounOf(experiment.fault)}`

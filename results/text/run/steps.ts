@@ -2,7 +2,7 @@
 import { heldMessages, holdText } from '../../../cluster/interfaces/hold.ts'
 import { holdOf, isHold } from '../../../nemesis/faults/hold-fault.ts'
 import { scenarioOf } from '../../../nemesis/plan/fault-id.ts'
-import type { FaultEvidence, Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
+import { type FaultEvidence, type Plan, type PlannedFault, payloadsOf } from '../../../nemesis/plan/plan.ts'
 import type { ChooseStep, PlannedScenario, Scenarios, Step } from '../../../nemesis/plan/scenario.ts'
 import { plural } from '../../format/figures.ts'
 import { livenessCheckStep } from './liveness-checks.ts'
@@ -19,15 +19,17 @@ const most = { scenarios: 2, faults: 6 }
 /** `begun` are the faults that had begun when the run failed. Default: the plan's first ones. */
 export function stepsOf(plan: Plan, begun?: readonly FaultEvidence[]): Steps {
   const { clients, durationMs, system, workload, scenarios } = plan
-  const setup = `On ${plural(system.nodes, 'node')}, run the workload ${workload.name} with ${plural(clients, 'client')} for ${seconds(durationMs)}.`
+  const values = payloadsOf(plan) ? ' and payloads' : ''
+  const setup = `On ${plural(system.nodes, 'node')}, run the workload ${workload.name} with ${plural(clients, 'client')}${values} for ${seconds(durationMs)}.`
   const ids = begun?.toSorted((a, b) => (a.beganUs ?? 0) - (b.beganUs ?? 0)).map(({ planned }) => planned.id)
   const faults = lastOf(plan.faults, ids, most.faults)
   const played = ids?.map((id) => scenarioOf(scenarios?.list ?? [], id)?.id ?? id)
   const list = lastOf(scenarios?.list ?? [], played, most.scenarios)
   const checkSteps = ({ examination: livenessCheck }: Pick<Plan, 'examination'>): string[] =>
     livenessCheck ? [livenessCheckStep(livenessCheck)] : []
+  const repeats = list.length > 0 && !scenarios?.playsOnce
   const steps = [
-    ...checkSteps(plan).map((step) => (list.length > 0 ? `Only the first time: ${step}` : step)),
+    ...checkSteps(plan).map((step) => (repeats ? `Only the first time: ${step}` : step)),
     ...faults.flatMap((fault) => [timedStep(fault), ...checkSteps(fault)]),
     ...list.flatMap((scenario) =>
       scenarios ? [...scenarioSteps(scenario, scenarios, system.nodes), ...checkSteps(scenario)] : [],
@@ -36,7 +38,7 @@ export function stepsOf(plan: Plan, begun?: readonly FaultEvidence[]): Steps {
   const isPart = faults.length < plan.faults.length || list.length < (scenarios?.list.length ?? 0)
   const how = isPart
     ? `The plan has more faults than these, which came ${begun ? 'last before the failure' : 'first'}:`
-    : `Meanwhile, ${list.length > 0 ? 'repeat' : 'take'} these steps:`
+    : `Meanwhile, ${repeats ? 'repeat' : 'take'} these steps:`
   return { introduction: `${setup} ${steps.length === 0 ? 'No fault is needed.' : how}`, steps }
 }
 

@@ -20,6 +20,7 @@ export interface BudgetOptions {
   readonly nodes: number
   /** Multiplies all limits. */
   readonly scale: number
+  readonly hasPayloads?: boolean | undefined
   readonly cutoff?: Cutoff | undefined
 }
 

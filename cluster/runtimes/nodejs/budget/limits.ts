@@ -18,6 +18,7 @@ interface LimitsOptions {
   readonly nodes: number
   /** See `workBudget` in `SystemDefinition`. */
   readonly scale: number
+  readonly hasPayloads?: boolean | undefined
   readonly ending: EarlyEnding | undefined
   /** Must be called as the tester. */
   emit(event: EventWithoutTime): void
@@ -38,9 +39,9 @@ export class RunLimits implements Limits {
   #isClosed = false
 
   constructor(options: LimitsOptions) {
-    const { ending, loop, nodes, scale } = options
+    const { ending, hasPayloads, loop, nodes, scale } = options
     this.#options = options
-    this.budget = new Budget(loop.clock, { nodes, scale, cutoff: ending?.cutoff })
+    this.budget = new Budget(loop.clock, { nodes, scale, hasPayloads, cutoff: ending?.cutoff })
     loop.limits = this
     scaleWatchdog(scale)
   }

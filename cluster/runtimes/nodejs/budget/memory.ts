@@ -22,6 +22,8 @@ import { growthWarning, notableBytes, type Trend } from './trend.ts'
 
 /** The heap of an ordinary run stays below this, with its garbage. */
 const suspiciousBytes = 256e6
+/** A leader that resends a backlog leaves so much garbage that the measurements would take half of the time. */
+const suspiciousWithPayloads = 640e6
 /** The memory is measured again when it has grown by this much, or by this share. Each time collects all garbage. */
 const stepBytes = 48e6
 const stepShare = 0.25
@@ -84,7 +86,8 @@ export class MemoryBudget {
   readonly #trends: Trend[] = []
   #buffers: (Held & { readonly buffer: WeakRef<object> })[] = []
   #profiler: { readonly session: Inspector.Session; unwatchBuffers(): void } | undefined
-  #nextBytes = suspiciousBytes
+  readonly #suspiciousBytes: number
+  #nextBytes: number
   #nextUs = Number.POSITIVE_INFINITY
   #operations = 0
   #lastWriteUs = 0
@@ -92,10 +95,19 @@ export class MemoryBudget {
   #createdBytes = 0
   #firstExternalBytes: number | undefined
 
-  constructor(clock: Clock, options: { readonly scale: number; readonly cutoff?: Cutoff | undefined }) {
+  constructor(
+    clock: Clock,
+    options: {
+      readonly scale: number
+      readonly hasPayloads?: boolean | undefined
+      readonly cutoff?: Cutoff | undefined
+    },
+  ) {
     this.#clock = clock
     this.#scale = options.scale
     this.#known = options.cutoff
+    this.#suspiciousBytes = options.hasPayloads ? suspiciousWithPayloads : suspiciousBytes
+    this.#nextBytes = this.#suspiciousBytes
   }
 
   onOperation(isWrite: boolean): void {
@@ -147,7 +159,7 @@ export class MemoryBudget {
       watched.jumpBytes = Math.max(watched.jumpBytes, bytes - watched.bytes)
       watched.bytes = bytes
     }
-    this.#nextBytes = nextAfter(usedBytes())
+    this.#nextBytes = this.#nextAfter(usedBytes())
     const all = [...this.#watched.values()].sort((a, b) => b.bytes - a.bytes)
     // A repetition must end at the same step as the first run, so it allows more before that step.
     const leak = isKnownStep ? this.#knownLeak(all, known) : this.#leak(all, known && step <= known.step ? 2 : 1)
@@ -188,8 +200,12 @@ export class MemoryBudget {
   /** The death of a node frees memory, so the next measurement follows the lowest size since the last one. */
   #hasGrown(): boolean {
     const bytes = usedBytes()
-    this.#nextBytes = Math.min(this.#nextBytes, nextAfter(bytes))
+    this.#nextBytes = Math.min(this.#nextBytes, this.#nextAfter(bytes))
     return bytes >= this.#nextBytes
+  }
+
+  #nextAfter(bytes: number): number {
+    return Math.max(this.#suspiciousBytes, bytes + Math.max(stepBytes, bytes * stepShare))
   }
 
   #leak(all: readonly Watched[], factor: number): Leak | undefined {
@@ -284,10 +300,6 @@ type CallFrame = ProfileNode['callFrame']
 export function usedBytes(): number {
   const { used_heap_size: heap, external_memory: external } = getHeapStatistics()
   return heap + external
-}
-
-function nextAfter(bytes: number): number {
-  return Math.max(suspiciousBytes, bytes + Math.max(stepBytes, bytes * stepShare))
 }
 
 function limitText({ bytes, of }: Limit): string {

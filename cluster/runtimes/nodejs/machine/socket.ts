@@ -16,7 +16,7 @@ export type Segment = Buffer | 'end' | 'reset'
 export interface PathOptions {
   readonly clock: Clock
   readonly random: Random
-  readonly world: Pick<World, 'splitsSegments' | 'mergesSegments' | 'connectionDelayUs'>
+  readonly world: Pick<World, 'splitsSegments' | 'segmentBytes' | 'mergesSegments' | 'connectionDelayUs'>
   /** Called when a segment arrives. */
   readonly onSegment?: ((link: Link, segment: Segment) => void) | undefined
   /** Exists if messages may be held. It must listen to the tap of the network. */
@@ -152,7 +152,9 @@ export class Socket {
     if (this.holdUs) this.#arrivalUs = Math.max(this.#arrivalUs, this.#nowUs + this.holdUs(bytes))
     const splits = this.isBetweenNodes && world.splitsSegments === true
     for (let at = 0; at < bytes.length; ) {
-      const left = Math.min(bytes.length - at, maxReadBytes)
+      // Small parts throughout a write of megabytes would be slow to simulate.
+      const mostBytes = (splits && at < maxReadBytes && world.segmentBytes) || maxReadBytes
+      const left = Math.min(bytes.length - at, mostBytes, maxReadBytes)
       const length = splits && random.chance(splitChance) ? random.between(1, left) : left
       this.#sendSegment(length === bytes.length ? bytes : bytes.subarray(at, at + length), held)
       at += length

@@ -73,6 +73,7 @@ export function drawNemesis(
     order: ranges.order,
     opener: ranges.opener,
     isDrill: ranges.isDrill,
+    playsOnce: ranges.playsOnce,
     healthyWrites: ranges.healthyWrites,
     faultLengthMs: ranges.faultLengthMs,
     calmMs: ranges.calmMs,

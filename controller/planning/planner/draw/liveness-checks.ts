@@ -9,12 +9,14 @@ import {
 import { promisedProgress } from '../../../../cluster/interfaces/system-kind.ts'
 import type { FaultTask, LivenessCheck, Task } from '../../../../nemesis/plan/liveness-check.ts'
 import { faultsOf, type Plan, type PlannedFault, tasksOf } from '../../../../nemesis/plan/plan.ts'
+import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
 import { withoutLongChecks, withTasks } from '../../inputs/fewer-faults.ts'
 import { workloadFor } from '../../inputs/parts.ts'
 import type { Seed } from '../../inputs/seed.ts'
 import { simulatesPrograms, supportOf } from '../../inputs/subject.ts'
 import { wantedFaults } from '../ranges/needs.ts'
 import type { Ranges } from '../ranges/ranges.ts'
+import { scenarioNamed } from '../scenarios/scenarios.ts'
 import { allows } from '../scenarios/script.ts'
 
 interface TaskOptions {
@@ -23,7 +25,7 @@ interface TaskOptions {
   readonly random: Random
 }
 
-type Kind = Exclude<FaultTask['task'], 'bare-restart'>
+type Kind = FaultTask['task']
 
 /** The targets that allow a fault to hit any minority, any one node, the leader, or a follower. */
 const targets = {
@@ -39,6 +41,7 @@ const faultsOfTask: Readonly<Record<Kind, readonly (keyof typeof targets)[]>> = 
   'followers-away': ['partition', 'partition', 'kill', 'pause'],
   'leader-away': ['partition', 'partition', 'kill', 'pause'],
   lead: ['partition'],
+  'bare-restart': ['kill'],
 }
 
 /** What follows a scenario. Each liveness check also ends with `catch-up`. */
@@ -136,7 +139,12 @@ function withDrawnTasks(plan: Plan, { faults, random }: TaskOptions): Plan {
   }
   const calm = random.fork('calm')
   const opening = drawTasks([...(calm.chance(0.3) ? (['idle'] as const) : []), 'leader-away', 'followers-away'], calm)
-  const list = scenarios?.list.map((scenario) => ({ ...scenario, examination: after(scenario.id) })) ?? []
+  const checked = (scenario: PlannedScenario): PlannedScenario => {
+    const { checks } = scenarioNamed(scenario.name)
+    if (checks === undefined) return { ...scenario, examination: after(scenario.id) }
+    return { ...scenario, examination: [...drawTasks(checks, random.fork(scenario.id)), catchUp], keepsCheck: true }
+  }
+  const list = scenarios?.list.map(checked) ?? []
   const endsBurst = (fault: PlannedFault): boolean => scenarios === undefined && isLastOfBurst(fault, plan.faults)
   return {
     ...plan,
@@ -148,6 +156,7 @@ function withDrawnTasks(plan: Plan, { faults, random }: TaskOptions): Plan {
 
 /** Returns `undefined` if the run has no fault for it. Faults that may take a whole minority away are preferred. */
 function drawTask(task: Kind, faults: readonly string[], random: Random): FaultTask | undefined {
+  if (task === 'bare-restart' && !allows(faults, 'kill:all')) return undefined
   const role = task === 'leader-away' ? 'leader' : task === 'followers-away' ? 'follower' : 'one'
   const hitting = (target: keyof (typeof targets)['kill']) =>
     faultsOfTask[task].filter((fault) => allows(faults, `${fault}:${targets[fault][target]}`))

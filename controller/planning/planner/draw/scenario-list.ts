@@ -79,6 +79,7 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
     ...(calmMs !== undefined && { calmMs }),
     list: order?.flatMap((name) => list.find((each) => each.name === name) ?? []) ?? list,
     ...(healthyWrites !== undefined && { healthyWrites }),
+    ...(options.playsOnce && { playsOnce: true }),
   }
 }
 

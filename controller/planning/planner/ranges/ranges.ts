@@ -34,6 +34,8 @@ export interface Pacing {
   readonly opener?: string | undefined
   /** The plan lists each scenario once, and cuts none short. In simulation, it has no long checks. Default: false. */
   readonly isDrill?: boolean | undefined
+  /** See `Scenarios`. */
+  readonly playsOnce?: true | undefined
   /** The writes for which each scenario waits before it begins. Default: that of a plan. */
   readonly healthyWrites?: number | undefined
 }

@@ -11,12 +11,14 @@
  * - late: messages that arrive after the cluster has moved on
  * - vote: who stands for election, and which votes arrive
  * - rule: the situation of one rule of Raft each
+ * - backlog: a follower misses many bytes
  * - round: generated rounds of leaders and partitions
  */
 
 import { lookUp, setting } from '../../../../cluster/base/usage.ts'
 import { shownScenarioName } from '../../../../results/analysis/coverage/scenario-texts.ts'
 import { aftermathScenarios } from './aftermath-scenarios.ts'
+import { backlogScenarios } from './backlog-scenarios.ts'
 import { basicScenarios } from './basic-scenarios.ts'
 import { changeScenarios, smallClusterScenarios } from './change-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
@@ -44,7 +46,11 @@ export const scenariosOfV4: Readonly<Record<string, Scenario>> = {
 
 export const scenariosOfV5: Readonly<Record<string, Scenario>> = { ...scenariosOfV4, ...smallClusterScenarios }
 
-export const scenariosOfV6: Readonly<Record<string, Scenario>> = { ...scenariosOfV5, ...ruleScenarios }
+export const scenariosOfV6: Readonly<Record<string, Scenario>> = {
+  ...scenariosOfV5,
+  ...ruleScenarios,
+  ...backlogScenarios,
+}
 
 export const allScenarios = scenariosOfV6
 

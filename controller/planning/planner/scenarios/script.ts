@@ -4,6 +4,7 @@ import type { Random } from '../../../../cluster/base/random.ts'
 import { drawTarget, type MemberChange } from '../../../../cluster/interfaces/fault.ts'
 import type { Place, Target } from '../../../../cluster/interfaces/fault-target.ts'
 import type { HeldMessage, HoldExtent } from '../../../../cluster/interfaces/hold.ts'
+import type { FaultTask } from '../../../../nemesis/plan/liveness-check.ts'
 import type { Label, Step } from '../../../../nemesis/plan/scenario.ts'
 import { type FaultNames, nameIn, parseFault } from '../../../../nemesis/registry.ts'
 
@@ -33,6 +34,8 @@ export interface Scenario {
   readonly hasNoOverlap?: true
   /** Its nodes may refuse all work until its last restart. The main phase can end before that, so all nodes restart then. */
   readonly needsFinalRestart?: true
+  /** The tasks of its liveness check, without which it shows little. Default: they are drawn. */
+  readonly checks?: readonly FaultTask['task'][]
   write(script: Script): void
 }
 

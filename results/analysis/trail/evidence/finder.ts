@@ -54,6 +54,9 @@ export function finderOf(own: Written, evidence: Evidence): Finder | undefined {
   const successors = others.flatMap((each) =>
     each.key === own.key && expects(each, own.value) ? wordOf(each.value) : [],
   )
+  // An empty payload lacks its number. A long one puts the two values of a compare-and-set too far apart.
+  const { payloads } = evidence
+  if (payloads && (payloads.empty.get(own.key) === own.value || successors.length > 0)) return undefined
   const countInText = (text: string): number => {
     const places = new Set(placesOf(word, text).filter((at) => isOwn(text, at)))
     if (places.size === 0 || !isDistinct) return places.size

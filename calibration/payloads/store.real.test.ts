@@ -1,0 +1,65 @@
+/** @module-tag slow */
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { checkedPlan } from '../../controller/planning/inputs/read-plan.ts'
+import { planOf } from '../../controller/planning/planner/planner.ts'
+import { newlyRefused, withProbedPayloads } from '../../controller/run/payloads/probe.ts'
+import { runSimulated } from '../../controller/run/simulate/simulate.ts'
+import { type Plan, withPayloads } from '../../nemesis/plan/plan.ts'
+
+const system = join(import.meta.dirname, 'kv.yaml')
+const planWith = (systemOptions: Record<string, string>): Plan => ({
+  ...planOf({ system, seed: 'v6-3', isSimulated: true, systemOptions }),
+  endsSoonAfter: 'violation',
+})
+const outcomeOf = async (plan: Plan) => (await runSimulated(plan, { repeats: 'never', isDiscarded: true })).outcome
+
+test.for([
+  ['any', /^the clients wrote payloads \(letters, unicode, quotes, newlines, empty, large\)/],
+  ['numbers', /no strings as values \(a write failed with status 400/],
+  ['one-word', /no values with spaces.*no values with line breaks \(a read returned another value\)\.$/],
+  ['1kB', /no values above 800 bytes \(a write failed with status 413/],
+  ['ascii', /^Runs write no values outside ASCII \([^(]*\)\.$/],
+] as const)('a correct store that takes %s passes, with a note', async ([takes, note]) => {
+  const { cause, notes, outcome, warnings } = await outcomeOf(planWith({ takes }))
+  expect([outcome, warnings], cause).toEqual(['valid', undefined])
+  expect(notes).toContainEqual(expect.stringMatching(note))
+})
+
+test.for([
+  ['split-character', /^damaged value: .* From byte [\d,]+ on, it has "\ufffd/],
+  ['raw-newline', /^damaged value: .* it has nothing in place of "\\n/],
+  ['empty-dropped', /absent/],
+  ['character-length', /^lost acknowledged write/],
+  ['skipped-entry', /^lost acknowledged write|^stale read/],
+] as const)('payloads show the bug %s', async ([bug, cause]) => {
+  const outcome = await outcomeOf(planWith({ bug }))
+  expect(outcome).toMatchObject({ outcome: 'illegal', cause: expect.stringMatching(cause) })
+  expect(outcome.problems.map(({ name }) => name)).not.toContain('phantom')
+})
+
+test('a backlog that the follower refuses stalls the cluster', { tags: ['long'] }, async () => {
+  expect((await outcomeOf(planWith({ bug: 'whole-backlog' }))).anomaly?.class).toBe('no progress')
+})
+
+test('numbers hide such a bug, and need no probe', async () => {
+  const run = await runSimulated(withPayloads(planWith({ bug: 'raw-newline' }), 'none'), { isDiscarded: true })
+  expect([run.outcome.outcome, run.acceptedPayloads]).toEqual(['valid', undefined])
+})
+
+test('a value that blocks the cluster is left out', async () => {
+  const { acceptedPayloads } = await withProbedPayloads(planWith({ bug: 'oversized-entry' }), { mode: 'sim' })
+  expect(acceptedPayloads).toMatchObject({
+    bytes: 24_000,
+    refused: { large: expect.stringContaining('stopped serving') },
+  })
+})
+
+test.for([
+  ['any', undefined],
+  ['1kB', 'large values'],
+  ['ascii', 'values outside ASCII'],
+] as const)('a stored plan notices that the store now takes %s', async ([takes, refused]) => {
+  const stored = checkedPlan(await withProbedPayloads(planWith({}), { mode: 'sim' }), { mode: 'sim', set: { takes } })
+  expect(await newlyRefused(stored, { mode: 'sim' })).toBe(refused)
+})

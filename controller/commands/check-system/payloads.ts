@@ -1,0 +1,26 @@
+/** The step of `check-system` that says which payloads campaigns will write. */
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import { type Plan, withPayloads } from '../../../nemesis/plan/plan.ts'
+import { count } from '../../../results/format/figures.ts'
+import { payloadGap } from '../../../results/text/payload-gap.ts'
+import { askedKinds } from '../../../workloads/payloads/payload.ts'
+import { partsOf } from '../../planning/inputs/parts.ts'
+import { probe } from '../../run/payloads/probe.ts'
+import type { Checklist } from './checklist.ts'
+
+/** The probe starts its own cluster, so no other one may hold the ports of the system. It never fails the check. */
+export async function tryPayloads(checklist: Checklist, plan: Plan, mode: Mode): Promise<void> {
+  const { operations, payloads, vary } = partsOf(plan).system
+  if (plan.workload.name !== 'register' || plan.workload.isOwn || !operations.includes('write')) return
+  const chosen = [vary?.workloadOptions?.payloads ?? plan.workload.options.payloads ?? (payloads?.isDrawn ? 'all' : [])]
+  const plans = chosen.flat().map((each) => withPayloads(plan, String(each)))
+  if (plans.length === 0)
+    checklist.note('runs write only numbers. If the client takes strings, add --with payloads=all')
+  const asking = plans.find(({ workload }) => askedKinds(workload).length > 0)
+  if (asking === undefined) return
+  const accepted = await probe(asking, { mode })
+  const { bytes, kinds } = accepted
+  if (kinds.length > 0) checklist.pass(`it takes payloads of up to ${count(bytes)} bytes: ${kinds.join(', ')}`)
+  const gap = payloadGap(accepted)
+  if (gap) checklist.note(gap.text)
+}

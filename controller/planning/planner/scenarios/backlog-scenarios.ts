@@ -1,0 +1,38 @@
+/**
+ * Scenarios for runs with payloads. A follower misses more bytes than many servers accept in one request. Their liveness
+ * check then needs that follower for a majority, makes it lead, and restarts all nodes.
+ */
+import type { Scenario } from './script.ts'
+
+/**
+ * The short one comes first, because a leader that resends megabytes in vain is slow to simulate. Its bursts are small, so
+ * that the other followers keep up.
+ */
+export const backlogScenarios: Readonly<Record<string, Scenario>> = {
+  'short-backlog': backlogOf({ bursts: 8, writes: 2 }),
+  'long-backlog': backlogOf({ bursts: 10, writes: 24 }),
+}
+
+function backlogOf({ bursts, writes }: Record<'bursts' | 'writes', number>): Scenario {
+  return {
+    needs: ['partition'],
+    uses: ['kill'],
+    keepsLinks: true,
+    hasNoOverlap: true,
+    checks: ['lead', 'bare-restart'],
+    write(s) {
+      // Meanwhile, the ordinary clients write to many keys, and read what the last play has left.
+      s.wait(0, 0, 1000)
+      s.silence()
+      const node = s.choose('follower', 1)
+      // Behind a cut link, each unanswered request would keep its copy of the backlog in the leader's memory.
+      s.hit(s.has('kill') ? 'kill' : 'partition', node)
+      s.wait(0.1, 0.1)
+      const leader = s.choose('leader', 1, [node])
+      for (let left = bursts; left > 0; left--) {
+        s.write(leader, writes)
+        s.writes(writes, [node], 0.5)
+      }
+    },
+  }
+}

@@ -1,0 +1,58 @@
+/** Reports the reads of damaged payloads, and says what the numbers in the history of a run with payloads stand for. */
+import type { Matched } from 'porcupine-ts/formats'
+import { isObject } from '../../../cluster/base/schema.ts'
+import { type Plan, payloadsOf } from '../../../nemesis/plan/plan.ts'
+import { writtenBy } from '../../../results/analysis/records/values.ts'
+import { count, moment, plural } from '../../../results/format/figures.ts'
+import { shownOperation } from '../../../results/store/operations.ts'
+import { anomalyProblem, type Problem } from '../../../results/store/problems.ts'
+import { payloadGap } from '../../../results/text/payload-gap.ts'
+import type { PayloadFacts } from '../../../workloads/payloads/wrapper.ts'
+import type { Verdict } from './key-value.ts'
+
+/** The checker sees a damaged value as one that was never written. This replaces the anomalies that rest on such reads. */
+export function withDamagedValues(verdict: Verdict, recorded: readonly Matched[], facts?: PayloadFacts): Verdict {
+  if (!facts?.damaged.size) return verdict
+  const reads = recorded.flatMap((operation) => {
+    const { output, timeUs = 0 } = operation.completion ?? {}
+    const damage = isObject(output) && facts.damaged.get(String(output.found ?? output.value))
+    return damage ? { ...damage, timeUs, shown: shownOperation(operation) } : []
+  })
+  const [first] = reads
+  if (first === undefined) return verdict
+  const { atByte, number, read, shown, timeUs, written } = first
+  const { key = '', node } = shown
+  const writer = recorded.find((each) => writtenBy(each).some((write) => write.key === key && write.value === number))
+  const quote = (text: string): string => (text === '' ? 'nothing' : JSON.stringify(text))
+  const description =
+    `at ${moment(timeUs)}, ${node} returned ${plural(read.bytes, 'byte')} for the value ${number} of key ${key}, which was written with ` +
+    `${count(written.bytes)}. From byte ${count(atByte)} on, it has ${quote(read.text)} in place of ${quote(written.text)}.`
+  const anomaly = {
+    key,
+    class: 'damaged value',
+    sentence: `damaged value: ${description}`,
+    description,
+    core: [...(writer ? [shownOperation(writer)] : []), shown],
+    focus: writer ? { wrong: 1, source: 0, value: number } : { wrong: 0 },
+    guarantee: 'each read returns the bytes that were written',
+    confirmed: false,
+  }
+  const calls = new Set(reads.map((each) => `${each.shown.process} ${each.shown.callUs}`))
+  const others = (verdict.problems ?? []).filter(
+    (problem) => !problem.anomaly?.core.some(({ callUs, process }) => calls.has(`${process} ${callUs}`)),
+  )
+  const timesUs = reads.map((each) => each.timeUs)
+  return { ...verdict, verdict: 'illegal', anomaly, problems: [anomalyProblem(anomaly, timesUs), ...others] }
+}
+
+export function payloadNotes(plan: Plan, problems: readonly Problem[], facts?: PayloadFacts): string[] {
+  const { kinds } = payloadsOf(plan) ?? {}
+  const gap = payloadGap(plan.acceptedPayloads)
+  const keys = new Set(problems.flatMap(({ anomaly }) => anomaly?.key ?? []))
+  const empty = [...(facts?.empty ?? [])].filter(([key]) => keys.has(key))
+  return [
+    ...(kinds ? [`the clients wrote payloads (${kinds.join(', ')}), and the history has their numbers`] : []),
+    ...empty.map(([key, number]) => `the value ${number} of key ${key} was the empty string`),
+    ...(gap ? [gap.text] : []),
+  ]
+}

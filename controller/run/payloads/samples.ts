@@ -1,0 +1,120 @@
+/** Tries sample payloads on a healthy cluster, which may not survive them. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type Json, type Reply, type Request, resultOf } from '../../../cluster/interfaces/operation.ts'
+import type { PayloadKind } from '../../../cluster/interfaces/payloads.ts'
+import { type NodeId, servingNodesOf } from '../../../cluster/interfaces/system.ts'
+import { readable } from '../../../cluster/machine/processes/program-output.ts'
+import { payloadOf } from '../../../workloads/payloads/payload.ts'
+import type { OwnCluster } from '../responses/own-cluster.ts'
+
+export interface Sample {
+  readonly kind: PayloadKind
+  readonly bytes: number
+}
+
+export interface TriedSample extends Sample {
+  /** What went wrong, as a clause. Absent if the store has taken the sample. */
+  readonly refusal?: string | undefined
+}
+
+/** Whether the later samples would fail too: all contain letters, and the sizes rise. */
+export function endsProbe({ kind, refusal }: TriedSample): boolean {
+  return refusal !== undefined && (kind === 'letters' || kind === 'large')
+}
+
+/** Ends early if the cluster stops serving. The result is empty if it has never served. */
+export async function trySamples(cluster: OwnCluster, samples: readonly Sample[]): Promise<TriedSample[]> {
+  const client = new SampleClient(cluster)
+  const tried: TriedSample[] = []
+  let node = await client.findWriter()
+  for (const sample of samples) {
+    if (node === undefined || tried.some(endsProbe)) break
+    let refusal: string | undefined
+    // An election may have spoiled the first attempt.
+    for (let attempt = 0; node !== undefined && attempt < (refusal === undefined ? 1 : 2); attempt++) {
+      refusal = await client.refusalOf(sample, node)
+      node = await client.findWriter(node)
+    }
+    tried.push({ ...sample, refusal: node === undefined ? 'the cluster stopped serving after such a write' : refusal })
+  }
+  return tried
+}
+
+const pauseMs = 200
+/** A store may apply a write some heartbeats after it has acknowledged it. */
+const mostReads = 6
+/** The cluster has stopped serving after so many timeouts of a request. */
+const electionTimeouts = 4
+
+class SampleClient {
+  readonly #cluster: OwnCluster
+  /** Longer than most numbers of a run, and different in each request. */
+  #number = 10_000_000
+
+  constructor(cluster: OwnCluster) {
+    this.#cluster = cluster
+  }
+
+  /** Returns a node that acknowledges the write of a number. */
+  async findWriter(likely?: NodeId): Promise<NodeId | undefined> {
+    const { clock, plan, signal, system } = this.#cluster
+    const untilUs = clock.monotonicUs() + electionTimeouts * plan.opTimeoutMs * 1000
+    for (; clock.monotonicUs() < untilUs && !signal?.aborted; await sleep(pauseMs)) {
+      for (const node of new Set([likely ?? [], servingNodesOf(system)].flat())) {
+        const reply = await this.#call(node, { f: 'write', key: 'faultline-check', value: this.#number++ })
+        if (reply.type === 'ok') return node
+      }
+    }
+    return undefined
+  }
+
+  async refusalOf({ bytes, kind }: Sample, node: NodeId): Promise<string | undefined> {
+    const key = `faultline-check-${this.#number}`
+    const payload = (): string => payloadOf(this.#number++, kind, bytes)
+    const value = payload()
+    const reply = await this.#call(node, { f: 'write', key, value })
+    if (reply.type !== 'ok') return `a write failed with ${readable(reply.error, 80)}`
+    const unread = await this.#whyUnread(node, { key, value })
+    if (unread !== undefined || this.#cluster.plan.workload.options.cas === 0) return unread
+
+    const other = (): string => payloadOf(this.#number++, 'letters', 0)
+    const [between, last] = [other(), payload()]
+    // Some APIs take the empty string to mean an absent key, or no condition.
+    const steps: readonly { key: string; value: Json; swaps: boolean }[] = [
+      { key: `${key}-absent`, value: [value, other()], swaps: false },
+      { key, value: [null, other()], swaps: false },
+      { key, value: [value, between], swaps: true },
+      { key, value: [value, other()], swaps: false },
+      { key, value: [between, last], swaps: true },
+    ]
+    for (const { swaps, ...step } of steps.filter((each) => each.swaps || kind === 'empty')) {
+      const swap = await this.#call(node, { f: 'cas', ...step })
+      if (swaps === (swap.type === 'ok' && resultOf(swap.output) === true)) continue
+      return `a compare-and-set ${swap.type === 'ok' ? 'had the wrong result' : `failed with ${readable(swap.error, 80)}`}`
+    }
+    return this.#whyUnread(node, { key, value: last })
+  }
+
+  async #whyUnread(node: NodeId, { key, value }: Record<'key' | 'value', string>): Promise<string | undefined> {
+    for (let reads = 1; ; reads++) {
+      const reply = await this.#call(node, { f: 'read', key })
+      if (reply.type !== 'ok') return `a read failed with ${readable(reply.error, 80)}`
+      const result = resultOf(reply.output) ?? null
+      if (result === value) return undefined
+      if (reads === mostReads) return `a read returned ${result === null ? 'no' : 'another'} value`
+      await sleep(pauseMs)
+    }
+  }
+
+  async #call(node: NodeId, request: Request): Promise<Reply> {
+    const { plan, signal, system } = this.#cluster
+    // After an abort, the system is being stopped.
+    if (signal?.aborted) return { type: 'fail', error: 'an interrupt', contact: 'not-sent' }
+    const connection = system.connect(node)
+    const reply = await new Promise<Reply>((done) =>
+      connection.call(request, plan.opTimeoutMs, done, { hasPayloads: true }),
+    )
+    connection.close()
+    return reply
+  }
+}

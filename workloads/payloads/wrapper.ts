@@ -1,0 +1,142 @@
+/**
+ * Replaces the numbers in the requests of `register` with payloads, and the payloads in their replies with numbers. The
+ * history and the checker therefore see only numbers. Uses callbacks, never promises.
+ */
+import { seededRandom, type Weighted, weighted } from '../../cluster/base/random.ts'
+import { masked } from '../../cluster/base/secrets.ts'
+import type { Json, Output, Request } from '../../cluster/interfaces/operation.ts'
+import type { AcceptedPayloads, PayloadKind } from '../../cluster/interfaces/payloads.ts'
+import type { Connection } from '../../cluster/interfaces/system.ts'
+import { type Difference, differenceOf, numberIn, payloadOf } from './payload.ts'
+
+/** What the history does not show of the payloads of a run. */
+export interface PayloadFacts {
+  /** The number that the empty string stands for, by key. */
+  readonly empty: ReadonlyMap<string, number>
+  /** By the string that the history has in place of the number. */
+  readonly damaged: ReadonlyMap<string, Difference & { readonly number: number }>
+}
+
+/** The ordinary clients, or those that write on the cue of a scenario. */
+export type Sender = 'ordinary' | 'cued'
+
+/** A compare-and-set has two values, and must still be smaller than the largest request of the probe. */
+export const shareOfAccepted = 0.45
+const smallBytes = 32
+
+/** Scenarios build a backlog with few requests, so most of their values are large. */
+const sizes: Readonly<Record<Sender, readonly Weighted<number>[]>> = {
+  ordinary: [
+    { weight: 60, item: smallBytes },
+    { weight: 25, item: 1000 },
+    { weight: 10, item: 8000 },
+    { weight: 5, item: Infinity },
+  ],
+  cued: [
+    { weight: 5, item: smallBytes },
+    { weight: 5, item: 8000 },
+    { weight: 90, item: Infinity },
+  ],
+}
+
+/** All further values of a run are small. A store that never compacts its log would otherwise seem to leak memory. */
+const budgetBytes: Readonly<Record<Sender, number>> = { ordinary: 2e6, cued: 6e6 }
+/** The option `classic` repeats the numbers below this one without end, so no budget could limit them. */
+const firstLarge = 5
+const emptyShare = 0.12
+const longestUnknown = 100
+
+interface Shape {
+  readonly kind: PayloadKind
+  readonly bytes: number
+  readonly mayBeEmpty: boolean
+}
+
+export class PayloadWrapper {
+  readonly #accepted: Pick<AcceptedPayloads, 'kinds' | 'bytes'>
+  readonly #seed: string
+  readonly #leftBytes = { ...budgetBytes }
+  /** A number keeps the shape of its first request. */
+  readonly #shapes = new Map<number, Shape>()
+  readonly #empty = new Map<string, number>()
+  readonly #damaged = new Map<string, Difference & { readonly number: number }>()
+
+  constructor(accepted: Pick<AcceptedPayloads, 'kinds' | 'bytes'>, seed: string) {
+    this.#accepted = accepted
+    this.#seed = seed
+  }
+
+  get facts(): PayloadFacts {
+    return { empty: this.#empty, damaged: this.#damaged }
+  }
+
+  around(connection: Connection, sender: Sender): Connection {
+    return {
+      call: (request, timeoutMs, done, delivery) => {
+        const sent = this.#wrapped(request, sender)
+        const bytes = Buffer.byteLength(String(sent.value ?? ''))
+        this.#leftBytes[sender] -= bytes
+        const ended: typeof done = (reply, response) => {
+          if (reply.type === 'fail') this.#leftBytes[sender] += bytes
+          done(reply.type === 'ok' ? { ...reply, output: this.#unwrapped(request.key, reply.output) } : reply, response)
+        }
+        connection.call(sent, timeoutMs, ended, { ...delivery, hasPayloads: true })
+      },
+      close: () => connection.close(),
+    }
+  }
+
+  #wrapped(request: Request, sender: Sender): Request {
+    const { key, value } = request
+    const wrap = (each: Json): Json => {
+      if (typeof each !== 'number') return each
+      const shape = this.#shapes.get(each) ?? this.#drawShape(each, sender)
+      this.#shapes.set(each, shape)
+      // The empty string cannot hold a number, so it stands for only one number of each key.
+      if (shape.mayBeEmpty && !this.#empty.has(key)) this.#empty.set(key, each)
+      return this.#empty.get(key) === each ? '' : payloadOf(each, shape.kind, shape.bytes)
+    }
+    return value === undefined ? request : { ...request, value: Array.isArray(value) ? value.map(wrap) : wrap(value) }
+  }
+
+  #drawShape(number: number, sender: Sender): Shape {
+    const { bytes, kinds } = this.#accepted
+    const random = seededRandom(`${this.#seed} payload ${number}`)
+    const mayBeLarge = kinds.includes('large') && number >= firstLarge && this.#leftBytes[sender] > 0
+    const most = Math.min(weighted(random, sizes[sender]), mayBeLarge ? bytes * shareOfAccepted : smallBytes)
+    return {
+      bytes: most * (1 - random.fraction() / 6),
+      mayBeEmpty: random.chance(emptyShare) && kinds.includes('empty'),
+      kind: random.pick(kinds.filter((kind) => kind !== 'empty')),
+    }
+  }
+
+  #unwrapped(key: string, output: Output): Output {
+    const { found, value } = output
+    return {
+      ...output,
+      ...(isScalar(value) && { value: this.#numberFor(key, String(value)) }),
+      ...(isScalar(found) && { found: this.#numberFor(key, String(found)) }),
+    }
+  }
+
+  /** Anything but a whole payload stays a string, which no operation of the history has written. */
+  #numberFor(key: string, read: string): number | string {
+    if (read === '') return this.#empty.get(key) ?? read
+    const number = numberIn(read)
+    const shape = number === undefined ? undefined : this.#shapes.get(number)
+    if (number === undefined || shape === undefined)
+      return read.length > longestUnknown ? `${masked(read).slice(0, longestUnknown)}…` : read
+    const written = payloadOf(number, shape.kind, shape.bytes)
+    if (read === written) return number
+    // A cut could hide a secret from later masking.
+    const difference = differenceOf({ written: masked(written), read: masked(read) })
+    const name = `${number}, damaged at byte ${difference.atByte}`
+    if (!this.#damaged.has(name)) this.#damaged.set(name, { ...difference, number })
+    return name
+  }
+}
+
+function isScalar(value: Json | undefined): value is string | number {
+  return typeof value === 'string' || typeof value === 'number'
+}
