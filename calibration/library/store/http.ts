@@ -122,7 +122,7 @@ function read(socket: net.Socket, onMessage: (routeOrStatus: string, body: strin
       const head = text.slice(0, blank + 4)
       const end = head.length + Number(/content-length: (\d+)/i.exec(head)?.[1] ?? 0)
       if (text.length < end) return
-      const body = text.slice(head.length, end) || '{}'
+      const body = Buffer.from(text.slice(head.length, end), 'latin1').toString() || '{}'
       text = text.slice(end)
       onMessage(head.split(' ', 2)[1] ?? '', body)
     }
@@ -132,5 +132,5 @@ function read(socket: net.Socket, onMessage: (routeOrStatus: string, body: strin
 function write(socket: net.Socket, head: string, body: object): void {
   if (socket.destroyed) return
   const text = JSON.stringify(body)
-  socket.write(`${head}\r\nContent-Type: application/json\r\nContent-Length: ${text.length}\r\n\r\n${text}`)
+  socket.write(`${head}\r\nContent-Type: application/json\r\nContent-Length: ${Buffer.byteLength(text)}\r\n\r\n${text}`)
 }
