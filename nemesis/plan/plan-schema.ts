@@ -142,6 +142,7 @@ const plan = object({
       refused: v.record(oneOf(payloadKinds), v.string()),
     }),
   ),
+  backlogBytes: v.optional(amount),
   clients: wholeAbove0,
   durationMs: v.pipe(above0, withinWeek),
   opTimeoutMs: v.pipe(above0, withinWeek),

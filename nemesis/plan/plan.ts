@@ -72,6 +72,8 @@ export interface Plan {
   }
   /** What the store has taken of the workload's payloads. A run that needs it and lacks it begins with the probe. */
   readonly acceptedPayloads?: AcceptedPayloads
+  /** The budget for the large payloads that scenarios write. Default: 6 MB. */
+  readonly backlogBytes?: number
   readonly clients: number
   /** Length of the main phase. */
   readonly durationMs: number

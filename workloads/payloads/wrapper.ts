@@ -40,9 +40,13 @@ const sizes: Readonly<Record<Sender, readonly Weighted<number>[]>> = {
 }
 
 /** All further values of a run are small. A store that never compacts its log would otherwise seem to leak memory. */
-const budgetBytes: Readonly<Record<Sender, number>> = { ordinary: 2e6, cued: 6e6 }
+const usualBudgetBytes: Readonly<Record<Sender, number>> = { ordinary: 2e6, cued: 6e6 }
+/** After this size, a lower budget makes large values rarer. They then reach both a snapshot and the log behind it. */
+const denseBytes = 300_000
 /** The option `classic` repeats the numbers below this one without end, so no budget could limit them. */
 const firstLarge = 5
+/** Only a few values outside ASCII are cut within a character. */
+const kindWeights: { readonly [kind in PayloadKind]?: number } = { unicode: 3, empty: 0 }
 const emptyShare = 0.12
 const longestUnknown = 100
 
@@ -55,13 +59,15 @@ interface Shape {
 export class PayloadWrapper {
   readonly #accepted: Pick<AcceptedPayloads, 'kinds' | 'bytes'>
   readonly #seed: string
-  readonly #leftBytes = { ...budgetBytes }
+  readonly #budgetBytes: Readonly<Record<Sender, number>>
+  readonly #sentBytes = { ordinary: 0, cued: 0 }
   /** A number keeps the shape of its first request. */
   readonly #shapes = new Map<number, Shape>()
   readonly #empty = new Map<string, number>()
   readonly #damaged = new Map<string, Difference & { readonly number: number }>()
 
-  constructor(accepted: Pick<AcceptedPayloads, 'kinds' | 'bytes'>, seed: string) {
+  constructor(accepted: Pick<AcceptedPayloads, 'kinds' | 'bytes'>, seed: string, cuedBytes = usualBudgetBytes.cued) {
+    this.#budgetBytes = { ...usualBudgetBytes, cued: cuedBytes }
     this.#accepted = accepted
     this.#seed = seed
   }
@@ -75,9 +81,9 @@ export class PayloadWrapper {
       call: (request, timeoutMs, done, delivery) => {
         const sent = this.#wrapped(request, sender)
         const bytes = Buffer.byteLength(String(sent.value ?? ''))
-        this.#leftBytes[sender] -= bytes
+        this.#sentBytes[sender] += bytes
         const ended: typeof done = (reply, response) => {
-          if (reply.type === 'fail') this.#leftBytes[sender] += bytes
+          if (reply.type === 'fail') this.#sentBytes[sender] -= bytes
           done(reply.type === 'ok' ? { ...reply, output: this.#unwrapped(request.key, reply.output) } : reply, response)
         }
         connection.call(sent, timeoutMs, ended, { ...delivery, hasPayloads: true })
@@ -102,12 +108,17 @@ export class PayloadWrapper {
   #drawShape(number: number, sender: Sender): Shape {
     const { bytes, kinds } = this.#accepted
     const random = seededRandom(`${this.#seed} payload ${number}`)
-    const mayBeLarge = kinds.includes('large') && number >= firstLarge && this.#leftBytes[sender] > 0
+    const [sent, budget] = [this.#sentBytes[sender], this.#budgetBytes[sender]]
+    const hasRoom = (random.fraction() < budget / usualBudgetBytes[sender] || sent < denseBytes) && sent < budget
+    const mayBeLarge = kinds.includes('large') && number >= firstLarge && hasRoom
     const most = Math.min(weighted(random, sizes[sender]), mayBeLarge ? bytes * shareOfAccepted : smallBytes)
     return {
       bytes: most * (1 - random.fraction() / 6),
       mayBeEmpty: random.chance(emptyShare) && kinds.includes('empty'),
-      kind: random.pick(kinds.filter((kind) => kind !== 'empty')),
+      kind: weighted(
+        random,
+        kinds.map((item) => ({ item, weight: kindWeights[item] ?? 1 })),
+      ),
     }
   }
 

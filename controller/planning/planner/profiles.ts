@@ -5,6 +5,7 @@
 
 import { hold } from '../../../nemesis/faults/hold-fault.ts'
 import { workloadFor } from '../inputs/parts.ts'
+import type { Seed } from '../inputs/seed.ts'
 import { simulatesPrograms } from '../inputs/subject.ts'
 import { changesMembers, supportAtLargest } from './ranges/needs.ts'
 import type { Ranges } from './ranges/ranges.ts'
@@ -31,7 +32,7 @@ export interface Profile {
   /** A further condition for drawing the row. */
   applies?(ranges: Ranges): boolean
   /** Returns the ranges to replace. It must keep to what the user and the definition have set. */
-  narrow?(ranges: Ranges): Partial<Ranges>
+  narrow?(ranges: Ranges, seed: Seed): Partial<Ranges>
 }
 
 type Row = Omit<Profile, 'weight'>
@@ -99,8 +100,8 @@ const withChanges: Row = {
 /** A majority that is computed wrongly may be right for odd sizes. */
 const evenCluster: Row = {
   applies: (ranges) => evenSizes(ranges).length > 0,
-  narrow: (ranges) => ({
-    ...mixed.narrow?.(ranges),
+  narrow: (ranges, seed) => ({
+    ...mixed.narrow?.(ranges, seed),
     nodes: evenSizes(ranges),
     rareNodes: [],
     ...(ranges.scenarios.includes(true) && { scenarios: [true] }),
@@ -246,7 +247,7 @@ function isSet({ given, subject }: Ranges, option: string): boolean {
   return [given, subject.preset, subject.kind.vary].some((each) => each?.workloadOptions?.[option] !== undefined)
 }
 
-function rangesOfPayloads(ranges: Ranges): Partial<Ranges> {
+function rangesOfPayloads(ranges: Ranges, { number }: Seed): Partial<Ranges> {
   const { drawWorld, given, nodes, onlyScenarios, opTimeoutsMs, subject } = ranges
   // With many keys, a damaged value survives until it is read.
   const own = Object.entries({ payloads: ['all'], keys: [16], rate: [2] }).filter(([name]) => !isSet(ranges, name))
@@ -259,6 +260,8 @@ function rangesOfPayloads(ranges: Ranges): Partial<Ranges> {
     ...((given.startsWith ?? []).every((name) => onlyScenarios?.includes(name)) && { order: onlyScenarios }),
     // The first plays use up the budget of bytes.
     playsOnce: true,
+    // One run in three exceeds the 4 MB of gRPC. That is costly if a store rewrites its whole log, or resends it in vain.
+    backlogBytes: Math.floor(number / 10) % 3 === 1 ? 6e6 : 1.8e6,
     ...(simulatesPrograms(subject) && {
       drawWorld: (random, size) => ({ ...drawWorld?.(random, size), splitsSegments: true, segmentBytes: 8192 }),
     }),

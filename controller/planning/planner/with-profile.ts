@@ -28,7 +28,7 @@ export function profiled(
   const open = row.scenarios
     ? cheaper(withScenarios(ranges, row), row)
     : { ...ranges, deck: deckBeside(ranges, profiles) }
-  return { ranges: { ...open, ...drawPacing(ranges, row, seed), ...row.narrow?.(open) }, pick }
+  return { ranges: { ...open, ...drawPacing(ranges, row, seed), ...row.narrow?.(open, seed) }, pick }
 }
 
 /** The picker counts only the runs of the row, so each row soon meets each value of a setting. */

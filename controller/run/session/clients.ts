@@ -69,7 +69,7 @@ export class Clients {
     const { clock, exactlyOnce, history, isSimulated, plan, random, system, workload } = options
     this.#readBackRandom = random.fork('read back')
     const payloads = payloadsOf(plan)
-    this.payloads = payloads && new PayloadWrapper(payloads, plan.seed)
+    this.payloads = payloads && new PayloadWrapper(payloads, plan.seed, plan.backlogBytes)
     this.cues = new CuedClients({
       system,
       connect: this.#connectorOf('cued'),

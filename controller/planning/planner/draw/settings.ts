@@ -64,12 +64,13 @@ export function drawSettings(ranges: Ranges, { hasChanges, pick, random, seed }:
  * room for extra readers.
  */
 export function drawClients(
-  { given, isDrill, subject: { kind } }: Ranges,
+  { backlogBytes, given, isDrill, subject: { kind } }: Ranges,
   { availability, opTimeoutMs }: Plan,
   pick: Picker,
-): Pick<Plan, 'patienceMs' | 'readBackShare' | 'repeatShare'> {
+): Pick<Plan, 'backlogBytes' | 'patienceMs' | 'readBackShare' | 'repeatShare'> {
   if (availability !== undefined) return {}
   return {
+    ...(backlogBytes !== undefined && { backlogBytes }),
     ...(given.opTimeoutMs === undefined && opTimeoutMs < longWriteTimeoutMs && { patienceMs: longWriteTimeoutMs }),
     ...(given.clients === undefined && { readBackShare: pick('read back', [0.1, 0.3]) }),
     // A write that is repeated during a silence would leave the chosen candidate with a stale log.

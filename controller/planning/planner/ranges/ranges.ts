@@ -36,6 +36,8 @@ export interface Pacing {
   readonly isDrill?: boolean | undefined
   /** See `Scenarios`. */
   readonly playsOnce?: true | undefined
+  /** See `Plan`. */
+  readonly backlogBytes?: number | undefined
   /** The writes for which each scenario waits before it begins. Default: that of a plan. */
   readonly healthyWrites?: number | undefined
 }
