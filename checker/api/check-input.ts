@@ -3,7 +3,7 @@
 import { isFields, type Json } from '../base/data/json.ts'
 import type { History, HistoryEvent } from '../base/history/history.ts'
 import type { KvValue } from '../base/history/kv-operations.ts'
-import { decodedOperations, HistoryError, matched, pairs } from '../base/history/pairs.ts'
+import { decodedOperations, HistoryError, matched, pairs, readValue } from '../base/history/pairs.ts'
 import type { Model } from '../base/model.ts'
 import { ModelError } from '../base/model-error.ts'
 import type { IsolationLevel, LogRules } from '../base/object-model.ts'
@@ -207,16 +207,6 @@ function failedIn<I, O>(events: readonly HistoryEvent[], codec: Codec<I, O>) {
   return matched(events)
     .filter(({ completion }) => completion?.type === 'fail')
     .map(({ invocation }) => ({ id: invocation.index, input: codec.input(invocation) }))
-}
-
-/**
- * Some formats record the answer of a read as `{ value }`, and an answer without a value as `{}`, as key-value stores do.
- * Other objects need only the value.
- */
-function readValue(output: Json): Json {
-  if (!isFields(output)) return output
-  const [[name, value] = ['value', null], ...others] = Object.entries(output)
-  return name === 'value' && others.length === 0 ? value : output
 }
 
 /** Throws a `HistoryError` if the model lacks a function of the history. The message names models that have them all. */

@@ -103,7 +103,7 @@ export function examine(history: Subject, options: ExamineOptions = {}): Examina
   const explaining = { limits, deadline: deadlineOf(limits), longestExaminedKey, nameOf, validKeys }
   const { anomalyAt, model, name } = illegal.input
   const ranked = isModelName(name)
-    ? rankedAnomalies(illegal, { ...explaining, recorded: options.recorded ?? matched(history.events), inputOf })
+    ? rankedAnomalies(illegal, { ...explaining, recorded: options.recorded ?? rankedIn(history.events), inputOf })
     : anomaliesOf(illegal, explaining)
   const hasMore = model.partition === undefined && (anomalyAt !== undefined || checked.partitionCount > 1)
   const found = hasMore
@@ -111,6 +111,11 @@ export function examine(history: Subject, options: ExamineOptions = {}): Examina
     : withoutSurvey(ranked)
   const cut = explaining.deadline.isOver() && ({ isCutShort: true } as const)
   return { ...checked, ...found, ...cut, explainMs: performance.now() - startMs }
+}
+
+/** The ranking looks only for lost appends and for nodes that differ. Other histories save the memory of these pairs. */
+function rankedIn(events: readonly HistoryEvent[]): readonly Matched[] {
+  return events.some(({ f, node }) => f === 'append' || node !== undefined) ? matched(events) : []
 }
 
 /** A sweep keeps no order, and counts neither its steps nor its time against a limit. */

@@ -184,6 +184,8 @@ function toIsolation(text: string): IsolationLevel {
 }
 
 function toValue(text: string): KvValue {
+  // A shell removes the quotes of --initial "seed".
+  if (/^(?!(?:true|false|null|nil|none|nan|infinity|undefined)\s*$)\p{L}/iu.test(text)) return text
   try {
     return readScalar(text)
   } catch (cause) {
@@ -195,7 +197,7 @@ function toValue(text: string): KvValue {
 /** The text of `--help`. */
 export function helpFor(command: string): string {
   return `${command} FILE…: checks whether recorded histories are linearizable. FILE can be "-" for the standard input,
-or the folder of a run of faultline, Jepsen or Maelstrom.
+the folder of a run of faultline, Jepsen or Maelstrom, or a folder with one file for each client.
 
 Input
   --format NAME       ${Object.keys(formats).join(', ')} (default: detected)
@@ -206,10 +208,12 @@ Input
                       The report prints the whole mapping. Can be repeated, and also takes these entries:
                       f:NAME=FUNCTION     a function of the model, write-if-absent, write-if-exists, head or skip
                       status:NAME=MEANING ${meanings.status.join(', ')}
+                                          NAME is a status, an error, a flag such as ok:false, or a returned word
                       field:NAME=KIND     ${meanings.field.join(', ')}
                       result:NAME=MEANING what a function returns: ${meanings.result.join(', ')}
                       read:empty=MEANING  what a read of "" means: ${meanings.read.join(', ')}
                       lock:release=WHO    who may release a lock if no value names its owner: ${meanings.lock.join(', ')}
+                      cell:spellings=WHAT what 1.10 and 1.1 in a table are: ${meanings.cell.join(', ')}
   --ignore-field NAME a field that does not change the verdict; can be repeated
   --independent       values are [key value]; --no-independent: they are not (default: detected)
   --adds-return-sums  an add returns the counter's sum; --no-adds-return-sums: it does not (default: detected)

@@ -15,7 +15,9 @@ import type { IsolationLevel, LogRules } from '../base/object-model.ts'
 import type { PartitionResult, Verdict } from '../base/result.ts'
 import { hasTimes, timeFormatOf } from '../explain/evidence.ts'
 import { adviseUnknown } from '../explain/unknown.ts'
+import { aboutFailures } from '../formats/events/left-out.ts'
 import { isRefusal, withRefusals } from '../formats/events/normalize.ts'
+import { optionFor } from '../formats/recorded/names/entries.ts'
 import { isModelName, traitsOf } from '../models/index.ts'
 import { linesOf, namesByLine, type Place } from './lines.ts'
 
@@ -122,7 +124,7 @@ export function checkHistory(history: History, options: CheckHistoryOptions = {}
   const selected = { ...history, model: name, events }
   if (customModel !== undefined) return wrapCustomModelErrors(() => decided(selected, options))
   if (!isModelName(name)) return decided(selected, options)
-  const isInitialAssumed = initial === undefined && history.header === undefined
+  const isInitialAssumed = initial === undefined && history.header === undefined && !history.initial
   const checked = decided(selected, { ...options, isInitialAssumed })
   if (checked.verdict !== 'valid' || failedCasObserves || isBrief || !events.some(isRefusal)) return checked
   const strict = checkHistory(history, { ...options, failedCasObserves: true, isBrief: true })
@@ -192,6 +194,8 @@ function decided(
   const allNotes = [
     history.notes,
     verdict === 'valid' ? examined.notes : [],
+    verdict === 'valid' && history.header === undefined ? aboutFailures(history.events) : [],
+    found && history.mapping ? aboutPhantom(found) : [],
     isAnswered ? [] : nothing,
     remark ?? [],
     examined.isCutShort ? 'the time limit cut the explanation short; for a full one, raise or omit --time-limit' : [],
@@ -238,6 +242,15 @@ function decided(
       )
     },
   }
+}
+
+/** A word that nothing wrote may be how the file spells an absent key. */
+function aboutPhantom({ kind, focus }: Anomaly): readonly string[] {
+  const word = kind === 'phantom' ? focus?.value : undefined
+  if (typeof word !== 'string' || !/^\D{1,40}$/.test(word)) return []
+  return [
+    `if ${JSON.stringify(word)} means that nothing was found, pass ${optionFor({ [`status:${word}`]: 'missing' })}`,
+  ]
 }
 
 /** An anomaly can be on a key that the check had not reached. That key is illegal, too. */

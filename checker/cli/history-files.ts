@@ -1,6 +1,7 @@
-/** Reads the history at a path: a file, the standard input, or the folder of a run. */
+/** Reads the history at a path: a file, the standard input, the folder of a run, or one with a file for each client. */
+
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { extname, join } from 'node:path'
 import type { History, ReadOptions } from '../base/history/history.ts'
 import { piecesOf, type ReportFile, readEtcdReport } from '../formats/etcd-report.ts'
 import { type FormatName, guessFormat, readHistory } from '../formats/guess.ts'
@@ -14,6 +15,7 @@ import {
   startOf,
   type Text,
 } from '../formats/text/text.ts'
+import { isStoreName } from '../models/index.ts'
 import { type Chunks, chunksOf } from './file-chunks.ts'
 import { collectSooner, tuneForLongFile } from './memory.ts'
 
@@ -35,11 +37,63 @@ export async function historyAt(
   const report = isFolder ? reportIn(path) : []
   if (report.length > 0)
     return { format: 'etcd-report', history: readEtcdReport(report, { ...options, keepsLines: true }) }
+  const ofClients = isFolder ? clientFilesIn(path) : []
+  if (ofClients.length > 1) return joinedHistory(path, ofClients, format, options)
   const file = path === '-' ? 0 : openSync(isFolder ? fileIn(path) : path, 'r')
   try {
     return await historyIn(await chunksOf(file), format, options)
   } finally {
     if (file !== 0) closeSync(file)
+  }
+}
+
+/** Empty for the folder of a run, and for files of several types. Logs and texts count only if there are no tables or records. */
+function clientFilesIn(folder: string): readonly string[] {
+  const all = readdirSync(folder).sort(new Intl.Collator('en', { numeric: true }).compare)
+  if (all.some((name) => names.includes(name))) return []
+  const records = all.filter((name) => /^[^.].*\.(?:[ct]sv|jsonl?|ndjson|edn)(?:\.gz)?$/i.test(name))
+  const files = records.length > 0 ? records : all.filter((name) => /\.(?:log|txt)$/.test(name))
+  return new Set(files.map((name) => extname(name))).size === 1 ? files : []
+}
+
+/** Reads the files as one text, so that one mapping holds for all. Events and errors then get their own files and lines. */
+async function joinedHistory(
+  folder: string,
+  all: readonly string[],
+  format: FormatName | undefined,
+  options: ReadOptions,
+): Promise<ReadHistory> {
+  const chunks: Buffer[] = []
+  const files: { name: string; firstLine: number }[] = []
+  let firstLine = 1
+  for (const name of all) {
+    files.push({ name, firstLine })
+    const file = openSync(join(folder, name), 'r')
+    try {
+      const [start = Buffer.alloc(0), ...others] = (await chunksOf(file)).all
+      const hasMark = start.toString('utf8', 0, 3) === '\ufeff'
+      for (const chunk of [start.subarray(hasMark ? 3 : 0), ...others, Buffer.from('\n')]) {
+        chunks.push(chunk)
+        firstLine += lineBreaksIn(chunk.toString('latin1'))
+      }
+    } finally {
+      closeSync(file)
+    }
+  }
+  const placeOf = (line = 1) => {
+    const { name = '', firstLine: first = 1 } = files.findLast((each) => each.firstLine <= line) ?? {}
+    return { file: name, line: line - first + 1 }
+  }
+  try {
+    const bytes = chunks.reduce((sum, { length }) => sum + length, 0)
+    const read = await historyIn({ all: chunks, bytes }, format, { ...options, files })
+    for (const event of read.history.events) Object.assign(event, placeOf(event.line))
+    const note = `${all.length} files were joined, so their times must come from one clock: ${all.join(', ')}`
+    return { ...read, history: { ...read.history, notes: [note, ...read.history.notes] } }
+  } catch (cause) {
+    if (!(cause instanceof FormatError)) throw cause
+    const { file, line } = placeOf(cause.line)
+    throw new FormatError(`in ${file}, ${cause.problem}`, line, cause.column, { cause })
   }
 }
 
@@ -54,15 +108,29 @@ async function historyIn(chunks: Chunks, format: FormatName | undefined, options
   // The other readers leave little garbage.
   const isGeneral = known !== 'faultline' && known !== 'etcd-report'
   const endTuning = isGeneral && chunks.bytes > longFileBytes && !hasLists(text) ? await tuneForLongFile() : undefined
-  const savesMemory = isGeneral && hasManyLines(text, chunks.bytes) && !seemsPlain(text) && !hasLists(text)
+  const savesMemory =
+    isGeneral && hasManyLines(text, chunks.bytes) && (!seemsPlain(text) || hasFewKeys(text)) && !hasLists(text)
   // Most of what a reader builds is needed until it ends, so collections free less than during the check.
   if (savesMemory) await collectSooner(60)
   // Jepsen writes its log in the code page of the machine, and most of its lines are not events.
   const isLog = known === 'jepsen-text' || known === 'etcd-log'
   const history = readHistory(isLog ? text : textWith('fail'), known, { ...options, keepsLines: true })
   endTuning?.()
-  if (savesMemory) await collectSooner(30)
+  if (isGeneral && hasLongKey(history)) await collectSooner(15)
+  else if (savesMemory) await collectSooner(30)
   return { format: known, history }
+}
+
+/** One key cannot be checked in batches, so its operations leave little room for garbage. */
+function hasLongKey({ events, model }: History): boolean {
+  if (events.length < 3 * manyLines || !isStoreName(model)) return false
+  const key = events[events.length >> 1]?.key
+  return events.reduce((count, each) => count + Number(each.key === key), 0) >= 3 * manyLines
+}
+
+/** Whether a plain history begins with so few keys that its batches will be large. */
+function hasFewKeys(text: Text): boolean {
+  return new Set(startOf(text, 50_000).match(/"key": ?"[^"]*"/g)).size <= 4
 }
 
 const longFileBytes = 1_000_000

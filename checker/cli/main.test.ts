@@ -103,7 +103,7 @@ describe('the exit code of several files', () => {
 test('a damaged file is reported with line and column, without a verdict', async () => {
   const { code, out, err } = await run(file('torn.edn', `${valid}[0 :ok`))
   expect([code, out]).toEqual([254, ''])
-  expect(err).toMatch(/torn\.edn: not checked: line 5, column 1: \[ is never closed\n$/)
+  expect(err).toMatch(/torn\.edn: not checked: line 5, column 1: \[ is never closed\n.*Convert your own records.*\n$/)
 })
 
 test('inconsistent events, and events that the model does not know, are reported with their index', async () => {
@@ -374,7 +374,7 @@ const misuses: readonly [args: readonly string[], message: string][] = [
     ['--initial', '9007199254740993', 'x'],
     '--initial 9007199254740993: 9007199254740993 cannot be represented exactly',
   ],
-  [['--initial', 'a', 'x'], '--initial a: a JSON value was expected here'],
+  [['--initial', 'nil', 'x'], '--initial nil: a JSON value was expected here'],
   [['--convert', 'jepsen', '--key', 'k', 'x'], '--key has no effect with --convert'],
   [['--convert', 'jepsen', '--failed-cas-observes', 'x'], '--failed-cas-observes has no effect with --convert'],
   [['--html', 'p', 'x', 'y'], '--html takes one file at a time'],

@@ -1,4 +1,5 @@
 /** The command line, for Node.js: checks files, prints the results and returns an exit code. */
+
 import { existsSync, fstatSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
@@ -8,7 +9,9 @@ import { OptionError, UnknownModel } from '../api/option-error.ts'
 import type { History } from '../base/history/history.ts'
 import { HistoryError } from '../base/history/pairs.ts'
 import { ModelError } from '../base/model-error.ts'
+import { initialOption } from '../base/text/shell-word.ts'
 import { readHistory } from '../formats/guess.ts'
+import { AmbiguityError } from '../formats/recorded/ambiguity.ts'
 import { isWorkloadName, linearizableModels } from '../formats/recorded/jepsen/maelstrom.ts'
 import { FormatError } from '../formats/text/text.ts'
 import { type WriterName, writers } from '../formats/write.ts'
@@ -87,6 +90,7 @@ export async function main(given: readonly string[], output: Output, harness: Ha
     for (const file of read.files) {
       reports.push(await (read.isJson ? reportOn(file, args, harness) : printedReportOn(file, args, harness, output)))
     }
+    if (reports.every((each) => 'checked' in each && each.isOfOneClient)) output.err(`hint: ${oneClientEach}\n`)
     const exitCode = exitCodeOf(reports)
     if (read.isJson) output.out(asJson(reports, exitCode))
     return exitCode
@@ -107,6 +111,7 @@ async function printedReportOn(file: string, args: Arguments, harness: Harness, 
   const lines = reportLines(report, output.hasColour).map((line) => `${line}\n`)
   if ('damage' in report) output.err(`${damageLine(report, hasVerdict ? 'not explained' : 'not checked')}\n`)
   else output.out(lines.slice(hasVerdict ? 1 : 0).join(''))
+  if ('damage' in report && report.damage.hint) output.err(`  ${report.damage.hint}\n`)
   return report
 }
 
@@ -129,6 +134,7 @@ async function reportOn(
       checkedKey: args.checking.key,
       keepsAllFields: args.checking.customModel !== undefined,
       otherModels: harness.models,
+      verdictOf: (each) => harness.check(file, each, { ...args.checking, isBrief: true, needsNoPage: true }).verdict,
     })
     const options = {
       ...args.checking,
@@ -146,11 +152,23 @@ async function reportOn(
       file,
       checked: { ...facts, format, ...(showsMapping && history.mapping && { mapping: history.mapping }) },
       ...shown,
+      isOfOneClient: args.files.length > 1 && isOfOneClient(history),
     }
   } catch (error) {
-    return { file, damage: damageOf(error) }
+    const isOfShape =
+      error instanceof HistoryError || (error instanceof FormatError && !(error instanceof AmbiguityError))
+    return { file, damage: { ...damageOf(error), ...(isOfShape && { hint: otherShapes }) } }
   }
 }
+
+function isOfOneClient({ events }: History): boolean {
+  return events.every(({ process, client = process }) => client === (events[0]?.client ?? events[0]?.process))
+}
+
+const oneClientEach =
+  'each file has one client, and was checked alone. If they belong to one test, pass a folder with just these files, which is checked as one history'
+
+const otherShapes = 'To check records of any other shape, see "Convert your own records" in the README of porcupine-ts.'
 
 /** Writes the page. An error is returned, not thrown, because it must not change the verdict. */
 function written(path: string, page: () => string): { readonly page: string } | { readonly pageError: string } {
@@ -177,7 +195,9 @@ async function convert({ files, format, reading }: Arguments, convertTo: WriterN
     const { history } = await historyAt(file, format, reading)
     const text = writers[convertTo](history)
     const { nilReadsMatchAnything = false } = reading
-    const reread = () => readHistory(text, convertTo, { nilReadsMatchAnything })
+    const release = history.mapping?.['lock:release']
+    const fields = release !== 'anyone' ? {} : { 'lock:release': release }
+    const reread = () => readHistory(text, convertTo, { nilReadsMatchAnything, fields })
     const options = optionsFor(history, reread)
     if (options === undefined) {
       const reason = `${convertTo} cannot express all responses, so the verdict could change`
@@ -216,7 +236,7 @@ function optionsFor(history: History, read: () => History): readonly string[] | 
     return undefined
   return [
     ...(converted.model === model || isModelName(model) ? [] : [`--model ${model}`]),
-    ...(converted.initial === initial ? [] : [`--initial ${JSON.stringify(initial)}`]),
+    ...(converted.initial === initial ? [] : [initialOption(initial)]),
   ]
 }
 

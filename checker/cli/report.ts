@@ -18,6 +18,7 @@ export type Report =
       readonly checked: Omit<CheckedHistory, 'page'> & Pick<History, 'mapping'> & { readonly format: string }
       readonly page?: string
       readonly pageError?: string
+      readonly isOfOneClient?: boolean
     }
   | { readonly file: string; readonly damage: Damage }
 
@@ -25,6 +26,7 @@ export interface Damage {
   readonly message: string
   readonly line?: number
   readonly column?: number
+  readonly hint?: string
 }
 
 const maxAdvice = 12

@@ -1,6 +1,7 @@
 /** Anomalies of values without a possible writer: never written, written only by failed operations, written later. */
 
 import type { RecordedOperation } from '../base/history/pairs.ts'
+import { initialOption } from '../base/text/shell-word.ts'
 import { observedValue, writtenValue } from '../engines/register/kv-facts.ts'
 import {
   type Anomaly,
@@ -30,7 +31,7 @@ export const unexpectedInitialValue: Anomaly = (evidence) => {
     if (writersOf(value, [...history, ...failed]).some(isPossible)) return undefined
     if (history.some((each) => isAckedChange(each) && precedes(each, reader))) return undefined
     const saw = sawAt(evidence, reader, stateOf(key, value))
-    const option = `--initial ${JSON.stringify(value)}`
+    const option = initialOption(value)
     const text = `${saw}, before any change was acknowledged. This is probably the initial value. Try ${option}, or run the test on an empty store.`
     return { kind: 'phantom', text, operations: [reader], focus: { wrong: reader, flaw: 'unexpected', value } }
   })

@@ -181,8 +181,8 @@ const kinds: Record<string, readonly [legal: string, illegal: string]> = {
     '[0 :invoke :enqueue 1] [0 :ok :enqueue 1] [0 :invoke :enqueue 2] [1 :invoke :drain nil] [0 :ok :enqueue 2] [1 :ok :drain [1]]',
     '[0 :invoke :enqueue 1] [0 :ok :enqueue 1] [0 :invoke :enqueue 2] [0 :ok :enqueue 2] [1 :invoke :drain nil] [1 :ok :drain [1]]',
   ],
-  'a lock that another process releases': [
-    '[0 :invoke :acquire nil] [0 :ok :acquire nil] [1 :invoke :release nil] [1 :ok :release nil] [2 :invoke :acquire nil] [2 :ok :acquire nil]',
+  'a lock': [
+    '[0 :invoke :acquire nil] [0 :ok :acquire nil] [0 :invoke :release nil] [0 :ok :release nil] [2 :invoke :acquire nil] [2 :ok :acquire nil]',
     '[0 :invoke :acquire nil] [0 :ok :acquire nil] [2 :invoke :acquire nil] [2 :ok :acquire nil]',
   ],
   'transactions that append': [
@@ -287,7 +287,7 @@ const kinds: Record<string, readonly [legal: string, illegal: string]> = {
     '{"op_type":"put","input_value":"YQ==","status":"TIMEOUT","start":1,"end":2}\n{"op_type":"get","status":"NOT_FOUND","start":3,"end":4}',
     '{"op_type":"put","input_value":"YQ==","status":"OK","start":1,"end":2}\n{"op_type":"get","status":"NOT_FOUND","start":3,"end":4}',
   ],
-  'reads that did not succeed': [flat('null,"success":false'), flat('null,"success":true')],
+  'reads that did not succeed': [flat('null,"success":false,"error":"timeout"'), flat('null,"success":true')],
   'a compare-and-set with names of its own': [
     '{"op":"cas","expected_value":null,"new_value":1,"ok":true,"start":1,"end":2}\n{"op":"read","value":1,"start":3,"end":4}',
     '{"op":"cas","expected_value":5,"new_value":1,"ok":true,"start":1,"end":2}\n{"op":"read","value":1,"start":3,"end":4}',
@@ -327,8 +327,8 @@ test.each([
   ['a read with two answers', flat('"a"', ',"output":"b"'), 'remove the one that it did not return'],
   [
     'an outcome with an unknown word',
-    '{"op":"put","value":"a","start":1,"end":2,"response":{"status":"odd"}}',
-    'write ok, fail if',
+    '{"op":"put","value":"a","start":1,"end":2,"response":{"status":"odd"}}{"op":"get","value":"a","start":3,"end":4}',
+    '--fields status:odd=fail if',
   ],
   ['a line about the test', `{"seed":42}\n${flat('"a"')}`, 'If this is no operation, remove it'],
   ['a read without any answer', flat('"a"').replace(/"value":"a",(?="start":3)/, ''), 'pass --fields answer=NAME'],
@@ -350,6 +350,14 @@ test.each([
 test.each(Object.entries(kinds))('%s', (_, [legal, illegal]) => {
   expect([verdictOf(legal), verdictOf(illegal)]).toEqual(['valid', 'illegal'])
   expect([verdictOf(converted(legal)), verdictOf(converted(illegal))]).toEqual(['valid', 'illegal'])
+})
+
+test("another process may release a lock in Jepsen's histories, and elsewhere if that is stated", () => {
+  const text =
+    '[0 :invoke :acquire nil] [0 :ok :acquire nil] [1 :invoke :release nil] [1 :ok :release nil] [2 :invoke :acquire nil] [2 :ok :acquire nil]'
+  const whole = writers.porcupine(readHistory(text))
+  expect([verdictOf(text), verdictOf(whole, { fields: { 'lock:release': 'anyone' } })]).toEqual(['valid', 'valid'])
+  expect(() => readHistory(whole)).toThrow('lock:release=holder')
 })
 
 /** The history after it was converted to all formats, one after another. */

@@ -203,7 +203,7 @@ test.each([
   ['a torn string', '{"process":0,"type":"invoke', 'line 1, column 21: a string is never closed'],
   [
     'a number that JSON would round',
-    '{"process":0,"type":"invoke","f":"write","value":\n9007199254740993}',
+    '{"process":0,"type":"invoke","f":"add","value":\n9007199254740993}',
     'line 2, column 1: 9007199254740993 cannot be represented exactly as a double',
   ],
 ])('%s is an error with line and column, never a verdict', (_, text, message) => {
@@ -244,7 +244,8 @@ test.each([
 })
 
 test('a hexadecimal number is never rounded', () => {
-  expect(() => readHistory('[0 :invoke :write 0xffffffffffffffff]')).toThrow('cannot be represented exactly')
+  expect(readHistory('[0 :invoke :write 0xffffffffffffffff]').events[0]?.value).toBe('18446744073709551615')
+  expect(() => readHistory('[0 :invoke :add 0xffffffffffffffff]')).toThrow('cannot be represented exactly')
 })
 
 test.each([

@@ -97,8 +97,8 @@ const damaged: readonly [title: string, text: string, message: string][] = [
   ['an index with a fraction', '{"process":0,"type":"ok","f":"read","index":1.5}', 'index should be a whole number'],
   [
     'a number in a log that would be rounded',
-    etcd('INFO  jepsen.util - 0\t:ok\t:read\t9007199254740993'),
-    'line 2, column 33: 9007199254740993 cannot be represented exactly',
+    etcd('INFO  jepsen.util - 0\t:ok\t:read\t0.90071992547409931234'),
+    'line 2, column 33: 0.90071992547409931234 cannot be represented exactly',
   ],
   [
     'a process with a fraction',

@@ -8,12 +8,14 @@
  * accepts only records whose meaning does not depend on the others, so each becomes its events at once. At the first
  * other text it gives up, and `recorded.ts` reads the history from its start. A test compares the results of both.
  */
-import type { Json } from '../base/data/json.ts'
+
+import { isFields, type Json } from '../base/data/json.ts'
 import type { History, ReadOptions } from '../base/history/history.ts'
 import { impliedModel } from './events/functions.ts'
 import { normalized } from './events/normalize.ts'
 import { type Draft, inOrderOfTime } from './events/order.ts'
 import { mappingOf } from './recorded/mapping/mapping.ts'
+import { mayBeNothing, outcomeIn } from './recorded/names/statuses.ts'
 import { withSharedTimes } from './recorded/ops/split-transactions.ts'
 import { readRecords } from './recorded/table/records.ts'
 import { lineBreaksIn, piecesIn, startOf, type Text, withLineFeeds } from './text/text.ts'
@@ -22,7 +24,7 @@ import { lineBreaksIn, piecesIn, startOf, type Text, withLineFeeds } from './tex
 export function readPlainOperations(text: Text, options: ReadOptions): History | undefined {
   const { fields = {}, ignoredFields = [], keyField, independent, nilReadsMatchAnything = false } = options
   const hasFields = Object.keys(fields).length + ignoredFields.length > 0 || keyField !== undefined
-  if (hasFields || independent === true || nilReadsMatchAnything) return undefined
+  if (hasFields || independent === true || nilReadsMatchAnything || options.files) return undefined
   const layout = layoutOf(startOf(text, sampleSize))
   if (layout === undefined) return undefined
   const reader = new PlainReader(layout)
@@ -124,6 +126,9 @@ class PlainReader {
   readonly #events: Draft[] = []
   /** One string for all operations on a key. */
   readonly #keys = new Map<string, string>()
+  /** The values for which `mayBeWord` holds. */
+  readonly #written = new Set<Json | undefined>()
+  readonly #returned = new Set<Json | undefined>()
   /** The first time, if times are too large for a double, as nanoseconds since 1970 are. Otherwise 0. */
   #origin: bigint | undefined
   /** In nanoseconds. */
@@ -162,6 +167,11 @@ class PlainReader {
     // A response to a read rules out that the model is another one than that of a key-value store.
     const isStore = events.some(({ type, f }) => type === 'ok' && f === 'read')
     if (!isStore || !(this.#latest - this.#earliest <= longestSpan)) return undefined
+    // A value that nothing wrote may stand for an absent key or a timeout (`with-outcomes.ts`).
+    const words = [...this.#returned].filter((word) => !this.#written.has(word))
+    if (words.some((word) => mayBeNothing(String(word)) || outcomeIn(word) === 'info')) return undefined
+    const showsAbsence = ({ output }: Draft) => isFields(output) && output.value === null
+    if (words.length === 1 && events.some(({ f }) => f === 'delete') && !events.some(showsAbsence)) return undefined
     // As in `inOrder`, large times count from the earliest one.
     const start = this.#earliest
     if (start < 0) for (const event of events) event.timeUs = (Math.round(event.timeUs * 1000) - start) / 1000
@@ -185,6 +195,8 @@ class PlainReader {
     const from = match[groups.from]
     const value = from === undefined ? scalarOf(match[groups.value]) : [scalarOf(from), scalarOf(match[groups.to])]
     if (f === undefined || !takes(f, value)) return false
+    const stored = Array.isArray(value) ? value[1] : value
+    if (mayBeWord(stored)) this.#written.add(stored)
     const form = 4 * functions.indexOf(f) + (match[groups.output] ? 2 : 0) + (match[groups.return] ? 1 : 0)
     if (!this.#samples.has(form)) this.#samples.set(form, match[0])
     const process = numberIn(match[groups.client] ?? '')
@@ -201,6 +213,8 @@ class PlainReader {
     if (match[groups.output] === undefined) return returned === endOfTime
     const [end, output] = [this.#timeOf(returned), outputOf(f, match, groups)]
     if (end < timeUs || output === undefined) return false
+    const seen = isFields(output) ? output.value : undefined
+    if (mayBeWord(seen)) this.#returned.add(seen)
     this.#events.push({ index: 0, timeUs: end, process, type: 'ok', f, key, output, client: process, line })
     return true
   }
@@ -223,6 +237,10 @@ class PlainReader {
     this.#latest = Math.max(this.#latest, time)
     return time / 1000
   }
+}
+
+function mayBeWord(value: Json | undefined): boolean {
+  return value === 0 || (typeof value === 'string' && !/\d/.test(value))
 }
 
 function takes(f: string, value: Json): boolean {

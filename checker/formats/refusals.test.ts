@@ -47,7 +47,7 @@ test.each([
 })
 
 test.each([
-  ['an unknown status', withField('status', 'ok', 'conflict'), 'line 2, column 1: in the field "status", the outcome'],
+  ['an unknown status', withField('status', 'ok', 'busy'), '--fields status:busy=fail if'],
   ['a code that is no HTTP status', withField('code', 20, 40), 'the outcome 20 is unknown'],
   ['an unknown word among outcomes', withField('state', 'ok', 'conflict'), 'the outcome "conflict" is unknown'],
   ['a mistyped event', '{"process":0,"type":"invoke","f":"read"}{"process":0,"type":"okk"}', 'the type "okk"'],

@@ -43,5 +43,6 @@ test('the examples of the README run and print what their comments say', async (
     'illegal',
     'stale read: c1 got the acknowledgement of a write of 3 to the register at event 3. Afterwards c3 read the register=2 at event 5. Nothing wrote 2 again.',
     'valid',
+    'illegal',
   ])
 })

@@ -1,5 +1,7 @@
 /** A history, as the readers of all formats return it, and the options for reading one. */
+
 import type { Fields, Json } from '../data/json.ts'
+import type { Verdict } from '../result.ts'
 import type { KvValue } from './kv-operations.ts'
 
 /** The first line. It can have further fields, such as the seed, the plan and versions. */
@@ -45,7 +47,7 @@ export interface HistoryEvent {
   readonly value?: Json
   /** The answer of the system, if the type is `ok`. */
   readonly output?: Json
-  /** The reason of a `fail` or an `info`. */
+  /** The reason of a `fail` or an `info`. In a file of whole operations, a read that failed has it in its invocation. */
   readonly error?: string
   readonly client?: number
   readonly node?: string
@@ -91,6 +93,10 @@ export interface ReadOptions {
   readonly initial?: KvValue | undefined
   /** The only key that the check will cover. All keys are read, but only this one decides about an ambiguous name. */
   readonly checkedKey?: string | undefined
+  /** Checks one reading of an ambiguous file as the caller will. By default, the model of the history does. */
+  readonly verdictOf?: (history: History) => Verdict
+  /** If the text joins the files of several clients: the line at which each begins, from 1. */
+  readonly files?: readonly { readonly firstLine: number }[]
   /** Fields to skip. */
   readonly ignoredFields?: readonly string[]
   /**

@@ -319,3 +319,13 @@ function reading<T>(index: number, read: () => T): T {
     throw cause
   }
 }
+
+/**
+ * Some formats record the answer of a read as `{ value }`, and an answer without a value as `{}`, as key-value stores do.
+ * Other objects need only the value.
+ */
+export function readValue(output: Json): Json {
+  if (!isFields(output)) return output
+  const [[name, value] = ['value', null], ...others] = Object.entries(output)
+  return name === 'value' && others.length === 0 ? value : output
+}

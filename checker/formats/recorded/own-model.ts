@@ -11,22 +11,21 @@ import type { History, ReadOptions } from '../../base/history/history.ts'
 import { isStoreFunction, plainName, remembered, storeFunction } from '../events/functions.ts'
 import { type Draft, inOrderOfTime, ofLog } from '../events/order.ts'
 import { FormatError } from '../text/text.ts'
-import { processesOf } from './mapping/clients.ts'
+import { nameClientsByFile, processesOf } from './mapping/clients.ts'
 import { type FoundFields, fieldsOf, missing } from './mapping/fields.ts'
 import { nameIn, removeSkipped } from './mapping/functions.ts'
-import { replaceStatuses } from './mapping/statuses.ts'
 import { timesOf } from './mapping/times.ts'
 import { refuseUnknownFields } from './mapping/unknown-fields.ts'
 import { statedAs } from './names/entries.ts'
 import { isId, isIgnored, isNamed, isSkipped, likelyRole, type Role } from './names/roles.ts'
 import { isNothing } from './names/shapes.ts'
-import { eventTypeIn, isError, outcomeIn } from './names/statuses.ts'
+import { eventTypeIn, isError, outcomeIn, statedTypeIn } from './names/statuses.ts'
 import type { Answer, Op } from './ops/op.ts'
 import { pairedByIds } from './ops/paired-ids.ts'
 import { answerReader } from './ops/row.ts'
 import { isRequestName } from './table/records.ts'
 import { type Column, comparable, type Table } from './table/table.ts'
-import { endOf, isRepeated } from './values/answers.ts'
+import { isRepeated } from './values/answers.ts'
 
 /** Adds to each event the fields of its record that it lacks, and returns notes. There is one event for each op. */
 export function addRecordedFields(
@@ -46,7 +45,7 @@ export function addRecordedFields(
   }
 }
 
-function addFields(events: readonly Draft[], ops: readonly Op[], { table, columns, partsOf }: Layout): void {
+function addFields(events: readonly Draft[], ops: readonly Op[], { columns, partsOf }: Layout): void {
   const invocations = new Map<number, Draft>()
   events.forEach((event, place) => {
     const op = ops[place]
@@ -60,9 +59,9 @@ function addFields(events: readonly Draft[], ops: readonly Op[], { table, column
     const invocation = invocations.get(event.process)
     if (op.type !== 'ok' || invocation === undefined) return
     const result = droppedResult(op, event, invocation)
-    const isDone = () => op.answer.done !== false && endOf(op.answer, (message) => table.fail(message, op.row)) === 'ok'
     // Built-in models count a delete that returns false as a timeout. This model can judge it.
-    if (result === false && event.f === 'delete' && isDone()) Object.assign(event, { type: 'ok', output: {} })
+    if (result === false && event.f === 'delete' && op.answer.done !== false)
+      Object.assign(event, { type: 'ok', output: {} })
     if (event.type !== 'ok') {
       if (result !== undefined) invocation.fields = { response: { value: result }, ...invocation.fields }
       return
@@ -126,7 +125,7 @@ const structure: readonly Role[] = ['type', 'client', 'begin', 'end', 'duration'
 
 /** Of the fields inside a request, only its function, key and value have roles. A `start` there is an argument. */
 function layoutOf(table: Table, options: ReadOptions): Layout {
-  replaceStatuses(table, options)
+  nameClientsByFile(table, options)
   const hasRole = remembered(
     (name: string) =>
       isNamed(name, options) || name === 'type' || ['f', 'key', 'value'].includes(likelyRole(name, {}) ?? ''),
@@ -201,7 +200,8 @@ function operationsOf(layout: Layout): readonly Draft[] {
     if (Number.isNaN(call)) table.fail(missing('begin', columns), row)
     const [parts, process] = [partsOf(row), processOf(row)]
     const invocation = { ...invocationOf(layout, row, parts), process, timeUs: call / 1000 }
-    const type = Number.isNaN(end) && isNothing(parts.response) ? 'info' : outcomeOf(layout.answerAt(row), parts)
+    const type =
+      Number.isNaN(end) && isNothing(parts.response) ? 'info' : outcomeOf(layout.answerAt(row), parts, layout.options)
     if (type === 'info') return [invocation]
     if (end < call) table.fail('the operation has a return before its call', row)
     // Without a field for the response, nothing shows which fields belong to it.
@@ -218,7 +218,7 @@ function eventsOf(layout: Layout): readonly Draft[] {
   const processOf = processesOf(table, columns)
   const { begins } = timesOf(table, layout, true)
   const steps = table.rows().map((row) => {
-    const type = eventTypeIn(columns.type?.value(row)) ?? table.fail(missing('type', columns), row)
+    const type = statedTypeIn(columns.type?.value(row), layout.options) ?? table.fail(missing('type', columns), row)
     return { row, type, process: processOf(row), timeUs: (begins[row] ?? Number.NaN) / 1000 }
   })
   const open = new Map<number, Draft>()
@@ -234,7 +234,7 @@ function eventsOf(layout: Layout): readonly Draft[] {
       return invocation
     }
     const begun = open.get(process)
-    const outcome = type === 'ok' ? outcomeOf(layout.answerAt(row), parts) : type
+    const outcome = type === 'ok' ? outcomeOf(layout.answerAt(row), parts, layout.options) : type
     const event: Draft = { ...eventOf(layout, row, begun?.f), process, type: outcome, timeUs }
     if (outcome !== 'ok') return event
     const isNew = ([name, value]: readonly [string, Json]) =>
@@ -279,11 +279,20 @@ function invocationOf(layout: Layout, row: number, { request, others }: Parts): 
  * Whether the operation has a response. A status such as `conflict` or 412 is a response, which only the model can judge.
  * So is an error inside the response, unless it names a timeout.
  */
-function outcomeOf(answer: Answer, { response, others }: Parts): 'ok' | 'fail' | 'info' {
+function outcomeOf(answer: Answer, { response, others }: Parts, options: ReadOptions): 'ok' | 'fail' | 'info' {
   const inner = Object.entries(isFields(response) ? response : {})
   const withRoles = (entries: readonly (readonly [string, Json])[], ...roles: readonly Role[]) =>
     entries.flatMap(([name, value]) => (roles.includes(likelyRole(plainName(name), {}) ?? 'value') ? [value] : []))
   const status = [answer.outcome, ...withRoles(Object.entries(others), 'outcome')]
+  for (const word of [
+    answer.error,
+    ...withRoles(inner, 'error', 'outcome'),
+    ...status,
+    typeof response === 'string' ? response : null,
+  ]) {
+    const stated = isNothing(word) ? undefined : statedAs('status', String(word), options)
+    if (stated !== undefined) return stated === 'fail' || stated === 'info' ? stated : 'ok'
+  }
   const said = status.map((each) => (typeof each === 'string' ? outcomeIn(each) : undefined))
   if (said.includes('fail') || answer.failed === true) return 'fail'
   const isOpen = (each: Json | undefined) =>

@@ -6,6 +6,7 @@
  *     table/       text -> table, with a row for each record and a column for each field
  *     mapping/     table -> mapping, which says what each field, function and status means
  *     ops/         applies the mapping to each row
+ *     outcomes/    decides whether each operation succeeded, failed or found nothing
  *     conditions/  what conditions, tags and statuses prove
  *     values/      ops -> events in the form that their model expects
  *     jepsen/      the same for Jepsen's Kafka workload, and for those of Maelstrom
@@ -22,18 +23,20 @@ import { isKafka, kafkaHistory, takeKafkaFields } from './jepsen/kafka.ts'
 import { isFinalMark, takeWorkloadFields, workloadHistory } from './jepsen/maelstrom.ts'
 import { mappingOf } from './mapping/mapping.ts'
 import { aboutUnmatched, applyPaths, statedPaths } from './mapping/stated.ts'
+import { Questions } from './names/questions.ts'
 import { contradictionIn, isId, isIgnored, isSkipped, problemWithEntry } from './names/roles.ts'
-import { contradictionsIn } from './ops/contradictions.ts'
+import { aboutEnds } from './ops/durations.ts'
 import { eventsIn } from './ops/events.ts'
-import { type Ambiguity, findOp, listOf, type Ops, type Reading, readingOf } from './ops/op.ts'
+import { findOp, listOf, type Ops, type Reading, readingOf } from './ops/op.ts'
 import { operationsIn } from './ops/operations.ts'
 import { refuseSharedIds, sharedTimes, withSharedTimes } from './ops/split-transactions.ts'
+import { withOutcomes } from './outcomes/with-outcomes.ts'
 import { addRecordedFields, readAsRecorded } from './own-model.ts'
 import { readCsv } from './table/csv.ts'
 import { type Notation, readRecords, twoTests } from './table/records.ts'
 import type { Table } from './table/table.ts'
-import { aboutEmptyOutcomes, aboutSessions, assumptionsOf } from './values/assumptions.ts'
-import { settleEmptyReads, settleOwners } from './values/conventions.ts'
+import { aboutSessions, assumptionsOf } from './values/assumptions.ts'
+import { initialIn, settleEmptyReads, settleOwners } from './values/conventions.ts'
 import { draftsOf } from './values/drafts.ts'
 import { meaningOf } from './values/meaning.ts'
 
@@ -44,17 +47,15 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
   }
   const contradiction = contradictionIn(Object.entries(options.fields ?? {}))
   if (contradiction !== undefined) throw new TypeError(`fields: ${contradiction}`)
-  if (!options.keepsAllFields) {
-    return unambiguous(
-      (entries, ambiguities) =>
-        readMapped(text, notation, entries ? { ...options, fields: { ...options.fields, ...entries } } : options, {
-          ambiguities,
-        }),
-      options,
-    )
-  }
+  if (!options.keepsAllFields)
+    return unambiguous(text, (stated, questions) => readMapped(text, notation, stated, { questions }), options)
   const others = { ...options, keepsAllFields: false }
-  const skipping = { isSkipped: (name: string) => isSkipped(name, options), isId: () => false, keepsRequests: true }
+  const skipping = {
+    isSkipped: (name: string) => isSkipped(name, options),
+    isId: () => false,
+    keepsRequests: true,
+    isJoined: options.files !== undefined,
+  }
   const whole = () => {
     const table = notation === 'csv' ? readCsv(text, options) : readRecords(text, notation, skipping)
     applyPaths(table, options)
@@ -69,8 +70,7 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
 }
 
 interface Extras {
-  /** Receives the names with several meanings. */
-  readonly ambiguities?: Ambiguity[]
+  readonly questions?: Questions
   /** Reads the same records with all their fields, for the user's own model. */
   readonly whole?: () => Table
 }
@@ -79,26 +79,32 @@ function readMapped(
   text: Text,
   notation: Notation | 'csv',
   options: ReadOptions,
-  { ambiguities = [], whole }: Extras,
+  { questions = new Questions(options), whole }: Extras,
 ): History {
   const skipping = {
     isSkipped: (name: string) => isSkipped(name, options) && !isFinalMark(name, options),
     isId: (name: string) => isId(name, options),
+    isJoined: options.files !== undefined,
     paths: statedPaths(options)
       .map(plainName)
       .filter((name) => isIgnored(name, options)),
   }
-  const table = notation === 'csv' ? readCsv(text, options) : readRecords(text, notation, skipping)
+  const table = notation === 'csv' ? readCsv(text, options, questions) : readRecords(text, notation, skipping)
   const finals = takeWorkloadFields(table, options)
   const rewinds = isKafka(table) ? takeKafkaFields(table) : undefined
   const readsConditions = whole === undefined && rewinds === undefined && (options.workload ?? 'detect') === 'detect'
-  const reading = readingOf(mappingOf(table, options, readsConditions), options, ambiguities)
+  const reading = readingOf(mappingOf(table, options, readsConditions), options, questions)
   const ops = reading.isLog ? eventsIn(reading) : operationsIn(reading)
   if (!options.separateOperations) refuseSharedIds(ops, reading)
-  reading.notes.push(...aboutEmptyOutcomes(ops, reading), ...(readsConditions ? contradictionsIn(reading) : []))
+  if (readsConditions && !reading.isLog) reading.notes.push(...aboutEnds(reading))
   const history =
     workloadHistory(ops, { ...reading, finals }) ??
-    (rewinds && kafkaHistory(listOf(ops), notation === 'lines' ? undefined : rewinds, reading)) ??
+    (rewinds &&
+      kafkaHistory(
+        listOf(reading.isLog ? ops : withOutcomes(ops, reading)),
+        notation === 'lines' ? undefined : rewinds,
+        reading,
+      )) ??
     historyOf(ops, reading, whole)
   if (notation === 'csv' && isStoreName(history.model)) refuseEmptyKeys(ops, reading)
   const stated = Object.entries(options.fields ?? {}).filter(([subject]) => subject.includes(':'))
@@ -115,7 +121,9 @@ function historyOf(ops: Ops, reading: Reading, whole: Extras['whole']): History 
   const initial =
     hasEmptyReads && isStoreName(model) && model !== 'conditional-kv' ? settleEmptyReads(drafts, reading) : null
   notes.push(
-    ...(whole === undefined ? reading.unchecked.notes() : addRecordedFields(drafts, listOf(ops), whole, options)),
+    ...(whole === undefined
+      ? reading.unchecked.notes()
+      : addRecordedFields(drafts, listOf(withOutcomes(ops, reading)), whole, options)),
   )
   const ordered = isLog ? ofLog(drafts, notes) : ofOperations(drafts, model, reading)
   if (meaning.functions.includes('drain')) expandDrains(ordered) // Refuses a drain that makes the history undecidable.
@@ -127,7 +135,10 @@ function historyOf(ops: Ops, reading: Reading, whole: Extras['whole']): History 
   }
   // The register of Porcupine's first example, where `op` is true for a read, begins with 0.
   const isFirstExample = columns.f?.values.some((f) => typeof f === 'boolean')
-  return { model, initial: isFirstExample ? 0 : initial, events, notes }
+  if (whole !== undefined && reading.table.initialName)
+    notes.push(`beside the list of operations, "${reading.table.initialName}" was left out`)
+  const stated = whole === undefined ? initialIn(drafts, model, reading) : undefined
+  return { model, initial: stated ?? (isFirstExample ? 0 : initial), events, notes }
 }
 
 /** Orders the events of whole operations by their times. */

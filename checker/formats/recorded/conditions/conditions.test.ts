@@ -27,13 +27,13 @@ const rows: readonly Row[] = [
   ['a nested flag', 'double delete', lines(put('a'), del({ output: { found: true } }), del({ output: { found: true } }))],
   ['deletes that always say true', /^valid; whether 2 operations found a value was not checked/, lines(put('a'), del({ result: true }), del({ result: true }))],
   ['deletes that always say deleted', /^valid; whether .* "deleted"/, lines(put('a'), del({ deleted: true }), del({ deleted: true }))],
-  ['results of both kinds', /^double delete; the result of a delete was read/, lines(del({ result: 0 }), put('a'), del({ result: 1 }), del({ result: 1 }))],
+  ['results of both kinds', 'double delete', lines(del({ result: 0 }), put('a'), del({ result: 1 }), del({ result: 1 }))],
   ...[{ status: 'not_found' }, { error: 'not found' }, { result: 'not_found' }].map(
     (more): Row => [`a delete with ${JSON.stringify(more)}`, 'stale read', lines(put('a'), del(more))],
   ),
   ['two deletes returned the value', /^double delete; not checked: the response of delete/, lines(put('a'), del({ result: 'a' }), del({ result: 'a' }))],
   ['a create that returns the previous value', /^valid; not checked/, lines({ op: 'putIfAbsent', value: 'a', result: null }, { op: 'putIfAbsent', value: 'b', result: 'a' }, get('a'))],
-  ['a result that writes also have', /^valid; .* may only mean success/, lines(put('a', { result: true }), del({ result: false }), get('a'), del({ result: true }))],
+  ['a result that writes also have', 'valid', lines(put('a', { result: true }), del({ result: false }), get('a'), del({ result: true })), { fields: { 'result:delete': 'done' } }],
   ['a read after such a delete', /^stale read/, lines(put('a', { result: true }), del({ result: false }), del({ result: true }), get('a'))],
   ['a flag that only some deletes have', /^valid; .* only other deletes/, lines(put('a'), del({ found: true }), put('b'), del())],
   ...[[false, true], [0, 1], ['not_found', 'deleted'], [{ found: false }, { found: true }]].flatMap(([no = null, yes = null]): Row[] => [
@@ -41,33 +41,31 @@ const rows: readonly Row[] = [
     [`${JSON.stringify(no)} as the value of a delete, too early`, /^stale read/, lines(put('a'), del({ value: no }), del({ value: yes }))],
   ]),
   ['a delete with a written value', 'valid; not checked: "value" of delete', lines(put('a'), del({ value: 'a' }), del({ value: 'a' }))],
-  ['an unused field of Go', /^valid; not checked: "found"/, lines(put('a', { found: false }), del({ found: false }))],
+  ['an unused field of Go', /^valid; not checked: "found"/, lines(put('a', { found: false }), del({ found: false })), { fields: { 'result:delete': 'done' } }],
   ['the 204 of S3', /^valid; whether .* the status/, lines(put('a', { status: 200 }), del({ status: 204 }), del({ status: 204 }))],
-  ['204 where others say 404', /^double delete; the status of a delete/, lines(del({ status: 404 }), put('a', { status: 200 }), del({ status: 204 }), del({ status: 204 }))],
+  ['204 where others say 404', 'double delete', lines(del({ status: 404 }), put('a', { status: 200 }), del({ status: 204 }), del({ status: 204 }))],
   ['404 only for a conditional delete', /^valid; whether/, lines(del({ status: 404, if_match: 'x' }), del({ status: 204 }))],
 
   ['404 after a put', 'stale read', lines(put('a', { status: 200 }), get(null, { status: 404 }))],
   ...['NoSuchKey', 'NoSuchKey: The specified key does not exist.', 'BlobNotFound'].map(
     (error): Row => [`a read with the error ${error}`, 'stale read', lines(put('a'), get(null, { error }), get('a'))],
   ),
-  ...[{ error: 'ENOENT' }, { error: { code: 'NoSuchKey' } }, { status: 'error', error: 'NoSuchKey' }].map(
-    (more): Row => [`a read with ${JSON.stringify(more)}`, 'valid; not checked: "error" of read', lines(put('a'), get(null, more), get('a'))],
-  ),
-  ['a read whose host was not found', 'valid', lines(put('a'), get(null, { error: 'ENOTFOUND' }), get('a'))],
+  ['an error that says more than its status', 'stale read', lines(put('a'), get(null, { status: 'error', error: 'NoSuchKey' }), get('a'))],
+  ['a read whose host was not found', 'valid; 1 operation left out as failed: read with "ENOTFOUND" (1)', lines(put('a'), get(null, { error: 'ENOTFOUND' }), get('a'))],
   ['statuses as text', 'stale read', lines(put('a', { status: '201 Created' }), get('no such key', { status: '404 Not Found' }))],
   ['a nested status', 'stale read', lines(put('a', { response: { status: 200 } }), get(null, { response: { status: 404 } }))],
   ['a status as the result', 'stale read', lines(put('a', { result: 200 }), get(null, { result: 404 }))],
   ['a status in a named field', 'stale read', lines(put('a', { rc: 200 }), get(null, { rc: 404 })), { fields: { outcome: 'rc' } }],
   ...[500, 503, 504, 408, 499, 0, 'timeout'].flatMap((status): Row[] => [
     [`a put with ${status} that took effect`, 'valid', lines(put('a', { status }), get('a', { status: 200 }))],
-    [`a put with ${status} that did not`, 'valid', lines(put('a', { status }), get(null, { status: 404 }), get('error', { status }))],
+    [`a put with ${status} that did not`, `valid; 1 operation left out as failed: read with "${status}" (1)`, lines(put('a', { status }), get(null, { status: 404 }), get('error', { status }))],
   ]),
   ['a put with 429 that took effect', 'value of a failed write', lines(put('a', { status: 429 }), get('a', { status: 200 }))],
   ['a put without a status', /^valid; 1 operation without a known status/, lines(put('a', { status: 200 }), put('b'), get('a', { status: 200 }))],
   ['an error among statuses', /^valid; 1 operation without a known status/, lines(put('a', { status: 'ECONNRESET' }), get('a', { status: 200 }))],
   ...[202, 203, 206, 307].flatMap((status): Row[] => [
     [`a put with ${status} that took effect`, `valid; 1 operation with the status ${status} counted as a timeout`, lines(put('a', { status }), get('a', { status: 200 }))],
-    [`a put with ${status} that did not`, `valid; 2 operations with the status ${status} counted as a timeout`, lines(put('a', { status }), get(null, { status: 404 }), get('part', { status }))],
+    [`a put with ${status} that did not`, `valid; 2 operations with the status ${status} counted as a timeout; 1 operation left out as failed: read with "${status}" (1)`, lines(put('a', { status }), get(null, { status: 404 }), get('part', { status }))],
   ]),
   ['statuses of a queue', 'valid', lines({ op: 'enqueue', value: 1, status: 503 }, { op: 'enqueue', value: 2, status: 200 }, { op: 'dequeue', value: 2, status: 200 })],
 
@@ -112,7 +110,7 @@ const rows: readonly Row[] = [
   ),
   ['a create that was refused for no reason', 'false conflict', lines({ op: 'putIfAbsent', value: 'a', created: true }, del(), { op: 'putIfAbsent', value: 'b', created: false })],
 
-  ['a false flag that Go left out', /^valid; "swapped" is never false/, lines(put('x'), { op: 'cas', expected: 'x', value: 'y', swapped: true }, { op: 'cas', expected: 'x', value: 'z' }, get('y'))],
+  ['a false flag that Go left out', 'valid', lines(put('x'), { op: 'cas', expected: 'x', value: 'y', swapped: true }, { op: 'cas', expected: 'x', value: 'z' }, get('y'))],
   ['a false flag that etcd left out', /^valid; "succeeded" is never false/, lines(put('a', { expected_revision: 0, revision: 3, succeeded: true }), put('b', { expected_revision: 0, revision: 3 }))],
   ['a cas with statuses', 'valid', lines(put('x', { status: 200 }), { op: 'cas', expected: 'x', value: 'y', status: 200 }, { op: 'cas', expected: 'x', value: 'z', status: 412 }, get('y', { status: 200 }))],
   ['events in EDN', 'lost update', `

@@ -42,25 +42,23 @@ export function withConditions(ops: readonly Op[], context: ConditionContext): r
   const isOther =
     names.every((f) => f === 'insert') || (names.includes('remove') && names.every((f) => /^(?:remove|read)$/.test(f)))
   const isStore = !isOther && names.every((f) => functionIn(f) !== undefined)
-  const changed = isStore ? ofStore(ops, context, remarks) : withStatuses(ops, context, remarks)
+  for (const { type, status, row } of ops) {
+    if (type !== 'info') continue
+    const given = context.taken.fieldsAt(row)?.status
+    if (status === 'conflict') remarks.add('conflict')
+    else if (isInconclusive(given)) remarks.add('inconclusive', String(codeIn(given)))
+    else if (
+      context.taken.status &&
+      !context.isLog &&
+      statusIn(given) === undefined &&
+      !Number.isNaN(context.times.ends[row])
+    )
+      remarks.add('noStatus')
+  }
+  const changed = isStore ? ofStore(ops, context, remarks) : ops
   context.notes.push(...remarks.notes())
   remarks.addEntries(context.entries)
   return changed
-}
-
-/** For other objects, a status only says whether an operation took effect. */
-function withStatuses(ops: readonly Op[], { taken, isLog }: ConditionContext, remarks: Remarks): readonly Op[] {
-  const given = (op: Op) => taken.fieldsAt(op.row)?.status
-  const hasSuccess = !isLog && ops.some((op) => statusIn(given(op)) === 'ok')
-  return ops.map((op) => {
-    const status = statusIn(given(op)) ?? (hasSuccess || given(op) !== undefined ? 'info' : 'ok')
-    if (op.type === 'invoke' || op.type === 'info' || status === 'ok') return op
-    const isOpen = status === 'info' || status === 'conflict'
-    if (statusIn(given(op)) === undefined) remarks.add('noStatus')
-    else if (isInconclusive(given(op))) remarks.add('inconclusive', String(codeIn(given(op))))
-    else if (status !== 'info' && status !== 'fail') remarks.add(isOpen ? 'conflict' : 'status')
-    return { ...op, type: isOpen ? 'info' : 'fail', error: op.error ?? String(given(op)) }
-  })
 }
 
 function ofStore(ops: readonly Op[], context: ConditionContext, remarks: Remarks): readonly Op[] {

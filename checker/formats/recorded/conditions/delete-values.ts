@@ -1,18 +1,18 @@
 /**
  * The record of a whole delete may have a value. That can be its response, an argument, or an unused field of Go. It
- * counts as the response only if it has the form of one, and no write could have stored it.
+ * counts as the response if it has the form of one. If a write could have stored it, both readings are checked.
  */
 
 import { isFields, type Json } from '../../../base/data/json.ts'
 import { plainName } from '../../events/functions.ts'
 import { functionIn, isCondition, kindOf } from '../names/conditions.ts'
-import { optionFor, statedAs } from '../names/entries.ts'
+import { statedAs } from '../names/entries.ts'
 import { flagIn, statusIn } from '../names/statuses.ts'
 import type { Op, Reading } from '../ops/op.ts'
 
 /** Moves such responses to their completions, and reports all other values of deletes as not checked. */
 export function withDeleteResponses(ops: readonly Op[], reading: Reading): readonly Op[] {
-  const { table, columns, options, notes, unchecked } = reading
+  const { columns, unchecked } = reading
   const functionOf = (name: string) => functionIn(name)?.[0]
   const hasValue = ({ type, f, value, key }: Op) =>
     type === 'invoke' && value !== null && functionOf(f) === 'delete' && value !== '' && value !== key
@@ -21,39 +21,44 @@ export function withDeleteResponses(ops: readonly Op[], reading: Reading): reado
   // The value of a delete from a set is its element.
   if (writes.length === 0) return ops
   const formOf = (value: Json) => (typeof value === 'number' ? 0 : value)
-  /** The first write of each value. All numbers count as one value. */
-  const writers = new Map(writes.toReversed().flatMap((op) => [op.value].flat().map((each) => [formOf(each), op])))
-  let note: string | undefined
+  /** All numbers count as one value. */
+  const stored = new Set(writes.flatMap((op) => [op.value].flat().map(formOf)))
   const isOfRequest = columns.answer !== undefined
   const isResponse = (value: Json) => {
     if (isFields(value)) return kindsIn(value).every((kind) => /^(?:found|changed|done|status)$/.test(kind ?? ''))
     if (typeof value !== 'string') return flagIn(value) !== undefined
     return /^(?:true|false)$/.test(value) || /^(?:ok|missing)$/.test(statusIn(value) ?? '')
   }
+  // Go writes 0 in each delete.
+  const isUnused = ops.every((op) => !hasValue(op) || (op.value === 0 && !statedAs('result', op.name, reading.options)))
   const changed = [...ops]
   ops.forEach((op, place) => {
     const [{ value }, completion] = [op, ops[place + 1]]
     if (!hasValue(op) || completion?.type !== 'ok' || completion.value === value) return
-    if (!isOfRequest && isResponse(value)) {
-      const writer =
-        (statedAs('result', op.name, options) ?? 'done') === 'done' ? writers.get(formOf(value)) : undefined
-      if (writer === undefined) {
-        changed[place] = { ...op, value: null }
-        changed[place + 1] = { ...completion, value }
-        return
-      }
-      reading.entries[`result:${op.name}`] = 'done'
-      note ??=
-        `the value of a delete did not count as its response, as line ${table.lineOf(writer.row)} writes such a value; ` +
-        `pass ${optionFor({ [`result:${op.name}`]: 'found' })} if it says whether the delete found one`
+    if (
+      !isOfRequest &&
+      isResponse(value) &&
+      (!stored.has(formOf(value)) || (!isUnused && askAboutDelete(op, reading) !== 'done'))
+    ) {
+      changed[place] = { ...op, value: null }
+      changed[place + 1] = { ...completion, value }
+      return
     }
     const isRequest = isFields(value)
       ? kindsIn(value).every((kind) => isCondition(kind) || kind === 'tag')
       : value === 0 && isOfRequest
     if (!isRequest) unchecked.addRole('value', 'delete')
   })
-  if (note !== undefined) notes.push(note)
   return changed
+}
+
+export function askAboutDelete({ name, row }: Op, { questions, table, entries }: Reading): string {
+  const meaning = questions.ask('result', name, table.lineOf(row), {
+    done: 'the response of a delete does not say whether it found a value',
+    found: 'it does',
+  })
+  entries[`result:${name}`] = meaning
+  return meaning
 }
 
 function kindsIn(fields: object) {

@@ -129,7 +129,7 @@ function lift(given: Json, fields: Record<string, Json>, op: Op, context: Condit
       rest[name === 'body' ? 'value' : written] = each
     else if (kind === 'headers' && isFields(each)) reportOthers(written, lift(each, fields, op, context), op, context)
     else if (!isNothing(each)) {
-      // `contradictions.ts` reports statuses and flags.
+      // `outcomes/` has compared statuses and flags.
       if (name in fields && /^if|tag$/i.test(kind) && tagText(fields[name]) !== tagText(each)) {
         fail(
           `the field ${JSON.stringify(written)} appears twice, with ${JSON.stringify(fields[name])} and ${JSON.stringify(each)}`,

@@ -2,7 +2,7 @@
 
 import type { Tag } from '../../../models/conditional-step.ts'
 import { kindOf } from '../names/conditions.ts'
-import { codeIn, errorIn, flagIn, type Status, statusIn } from '../names/statuses.ts'
+import { codeIn, flagIn, type Status, statusIn } from '../names/statuses.ts'
 import type { Recorded } from './exchanges.ts'
 import type { Condition } from './tags.ts'
 
@@ -37,6 +37,7 @@ export function flagsOf({ f, variant, response, completion, invocation, conditio
   const flags: Flag[] = []
   for (const name in response) {
     const [kind, flag] = [kindOf(name), flagIn(response[name])]
+    if (kind === 'done' && !flag && completion?.status === 'applied') continue
     if (flag !== undefined && (kind === 'found' || kind === 'changed' || kind === 'done')) flags.push([name, flag])
   }
   const { value = null, isValueApart = false } = completion ?? {}
@@ -57,14 +58,8 @@ export function flagsOf({ f, variant, response, completion, invocation, conditio
   return isResult && flag !== undefined ? [...flags, [result, flag]] : flags
 }
 
-/** `undefined` if the response has no status. The name of an error may say more than its status, such as 400. */
-export function statusOf({ f, response, completion, invocation }: Exchange): Status | undefined {
-  const { value = null, answer = {}, error } = completion ?? {}
-  const isResult = f !== 'read' && value !== invocation.value && (codeIn(value) ?? 200) >= 200
-  const said = statusIn(response.status ?? answer.outcome ?? (isResult ? value : undefined))
-  if (said === 'ok' && response.status !== undefined) return said
-  const named = errorIn(error ?? String(answer.error ?? ''))
-  if (named !== undefined && (named !== 'conflict' || said === undefined)) return named
-  if (said === undefined && response.status !== undefined) return 'info'
-  return said ?? ((codeIn(error) ?? 0) >= 300 ? statusIn(error) : undefined)
+/** `undefined` if the response has no status, or only flags. */
+export function statusOf({ completion }: Recorded): Status | undefined {
+  const { status = statusIn(completion?.answer.outcome) } = completion ?? {}
+  return status === 'applied' ? 'ok' : status === 'declined' ? undefined : status
 }

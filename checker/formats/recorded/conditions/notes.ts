@@ -1,12 +1,6 @@
-/** The notes on responses that can be read in several ways. Each says which reading the verdict rests on. */
+/** The notes on what the conditions and responses of a file leave unchecked. */
 
 import { plural } from '../../../base/text/plural.ts'
-
-/** The line that decided how other lines were read, and the option that states their meaning instead. */
-export interface Basis {
-  readonly line?: number
-  readonly entry?: string
-}
 
 const sentences = {
   conflict: (count: string) =>
@@ -30,29 +24,21 @@ const sentences = {
   weak: (count: string) => `the refusal of ${count} was not checked, as a weak ETag need not match`,
   omitted: (count: string, field: string) => `${field} is never false, so ${count} without it counted as refused`,
   silent: (count: string) => `${count} with a condition did not say whether it was applied, and counted as a timeout`,
-  found: (_: string, field: string, { line, entry }: Basis) =>
-    `${field} of a delete was read as whether it found a value, since the history has both responses (the negative one in line ${line}); ${entry} states that, and =done the opposite`,
-  unusedFlag: (_: string, field: string, { line, entry }: Basis) =>
-    `not checked: ${field} of delete, which seems unused, as the write in line ${line} has the same; pass ${entry} if it says whether the delete found a value`,
   alwaysDone: (count: string, field: string) =>
     `whether ${count} found a value was not checked, as ${field} is the same for all deletes; record it as "found", or pass --fields result:FUNCTION=found`,
-  mayBeSuccess: (count: string, _: string, { line, entry }: Basis) =>
-    `whether ${count} found a value was not checked, as the result of a delete may only mean success, like that of the write in line ${line}; record it as "found", or pass ${entry}`,
   noFlag: (count: string) =>
     `whether ${count} found a value was not checked, as only other deletes say so; record false, too`,
   created: (count: string) => `201 may not mean that the key was absent, so that was not checked for ${count}`,
-  empty: (count: string) => `"" counted as an absent key for ${count}; pass --fields read:empty=value if it is a value`,
   emptyBody: (count: string) =>
     `a read that succeeded without a value counted as one of an absent key, for ${count}; pass --fields f:NAME=head if a function returns no value`,
   noValue: (count: string) =>
     `the value that ${count} read was not checked, as the response only shows that the key existed`,
-  status: (count: string) => `the status of ${count} only counted as a failure without an effect`,
 }
 
 export class Remarks {
   readonly #counts = new Map<
     string,
-    { readonly about: keyof typeof sentences; readonly field: string; readonly basis: Basis; count: number }
+    { readonly about: keyof typeof sentences; readonly field: string; count: number }
   >()
 
   /** `undefined` if no single entry states how all operations were read. */
@@ -68,15 +54,15 @@ export class Remarks {
     for (const [subject, meaning] of this.#meanings) if (meaning !== undefined) entries[subject] ??= meaning
   }
 
-  add(about: keyof typeof sentences, field = '', basis: Basis = {}): void {
-    const known = this.#counts.get(about + field) ?? { about, field, basis, count: 0 }
+  add(about: keyof typeof sentences, field = ''): void {
+    const known = this.#counts.get(about + field) ?? { about, field, count: 0 }
     known.count++
     this.#counts.set(about + field, known)
   }
 
   notes(): readonly string[] {
-    return Array.from(this.#counts.values(), ({ about, field, basis, count }) =>
-      sentences[about](plural(count, 'operation'), field, basis),
+    return Array.from(this.#counts.values(), ({ about, field, count }) =>
+      sentences[about](plural(count, 'operation'), field),
     )
   }
 }

@@ -1,16 +1,14 @@
-/**
- * Decides what a response proves: its status, and flags such as `found`. A flag can mean several things, so the other
- * responses of the history count as evidence. In doubt, the reading that says less is taken, with a note.
- */
+/** Converts the outcome of a response, and flags such as `found`, to the facts that `conditional-kv` checks. */
 
 import type { Json } from '../../../base/data/json.ts'
 import { isCount, kindOf } from '../names/conditions.ts'
-import { optionFor, statedAs } from '../names/entries.ts'
-import { codeIn, errorIn, isError, isInconclusive, type Status, statusIn } from '../names/statuses.ts'
+import { emptyMeanings, statedAs } from '../names/entries.ts'
+import { codeIn, type Status, statusIn } from '../names/statuses.ts'
 import type { Op } from '../ops/op.ts'
+import { askAboutDelete } from './delete-values.ts'
 import type { ConditionContext } from './exchanges.ts'
 import { type Exchange, type Flag, flagsOf, groupOf, hasCondition, result, status, statusOf } from './flags.ts'
-import type { Basis, Remarks } from './notes.ts'
+import type { Remarks } from './notes.ts'
 import { existenceIn } from './results.ts'
 import { Usage } from './usage.ts'
 
@@ -35,22 +33,9 @@ export class Responses {
 
   /** Returns the completion without the fields that were interpreted. */
   read(exchange: Exchange, op: Op): Op {
-    if (op.type === 'info' || op.answer.unknown === true) return op
-    const { remarks, isLog } = this.#context
-    const { f, response } = exchange
+    if (op.type !== 'ok') return op
+    const { f } = exchange
     const said = statusOf(exchange)
-    const ended = (type: 'fail' | 'info') => endedAs(type, exchange, op)
-    if (said === 'conflict') remarks.add('conflict')
-    if (said === 'info' && statusIn(response.status ?? 0) === undefined) remarks.add('noStatus')
-    if (isInconclusive(response.status)) remarks.add('inconclusive', String(codeIn(response.status)))
-    if (said === 'info' || said === 'conflict') return ended('info')
-    if (said === 'fail' || ((said ?? 'ok') === 'ok' && op.type === 'fail')) return ended('fail')
-    if (said === undefined && (isError(op.answer.error) || op.answer.failed === true)) return op
-    const isEmpty = op.value === null && Object.keys(response).every((name) => kindOf(name)?.startsWith('if'))
-    if (said === undefined && !isLog && isEmpty && this.#usage.shows(f, 'statuses')) {
-      remarks.add('noStatus')
-      return ended('info')
-    }
     if (f === 'read') return this.#ofRead(exchange, op, said)
     if ((said ?? 'ok') === 'ok' && this.#context.results.get(op.name) === 'previous')
       return this.#withPrevious(exchange, op)
@@ -68,8 +53,6 @@ export class Responses {
     )
     const done = flagsOf(exchange).find(([name]) => kindOf(name) === 'done')
     const isAbsent = said === 'missing' || exists?.[1] === false
-    // `ok: false` may mean an absent key or an error.
-    if (done?.[1] === false && said === undefined && exists === undefined) return endedAs('info', exchange, op)
     const used = [exists?.[0], done?.[0]]
     if (isAbsent && exchange.condition !== undefined)
       return this.#ok(exchange, op, used, { value: undefined, applied: false, existed: false })
@@ -100,15 +83,15 @@ export class Responses {
 
   /** Programs in Go record "" for an absent key. It is a value if the key can have it, or if the response shows a key. */
   #isEmptyValue({ invocation, response, tag }: Exchange, exists = false): boolean {
-    const { options, remarks } = this.#context
+    const { options, remarks, questions, table } = this.#context
     const stated = statedAs('read', 'empty', options)
     if (this.#usage.keysWithEmptyValue.has(invocation.key)) return true
     if (stated !== undefined) return stated === 'value'
     const showsKey = exists || (codeIn(response.status) !== undefined && typeof tag === 'string')
+    if (!showsKey && this.#usage.has('read', status, false))
+      return questions.ask('read', 'empty', table.lineOf(invocation.row), emptyMeanings) === 'value'
     remarks.readAs('read:empty', showsKey ? 'value' : 'absent')
-    if (showsKey) return true
-    remarks.add('empty')
-    return false
+    return showsKey
   }
 
   #ofWrite(exchange: Exchange, op: Op): Op {
@@ -120,10 +103,9 @@ export class Responses {
       kindOf(name) === 'changed'
         ? !/delet|remov/.test(name) && (isCreate || !/created|inserted/.test(name))
         : kindOf(name) !== 'found'
-    const [name, flag] =
-      flagsOf(exchange)
-        .filter(isAboutWrite)
-        .find(([each]) => !this.#usage.isUnused(group, each)) ?? []
+    const flags = flagsOf(exchange).filter((each) => isAboutWrite(each) && !this.#usage.isUnused(group, each[0]))
+    // `ok: true` beside `applied: false` is about the request.
+    const [name, flag] = flags.find(([each, is]) => !is && (each !== result || op.value === false)) ?? flags[0] ?? []
     const isPlain = !hasCondition(exchange) && f !== 'cas'
     if (flag === false && isPlain && (name !== result || op.value === false)) return this.#unsure(exchange, op, name)
     if (flag === false && !isPlain) {
@@ -133,7 +115,7 @@ export class Responses {
       remarks.add('silent')
       return endedAs('info', exchange, op)
     }
-    const omitted = flag === undefined && !isPlain ? this.#usage.neverFalse(group) : undefined
+    const omitted = isPlain || op.status === 'applied' ? undefined : this.#usage.omittedFrom(group, flags)
     if (omitted !== undefined && isAboutWrite([omitted, true]) && (omitted !== result || op.value === null)) {
       // Redis answers nil if it refuses a write. Other clients record a timeout like that.
       const isRedis =
@@ -164,7 +146,9 @@ export class Responses {
     if (codeIn(response.status) === 201 && !isCreate && this.#usage.shows('write', '200 or 204')) remarks.add('created')
     const done = this.#ok(exchange, op, [name], tag === undefined ? undefined : { tag })
     if (f === 'cas')
-      return flag === true || statusOf(exchange) === 'ok' ? { ...done, value: true } : { ...done, value: op.value }
+      return flag === true || statusOf(exchange) === 'ok'
+        ? { ...done, status: 'applied' }
+        : { ...done, value: op.value }
     return name === result || statusIn(op.value) === 'ok' || op.value === invocation.value
       ? done
       : { ...done, value: op.value }
@@ -173,19 +157,24 @@ export class Responses {
   #ofDelete(exchange: Exchange, op: Op): Op {
     const { remarks } = this.#context
     const group = groupOf(exchange)
-    const stated = this.#context.results.get(op.name)
-    const isStated = stated === 'found'
     const readAs = (meaning: string | undefined) => remarks.readAs(`result:${op.name}`, meaning)
     const isAboutDelete = ([name]: Flag) =>
       kindOf(name) !== 'done' && !/created|inserted|stored|written|updated/.test(name)
-    const flags = flagsOf(exchange).filter((each) => {
-      const [name, flag] = each
-      if (!this.#usage.isUnused(group, name) || (isStated && isAboutDelete(each))) return true
-      if (isAboutDelete(each))
-        remarks.add('unusedFlag', this.#text(name), this.#basis(this.#usage.rowOf('write', name, flag), op))
-      return false
-    })
-    const done = flags.find(([name]) => kindOf(name) === 'done')
+    // A false result may say that the key was absent, or that the request failed. A flag that writes have, too, may be unused.
+    const isAmbiguous = ([name]: Flag) =>
+      name === result
+        ? !hasCondition(exchange) &&
+          this.#usage.has(group, name, false) &&
+          (this.#usage.has(group, name, true) ? this.#usage.has('write', result, true) : op.value === false)
+        : this.#usage.isUnused(group, name)
+    const given = flagsOf(exchange)
+    const stated =
+      this.#context.results.get(op.name) ??
+      (given.filter(isAboutDelete).some(isAmbiguous) ? askAboutDelete(op, this.#context) : undefined)
+    const isStated = stated === 'found'
+    const flags = given.filter((each) => !this.#usage.isUnused(group, each[0]) || (isStated && isAboutDelete(each)))
+    const done =
+      flags.find(([name, flag]) => kindOf(name) === 'done' && !flag) ?? flags.find(([name]) => kindOf(name) === 'done')
     const [name = status, flag = true] = flags.find(isAboutDelete) ?? []
     const isConditional = hasCondition(exchange)
     if (name === 'existed' && !flag && stated !== 'done') {
@@ -199,23 +188,17 @@ export class Responses {
     // A count and `found` are clear. `deleted: true` may only mean done, and `exists: false` may describe the result.
     const isCount = kindOf(name) === 'changed' && (flag === false || typeof exchange.response[name] === 'number')
     const isClear = isCount || isStated || /^(?:found|existed|waspresent)$/.test(name)
-    // If writes return the same kind of flag, it may only say whether the request succeeded.
-    const mayBeFailure =
-      name === result &&
-      this.#usage.has('write', result, true) &&
-      (this.#usage.has('write', result, false) || this.#usage.shows('write', `${typeof op.value} results`))
     const used = [name, done?.[0]]
     const plain = name === result || statusIn(op.value) === 'ok' ? null : op.value
     if (isConditional && !flag && (isClear || hasBoth || op.value === false))
       return this.#refused(exchange, op, 'mismatch', name)
-    if (stated !== 'done' && (isClear || (hasBoth && !mayBeFailure && (!isConditional || name === status)))) {
+    if (stated !== 'done' && (isClear || (hasBoth && (!isConditional || name === status)))) {
       readAs('found')
-      if (!isClear) remarks.add('found', this.#text(name), this.#basis(this.#usage.rowOf(group, name, false), op))
       return flag
         ? { ...this.#ok(exchange, op, used, { existed: true }), value: plain }
         : this.#notFound(exchange, op, used)
     }
-    const mayHaveFailed = !flag && name === result && (op.value === false || mayBeFailure || stated === 'done')
+    const mayHaveFailed = !flag && name === result && (op.value === false || stated === 'done')
     // A result that is always 0 may be unused, and does not even say that the request failed.
     const hasResult = flagsOf(exchange).length > 0 || exchange.response.status !== undefined
     readAs(hasResult && (flag || name !== result || mayHaveFailed) ? 'done' : undefined)
@@ -227,9 +210,7 @@ export class Responses {
     const ended = mayHaveFailed ? endedAs('info', exchange, op) : { ...this.#ok(exchange, op, used), value: plain }
     if (stated === 'done') return ended
     const saysMore = name !== status || codeIn(exchange.response.status) !== undefined
-    if (mayBeFailure && hasBoth && !isConditional)
-      remarks.add('mayBeSuccess', '', this.#basis(this.#usage.rowOf('write', result, true), op))
-    else if (saysMore && !isConditional) remarks.add('alwaysDone', this.#text(name))
+    if (saysMore && !isConditional) remarks.add('alwaysDone', this.#text(name))
     else if (!isConditional && this.#usage.shows('delete', 'findings')) remarks.add('noFlag')
     return ended
   }
@@ -255,7 +236,7 @@ export class Responses {
     const { f, condition, ambiguity } = exchange
     const isCreate = condition?.ifExists === false
     const fits = said === 'mismatch' || (said === 'exists' && isCreate) || (said === 'missing' && !isCreate)
-    if (f === 'cas' && condition === undefined && fits) return { ...this.#ok(exchange, op, [used]), value: false }
+    if (f === 'cas' && condition === undefined && fits) return { ...this.#ok(exchange, op, [used]), status: 'mismatch' }
     if (condition === undefined || ambiguity !== undefined || !fits) {
       const isNoted = ambiguity === 'list' || (condition === undefined && ambiguity !== undefined)
       if (!isNoted) this.#context.remarks.add(ambiguity ?? 'unexplained')
@@ -277,7 +258,6 @@ export class Responses {
     const { f, response, tagField, request } = exchange
     const { unchecked, keepsCounts } = this.#context
     const isNegative = (statusOf(exchange) ?? 'ok') !== 'ok'
-    if (!isNegative && errorIn(op.error) === 'missing') unchecked.addRole('error', f)
     const answer: { version?: Json; revision?: Json; exists?: Json } = {}
     for (const [name, value] of Object.entries(response)) {
       const kind = kindOf(name)
@@ -285,15 +265,18 @@ export class Responses {
       if (keepsCounts && isCount(name)) answer[name === 'version' ? name : 'revision'] = value
       else if (f === 'cas' && kind === 'found' && typeof value !== 'boolean') answer.exists = value
       else if (name === tagField && facts?.tag !== undefined) continue
-      else if (value !== 0 && value !== request[name] && !(kind === 'done' && (value === true || isNegative))) {
+      else if (
+        value !== 0 &&
+        value !== request[name] &&
+        !(
+          (kind === 'done' && (value === true || isNegative || op.status === 'applied')) ||
+          (kind === 'found' && value === false && op.status === 'missing')
+        )
+      ) {
         unchecked.add(this.#written(name), facts?.applied === false ? `a refused ${f}` : f)
       }
     }
-    return { ...op, type: 'ok', value: null, answer, error: undefined, facts }
-  }
-
-  #basis(row: number | undefined, op: Op): Basis {
-    return { line: this.#context.table.lineOf(row ?? op.row), entry: optionFor({ [`result:${op.name}`]: 'found' }) }
+    return { ...op, type: 'ok', status: undefined, value: null, answer, error: undefined, facts }
   }
 
   #written(name = ''): string {

@@ -17,7 +17,7 @@ import { hasSucceeded, isBefore } from './tags.ts'
 
 /** Returns the meaning of the result of each recorded name, unless it is the usual flag. */
 export function resultsOf(exchanges: readonly Exchange[], context: ConditionContext): ReadonlyMap<string, string> {
-  const { options, entries, ambiguities, columns, isLog } = context
+  const { options, entries, questions, columns, isLog } = context
   const results = new Map<string, string>()
   let stored: ReadonlySet<string> | undefined
   const idOf = ({ invocation }: Exchange, value: Json) => JSON.stringify([invocation.key, value])
@@ -94,14 +94,19 @@ export function resultsOf(exchanges: readonly Exchange[], context: ConditionCont
     const all =
       (isNamed || hasRefusals ? undefined : functionMeanings.get(plainName(name))) ??
       (isFlagOrValue ? resultMeanings : [])
+    const hasOtherWrites =
+      all.length > 0 && exchanges.some((each) => each.invocation.name !== name && !/^(?:read|delete)$/.test(each.f))
     const choices = all.flatMap(({ text, ...topics }) => {
+      // Some function must be able to create a key.
+      if (topics.f === skipsAbsent.f && !hasOtherWrites && (options.initial ?? context.table.initial ?? null) === null)
+        return []
       if (topics.result === 'previous' && !mayBePrevious) return []
       return {
         text,
         entries: Object.fromEntries(Object.entries(topics).map(([topic, each]) => [`${topic}:${name}`, each])),
       }
     })
-    if (choices.length > 1) ambiguities.push({ name, line: context.table.lineOf(row), choices })
+    if (choices.length > 1) questions.add({ subject: `f:${name}`, line: context.table.lineOf(row), choices })
   }
   return results
 }

@@ -3,7 +3,7 @@
 import type { Fields, Json } from '../../../base/data/json.ts'
 import type { Tag } from '../../../models/conditional-step.ts'
 import { isCondition, isCount, kindOf, tagFamilies } from '../names/conditions.ts'
-import { codeIn, flagIn, isError, statusIn } from '../names/statuses.ts'
+import { codeIn, flagIn, isError } from '../names/statuses.ts'
 import type { Op } from '../ops/op.ts'
 import { type Recorded, tagText } from './exchanges.ts'
 import type { Remarks } from './notes.ts'
@@ -73,7 +73,7 @@ export class Tags {
     const hasValues = all.some((each) => each.invocation.f === 'read' && showsValue(each))
     const showsAbsence = ({ invocation: { f }, variant, completion, response }: Recorded) =>
       f === 'delete' ||
-      statusIn(response.status) === 'missing' ||
+      completion?.status === 'missing' ||
       (f === 'read' &&
         hasValues &&
         variant === 'plain' &&
@@ -240,7 +240,7 @@ export function isBefore(a: Op | undefined, b: Op): boolean {
 
 export function hasSucceeded({ completion, response }: Recorded): boolean {
   if (completion?.type !== 'ok' || completion.value === false || isError(completion.error)) return false
-  return (statusIn(response.status ?? 'ok') ?? 'info') === 'ok' && !Object.values(response).includes(false)
+  return /^(?:ok|applied)$/.test(completion.status ?? 'ok') && !Object.values(response).includes(false)
 }
 
 function isSpecial(text: string): boolean {

@@ -3,16 +3,16 @@
 import type { Json } from '../../../base/data/json.ts'
 import { kindOf } from '../names/conditions.ts'
 import { codeIn } from '../names/statuses.ts'
-import { type Exchange, flagsOf, groupOf, result, status, statusOf } from './flags.ts'
+import { type Exchange, type Flag, flagsOf, groupOf, result, status, statusOf } from './flags.ts'
 
 /** `findings`: a flag that is true, and says more than that the request succeeded. */
-type Trait = 'flags' | 'findings' | 'statuses' | 'tags' | 'values' | '200 or 204' | `${string} results`
+type Trait = 'flags' | 'findings' | 'tags' | 'values' | '200 or 204'
 
 export class Usage {
   readonly keysWithEmptyValue = new Set<Json>()
   readonly #traits = new Set<string>()
-  /** For each group and flag, the first row in which it is false, and that in which it is true. */
-  readonly #flags = new Map<string, Map<string, number[]>>()
+  /** For each group and flag, the values that it has. */
+  readonly #flags = new Map<string, Map<string, Set<boolean>>>()
 
   constructor(exchanges: readonly Exchange[]) {
     for (const each of exchanges) this.#add(each)
@@ -23,18 +23,23 @@ export class Usage {
     return this.#traits.has(`${subject} ${trait}`)
   }
 
-  rowOf(group: string, name: string, flag: boolean): number | undefined {
-    return this.#flags.get(group)?.get(name)?.[Number(flag)]
-  }
-
   has(group: string, name: string, flag: boolean): boolean {
-    return this.rowOf(group, name, flag) !== undefined
+    return this.#flags.get(group)?.get(name)?.has(flag) === true
   }
 
   /** The flag that is true wherever it appears. */
   neverFalse(group: string): string | undefined {
     return [...(this.#flags.get(group)?.keys() ?? [])].findLast(
       (name) => name !== status && !this.has(group, name, false),
+    )
+  }
+
+  /** The flag that a response lacks, and that is never false. `ok: true` does not replace `applied`. */
+  omittedFrom(group: string, flags: readonly Flag[]): string | undefined {
+    if (flags.length === 0) return this.neverFalse(group)
+    if (!flags.every(([name]) => name === 'ok' || name === 'success')) return undefined
+    return ['swapped', 'applied', 'succeeded'].find(
+      (name) => this.has(group, name, true) && !this.has(group, name, false),
     )
   }
 
@@ -49,22 +54,16 @@ export class Usage {
   #add(exchange: Exchange): void {
     const { completion, invocation, response, tag, f } = exchange
     const [group, said] = [groupOf(exchange), statusOf(exchange)]
-    const flags = this.#flags.get(group) ?? new Map<string, number[]>()
+    const flags = this.#flags.get(group) ?? new Map<string, Set<boolean>>()
     this.#flags.set(group, flags)
     const show = (subject: string, trait: Trait) => this.#traits.add(`${subject} ${trait}`)
-    const see = (name: string, flag: boolean) => {
-      const rows = flags.get(name) ?? []
-      rows[Number(flag)] ??= (completion ?? invocation).row
-      flags.set(name, rows)
-    }
+    const see = (name: string, flag: boolean) => flags.set(name, (flags.get(name) ?? new Set<boolean>()).add(flag))
     for (const [name, flag] of flagsOf(exchange)) {
       see(name, flag)
       show(group, 'flags')
-      if (name === result) show(group, `${typeof completion?.value} results`)
       if (flag && kindOf(name) !== 'done') show(group, 'findings')
     }
     if (said === 'ok' || said === 'missing') see(status, said === 'ok')
-    if (said === 'ok' && response.status !== undefined) show(f, 'statuses')
     if (tag !== undefined) show(group, 'tags')
     if (f === 'read' && (completion?.value ?? null) !== null) show(f, 'values')
     if (f === 'write' && invocation.value === '') this.keysWithEmptyValue.add(invocation.key)

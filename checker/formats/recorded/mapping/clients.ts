@@ -1,9 +1,10 @@
 /** Numbers the clients of a history. */
 
+import type { ReadOptions } from '../../../base/history/history.ts'
 import { hasParts } from '../names/shapes.ts'
 import { eventTypeIn } from '../names/statuses.ts'
 import { type Cell, comparable, type Table } from '../table/table.ts'
-import { type Columns, missing } from './fields.ts'
+import { type Columns, fieldsOf, missing } from './fields.ts'
 
 /** Keeps the numbers of processes, also those in names such as `client-3`. Others are numbered in order of appearance. */
 export function processesOf(table: Table, columns: Columns): (row: number) => number {
@@ -28,6 +29,23 @@ export function processesOf(table: Table, columns: Columns): (row: number) => nu
     table.notes.push(`process ${renamed.slice(0, 3).join(', ')}${renamed.length > 3 ? ', and so on' : ''}`)
   if (areNumbers && ids.every((id) => processes.get(id) === id)) return (row) => Number(client.cells[row])
   return (row) => processes.get(idOf(row)) ?? 0
+}
+
+/** In joined files without clients, each file is a client. Fails if two files share a client, as those of two tests do. */
+export function nameClientsByFile(table: Table, options: ReadOptions): void {
+  const { files } = options
+  if (files === undefined) return
+  const { client } = fieldsOf(table, options).columns
+  const fileOf = new Map<Cell | undefined, number>()
+  for (let row = 0, file = 0; row < table.length; row++) {
+    while ((files[file + 1]?.firstLine ?? Number.POSITIVE_INFINITY) <= table.lineOf(row)) file++
+    if (client === undefined) table.column('client', '').cells[row] = file
+    else if ((fileOf.get(client.cell(row)) ?? file) === file) fileOf.set(client.cell(row), file)
+    else {
+      const advice = `pass the files one by one, or --ignore-field ${client.written} if each is one client of the same test`
+      table.fail(`this client also appears in another file; ${advice}`, row)
+    }
+  }
 }
 
 function impliedProcesses(table: Table, columns: Columns): (row: number) => number {

@@ -135,7 +135,8 @@ function statusField(
   { isStore, hasConditions, hasCas }: Readonly<Record<'isStore' | 'hasConditions' | 'hasCas', boolean>>,
 ): string | undefined {
   const isCode = (value: Json) => (codeIn(value) ?? 0) > 0
-  const isKnown = (value: Json) => statusIn(value) !== undefined
+  const isKnown = (value: Json) =>
+    (statusIn(value) ?? statedAs('status', String(value), { fields: named })) !== undefined
   const isAboutKey = (value: Json) => (statusIn(value) === 'conflict' ? hasCas : outcomeIn(value) === undefined)
   const status = free.find((name) => {
     if (kindOf(name) !== 'status' && (named.outcome === undefined || roles.get('outcome') !== name)) return false

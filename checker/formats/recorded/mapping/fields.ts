@@ -3,11 +3,12 @@
 import type { ReadOptions } from '../../../base/history/history.ts'
 import { plainName } from '../../events/functions.ts'
 import { knownName } from '../names/conditions.ts'
+import { statedAs } from '../names/entries.ts'
 import { isPoll } from '../names/logs.ts'
 import { isIgnored, namedRoles, namesFor, type Role, roles, timeRoles, unitIn } from '../names/roles.ts'
 import { hasList } from '../names/shapes.ts'
-import { eventTypeIn, outcomeIn } from '../names/statuses.ts'
-import { type Column, comparable, type Table } from '../table/table.ts'
+import { eventTypeIn, outcomeIn, statedTypeIn } from '../names/statuses.ts'
+import { type Cell, type Column, comparable, type Table } from '../table/table.ts'
 import { isTime } from './time-cells.ts'
 
 export type Columns = { readonly [role in Role]?: Column }
@@ -46,7 +47,7 @@ export function fieldsOf(table: Table, options: ReadOptions): FoundFields {
   const hasUsualMeaning = ({ name }: Column) => knownName(name, options) === name
   for (const role of roles) {
     const known = namesFor(role, [...free.keys()]).flatMap((name) => free.get(name) ?? [])
-    const fitting = known.filter((column) => hasUsualMeaning(column) && fits(role, column, table, columns))
+    const fitting = known.filter((column) => hasUsualMeaning(column) && fits(role, column, table, columns, options))
     const isTaken = columns[role] !== undefined || (role === 'duration' && columns.end !== undefined)
     if (!isTaken && fitting[0] !== undefined) take(role, fitting[0])
     if (repeatable.includes(role))
@@ -56,9 +57,9 @@ export function fieldsOf(table: Table, options: ReadOptions): FoundFields {
 }
 
 /** Some names have several roles, so their values decide: a `response` can be a time, an answer or a word such as ok. */
-function fits(role: Role, column: Column, table: Table, { f, type }: Columns): boolean {
+function fits(role: Role, column: Column, table: Table, { f, type }: Columns, options: ReadOptions): boolean {
   // The first cell rules out most columns with many different values.
-  const areWords = (meaningOf: typeof outcomeIn) =>
+  const areWords = (meaningOf: (cell: Cell | undefined) => string | undefined) =>
     meaningOf(column.cell(column.find() ?? 0)) !== undefined &&
     column.values.every((cell) => meaningOf(cell) !== undefined)
   const isRead = (row: number) => /^:?(?:r|get|read|load|0|true)$/i.test(String(f?.cell(row)))
@@ -69,7 +70,10 @@ function fits(role: Role, column: Column, table: Table, { f, type }: Columns): b
     case 'type': {
       // The type of a whole operation is its outcome or its function.
       const isWhole = namesFor('begin', [...table.columns.keys()]).length > 0
-      return areWords(eventTypeIn) && (!isWhole || column.some((cell) => eventTypeIn(cell) === 'invoke'))
+      return (
+        areWords((cell) => statedTypeIn(cell, options)) &&
+        (!isWhole || column.some((cell) => eventTypeIn(cell) === 'invoke'))
+      )
     }
     case 'position': {
       const polls = table.rows().filter((row) => isPoll(String(f?.cell(row)).replace(/^:/, '')))
@@ -85,10 +89,10 @@ function fits(role: Role, column: Column, table: Table, { f, type }: Columns): b
     case 'outcome': {
       // A word such as "ok" can also be what a read returned, unless each read has its own value.
       const hasValue = (row: number) => ['value', 'val', 'v'].some((name) => table.cell(row, name) !== undefined)
-      return (
-        areWords(outcomeIn) &&
-        (/^(?:outcome|status)$/.test(column.name) || table.every((row) => !isRead(row) || hasValue(row)))
-      )
+      const isWord = (cell: Cell | undefined) => outcomeIn(cell) ?? statedAs('status', String(cell), options)
+      if (/^(?:outcome|status)$/.test(column.name))
+        return column.some() && column.values.every((cell) => typeof cell === 'string' || isWord(cell))
+      return areWords(isWord) && table.every((row) => !isRead(row) || hasValue(row))
     }
     default:
       return true

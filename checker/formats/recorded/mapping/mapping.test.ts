@@ -39,12 +39,12 @@ const rows: readonly Row[] = [
   ...[[put('a', other), get('a', other)], [put('1', other), get('1', other)], [put(2, other), get(2, other)], [put('a'), get('a')]].map((more): Row => [`a number read as a string before ${JSON.stringify(more)}`, lines(put(1), get('1'), ...more), /^valid 1 was written as a number/]),
   ['a key that stores 1 and "1"', lines(put('1'), put(1), get('1')), /^illegal/],
   ['a key that returns 1 and "1"', lines(put(1), get(1), get('1')), /^illegal.*number in line 2/],
-  ...[[put('', other), get('', other)], [put(1, other)], [del(other)]].map((more): Row => [`an empty read before ${JSON.stringify(more)}`, lines(get(''), put('a'), get('a'), ...more), /^illegal.*line 4 has.*read:empty=absent/, { 'read:empty=absent': 'valid' }]),
-  ...([['result', true], ['value', 7]] as const).map(([name, value]): Row => [`the ${name} of a delete beside that of a write`, lines(put('a'), get('a'), put('b', { ...other, [name]: value }), ...[1, 1, 0].map((flag) => del({ [name]: name === 'value' ? flag : flag === 1 }))), /^valid.*line 3.*result:delete=found/, { 'result:delete=found': 'illegal' }]),
-  ['a flag that a write has, too', lines(put('a'), get('a'), del({ found: false }), put('b', { ...other, found: false })), /^valid.*line 4.*result:delete=found/, { 'result:delete=found': 'illegal' }],
-  ['a negative flag on another key', lines(put('a'), del({ result: true }), del({ result: true }), del({ ...other, result: false })), /^illegal.*line 4.*result:delete=found/, { 'result:delete=done': 'unknown' }],
-  ['a release by the holder of another lock', lines({ op: 'acquire' }, { op: 'acquire', ...other }, { op: 'release', client: 1 }), /^valid.*never acquired.*line 3/, { 'lock:release=holder': 'illegal', 'lock:release=anyone': 'valid' }],
-  ['a lock whose events are paired by ids', [[0, 'invoke', 'acquire', 1], [0, 'ok', 'acquire', 1], [1, 'invoke', 'release', 2], [1, 'ok', 'release', 2], [2, 'invoke', 'acquire', 3], [2, 'invoke', 'acquire', 4]].map(([process, type, f, id]) => JSON.stringify({ process, type, f, id })).join('\n'), /^illegal.*line 6.*value=NAME/, { 'lock:release=holder': 'illegal', 'lock:release=anyone': 'valid' }],
+  ...[[put('', other), get('', other)], [put(1, other)], [del(other)]].map((more): Row => [`an empty read before ${JSON.stringify(more)}`, lines(get(''), put('a'), get('a'), ...more), more.length > 1 ? /^refused.*read:empty=absent/ : /^valid $/, { 'read:empty=absent': 'valid', 'read:empty=value': 'illegal' }]),
+  ...([['result', true], ['value', 7]] as const).map(([name, value]): Row => [`the ${name} of a delete beside that of a write`, lines(put('a'), get('a'), put('b', { ...other, [name]: value }), ...[1, 1, 0].map((flag) => del({ [name]: name === 'value' ? flag : flag === 1 }))), /^refused.*result:delete=found/, { 'result:delete=done': 'valid', 'result:delete=found': 'illegal' }]),
+  ['a flag that a write has, too', lines(put('a'), get('a'), del({ found: false }), put('b', { ...other, found: false })), /^refused.*result:delete=found/, { 'result:delete=done': 'valid', 'result:delete=found': 'illegal' }],
+  ['a negative flag on another key', lines(put('a'), del({ result: true }), del({ result: true }), del({ ...other, result: false })), /^illegal/, { 'result:delete=done': 'unknown' }],
+  ['a release by the holder of another lock', lines({ op: 'acquire' }, { op: 'acquire', ...other }, { op: 'release', client: 1 }), /^refused line 3.*lock:release=holder/, { 'lock:release=holder': 'illegal', 'lock:release=anyone': 'valid' }],
+  ['a lock whose events are paired by ids', [[0, 'invoke', 'acquire', 1], [0, 'ok', 'acquire', 1], [1, 'invoke', 'release', 2], [1, 'ok', 'release', 2], [2, 'invoke', 'acquire', 3], [2, 'invoke', 'acquire', 4]].map(([process, type, f, id]) => JSON.stringify({ process, type, f, id })).join('\n'), /^refused line 3.*lock:release=anyone/, { 'lock:release=holder': 'illegal', 'lock:release=anyone': 'valid' }],
   ['writes without results', twice({}), /^valid $/, { 'result:put=previous': 'valid' }],
   ['writes that both return null', twice({ result: null }), /^valid $/, { 'result:put=previous': 'illegal' }],
 
@@ -55,7 +55,7 @@ const rows: readonly Row[] = [
   ['an insert that was lost', lines(call('insert', 5), get(null), get(5)), /^illegal.*rests on/],
   ['the inserts of Rust', lines(call('insert', 5, null), call('insert', 6, 5), got(6)), /^refused.*as in Rust/, { 'f:insert=write,result:insert=previous': 'valid' }],
   ['a replace of an absent key', lines(call('replace', 5, null), got(null), put(4), got(4)), /^refused.*as in Java/, { 'f:replace=write-if-exists,result:replace=previous': 'valid', 'f:replace=write': 'illegal' }],
-  ['a replace that returns a value', lines(put(4), call('replace', 5, 4), got(5)), /^refused.*as in Java/, { 'f:replace=write-if-exists,result:replace=previous': 'valid' }],
+  ['a replace that returns a value', lines(put(4), call('replace', 5, 4), got(5)), /^valid/, { 'f:replace=write-if-exists,result:replace=previous': 'valid' }],
   ['an update that counted no row', lines(call('update', 5, 0), got(null), put(4), call('update', 6, 1), got(6)), /^refused.*f:update=write-if-exists/, { 'f:update=write-if-exists': 'valid' }],
   ['an update of an absent key without a result', lines(call('update', 5), get(null), put(4), get(4)), /^refused/],
   ['a putIfAbsent that returns 1', lines(call('putIfAbsent', 1, null), call('putIfAbsent', 2, 1), got(1)), /^refused.*=flag.*=previous/, { 'result:putIfAbsent=previous': 'valid', 'result:putIfAbsent=flag': 'illegal' }],
@@ -70,12 +70,12 @@ const rows: readonly Row[] = [
   ['statuses that are numbers', lines(put('a', { rc: 0 }), get(null, { rc: 5 }), get('a', { rc: 0 })), /^refused/, { 'outcome=rc,status:0=ok,status:5=missing': 'illegal', 'outcome=rc,status:0=ok,status:5=info': 'valid' }],
   ...['ok', 200].map((status): Row => [`the status ${status} without an end`, lines(put('a', { status }), put('b', { status, end: null }), get('a', { status })), /^valid.*no end, first in line 2/]),
   ['a conflict', lines(created, get('a', ok('e1')), put('b', { if_match: 'e1', status: 409 })), /^valid.*status:409=mismatch/, { 'status:409=mismatch': 'illegal' }],
-  ['an unknown error', lines(put('a'), get(null, { error: 'ENOENT' }), get('a')), /^valid not checked/, { 'status:ENOENT=missing': 'illegal' }],
+  ['an unknown error', lines(put('a'), get(null, { error: 'ENOENT' }), get('a')), /^refused.*status:ENOENT=missing/, { 'status:ENOENT=info': 'valid', 'status:ENOENT=missing': 'illegal' }],
   ['a nested status', lines(put('a', { response: { status: 503 } }), { op: 'get', response: { status: 200, body: 'a' } }), /^valid/, { 'status:503=fail': 'illegal' }],
 
   ...[[], [get(null, { status: 404 })]].flatMap((before) => ['', null].map((body): Row => [`the body ${JSON.stringify(body)} after ${before.length} lines`, lines(...before, created, get(body, ok('e1')), get('a', ok('e1'))), /^illegal/])),
-  ['an empty body without a tag', lines(get('', { status: 200 }), put('a', { status: 200 }), get('a', { status: 200 })), /^valid.*read:empty=value/, { 'read:empty=value': 'illegal' }],
-  ['an empty string after a delete', lines(put('a'), del(), get('')), /^illegal.*read:empty=absent/, { 'read:empty=absent': 'valid' }],
+  ['an empty body without a tag', lines(get('', { status: 200 }), put('a', { status: 200 }), get('a', { status: 200 })), /^valid $/, { 'read:empty=value': 'illegal' }],
+  ['an empty string after a delete', lines(put('a'), del(), get('')), /^valid $/, { 'read:empty=value': 'illegal' }],
   ...[{ status: 204 }, { deleted: true }, { result: true }].map((more): Row => [`two deletes of one tag with ${JSON.stringify(more)}`, lines(created, del({ if_match: 'e1', ...more }), del({ if_match: 'e1', ...more })), /^valid.*legal only because/, { 'result:delete=found': 'illegal' }]),
   ['one delete of a tag', lines(created, del({ if_match: 'e1', status: 204 }), del({ if_match: 'e1', status: 412 })), /^valid $/],
   ['a replaced tag after an early delete', lines(del({ status: 204 }), created, ...replaced), /^illegal/],
@@ -177,20 +177,13 @@ test.each([
     { ...other, op: 'acquire', client: 0, start: 0 },
     'holder',
   ],
-])(
-  'the mapping shows %s, and once that is stated, an unrelated line changes no verdict',
-  (subject, meaning, records, unrelated, changed) => {
-    const [text, longer] = [lines(...records), lines(...records, unrelated)]
-    expect([text, longer].map((each) => [readHistory(each).mapping?.[subject], outcomeOf(each).verdict])).toEqual([
-      [meaning, 'valid'],
-      [changed, 'illegal'],
-    ])
-    for (const each of [text, longer]) {
-      const verdicts = [meaning, changed].map((stated) => outcomeOf(each, { fields: { [subject]: stated } }).verdict)
-      expect(verdicts).toEqual(['valid', 'illegal'])
-    }
-  },
-)
+])('once %s is stated, an unrelated line changes no verdict', (subject, meaning, records, unrelated, changed) => {
+  const [text, longer] = [lines(...records), lines(...records, unrelated)]
+  for (const each of [text, longer]) {
+    const verdicts = [meaning, changed].map((stated) => outcomeOf(each, { fields: { [subject]: stated } }).verdict)
+    expect(verdicts).toEqual(['valid', 'illegal'])
+  }
+})
 
 test('the only entry about reads is read:empty', () => {
   expect(() => readHistory(lines(created), undefined, { fields: { 'read:0': 'absent' } })).toThrow('read:empty')

@@ -4,7 +4,7 @@ import { isFields, type Json } from '../../../base/data/json.ts'
 import type { ReadOptions } from '../../../base/history/history.ts'
 import { plainName, remembered } from '../../events/functions.ts'
 import { knownName } from '../names/conditions.ts'
-import { type Entries, optionFor, spellingOf, statedAs } from '../names/entries.ts'
+import { type Entries, matches, optionFor, spellingOf, statedAs } from '../names/entries.ts'
 import { isIgnored } from '../names/roles.ts'
 import { comparable, type Table } from '../table/table.ts'
 
@@ -62,9 +62,11 @@ export function aboutUnmatched(table: Table, applied: Entries, { fields = {} }: 
     [...table.columns.values()].some(
       (column) => !holdsNoStatus(column.name, applied) && column.some((cell) => has(comparable(cell), subject)),
     )
+  const isApplied = (subject: string) =>
+    known.has(spellingOf(subject)) || [...known].some((each) => matches(subject, each))
   const unmatched = Object.entries(fields).filter(
     ([subject]) =>
-      /^(?:f|field|status|result):/.test(subject) && !known.has(spellingOf(subject)) && !isInCells(spellingOf(subject)),
+      /^(?:f|field|status|result):/.test(subject) && !isApplied(subject) && !isInCells(spellingOf(subject)),
   )
   return unmatched.length === 0 ? [] : [`nothing in this file matches ${optionFor(Object.fromEntries(unmatched))}`]
 }

@@ -8,10 +8,13 @@ export const isoDate = /^(\d{4}-\d\d-\d\d)[T _](\d\d:\d\d:\d\d)(?:[.,](\d+))? ?(
 /** The largest int64, rounded to a double. It means that an operation never returned. */
 const endOfTime = 2 ** 63
 
+/** How JSON's dialects, Go, Python and Clojure print infinity. */
+export const infinite = /^(?:\+|##)?inf(?:inity)?$/i
+
 export function isTime(value: Cell | bigint): boolean {
   if (typeof value === 'number' || typeof value === 'bigint') return true
   const text = timeText(value)
-  return !Number.isNaN(secondsOf(text)) || (text !== '' && !Number.isNaN(Number(text)))
+  return !Number.isNaN(secondsOf(text)) || infinite.test(text) || (text !== '' && !Number.isNaN(Number(text)))
 }
 
 /** In nanoseconds. Returns `undefined` for no time and for the end of time, and `null` for an infinite number. */

@@ -5,7 +5,7 @@ import { optionFor } from '../names/entries.ts'
 import type { Role } from '../names/roles.ts'
 import type { Column, Table } from '../table/table.ts'
 import type { Columns, FoundFields } from './fields.ts'
-import { exactTime, isoDate, timeText } from './time-cells.ts'
+import { exactTime, infinite, isoDate, timeText } from './time-cells.ts'
 
 export interface Times {
   /** For each row, the time of an event or the beginning of an operation, in nanoseconds. NaN if there is none. */
@@ -21,7 +21,8 @@ export function timesOf(table: Table, found: FoundFields, isLog: boolean): Times
   const { columns } = found
   const first = isLog ? 'time' : 'begin'
   const units = unitsOf(table, found, isLog ? [first] : [first, 'end', 'duration'])
-  const read = (role: Role, origin: bigint) => nanosecondsIn(table, columns[role], units.get(role) ?? 0, origin)
+  const read = (role: Role, origin: bigint) =>
+    nanosecondsIn(table, columns[role], { places: units.get(role) ?? 0, origin, isEnd: role !== first })
   const sample =
     exactTime(
       columns[first]?.cells.find((cell = null) => cell !== null),
@@ -34,6 +35,13 @@ export function timesOf(table: Table, found: FoundFields, isLog: boolean): Times
       ? read('duration', 0n).map((length, row) => length + (begins[row] ?? 0))
       : read('end', sample)
   const [earliest, latest] = rangeOf(begins)
+  // Programs mark an operation that never returned with an end such as -1, 0 or their largest number.
+  const { cells = [] } = columns.end ?? columns.duration ?? {}
+  for (let row = 0; row < ends.length; row++) {
+    const length = (ends[row] as number) - (begins[row] as number)
+    if (length < 0 ? /^(?:-1$|0$|0001-01-01)/.test(timeText(cells[row])) : length > largestExactNs)
+      ends[row] = Number.NaN
+  }
   // The margin leaves room for the ends.
   const isLarge = [earliest, latest].some((time) => Math.abs(Number(sample) + time) > 0.99 * largestExactNs)
   for (const times of [begins, ends]) shift(times, isLarge ? -earliest : Number(sample))
@@ -100,7 +108,11 @@ function withUnit(columns: Columns, present: readonly Role[], unit: string): str
 }
 
 /** The nanoseconds from `origin` to the time of each row. */
-function nanosecondsIn(table: Table, column: Column | undefined, places: number, origin: bigint): Float64Array {
+function nanosecondsIn(
+  table: Table,
+  column: Column | undefined,
+  { places, origin, isEnd }: { places: number; origin: bigint; isEnd: boolean },
+): Float64Array {
   const times = new Float64Array(table.length).fill(Number.NaN)
   const unit = Number(`1e${places}`)
   const [whole, rest] = [Number(origin / BigInt(unit)), Number(origin % BigInt(unit))]
@@ -115,6 +127,7 @@ function nanosecondsIn(table: Table, column: Column | undefined, places: number,
       times[row] = (Math.floor(cell) - whole) * unit - rest + decimalsOf(cell, places)
       return
     }
+    if (isEnd && typeof cell !== 'bigint' && infinite.test(timeText(cell))) return
     const time = exactTime(cell, places)
     if (time === null) table.fail(`the time ${column.name} should be a finite number`, row)
     if (time !== undefined) times[row] = Number(time - origin)

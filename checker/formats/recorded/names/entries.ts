@@ -4,12 +4,13 @@
  */
 
 import type { ReadOptions } from '../../../base/history/history.ts'
-import { plainName } from '../../events/functions.ts'
+import { shellWord } from '../../../base/text/shell-word.ts'
+import { plainName, remembered } from '../../events/functions.ts'
 
 export type Entries = Readonly<Record<string, string>>
 
 /** The meanings that each topic allows. The topic `f` allows the functions of any model. */
-export const meanings: Readonly<Record<'field' | 'status' | 'result' | 'read' | 'lock', readonly string[]>> = {
+export const meanings: Readonly<Record<'field' | 'status' | 'result' | 'read' | 'lock' | 'cell', readonly string[]>> = {
   field: [
     'if-match',
     'if-none-match',
@@ -25,24 +26,39 @@ export const meanings: Readonly<Record<'field' | 'status' | 'result' | 'read' | 
     'options',
     'unused',
   ],
-  status: ['ok', 'fail', 'info', 'missing', 'mismatch', 'exists', 'unchanged', 'conflict'],
+  /** `value`: a word that a read returns is no status. */
+  status: ['ok', 'fail', 'info', 'missing', 'mismatch', 'exists', 'unchanged', 'conflict', 'value'],
   /** The bare result of a change says that it was made, that a delete found a value or only succeeded, or is the previous value. */
   result: ['flag', 'found', 'done', 'previous'],
   /** `read:empty` is a read of "". */
   read: ['absent', 'value'],
   /** `lock:release` says which client may release a lock whose operations name no owner. */
   lock: ['holder', 'anyone'],
+  /** `cell:spellings` says whether cells such as 1.10 and 1.1 are the same value. */
+  cell: ['same', 'different'],
 }
+
+export const emptyMeanings = { absent: '"" means an absent key', value: '"" is a value' }
 
 export type Topic = keyof typeof meanings | 'f'
 
-/** The meaning that the user has stated for a name. Another spelling counts if this one has no entry. */
+/** The meaning that the user has stated for a name. Another spelling counts if this one has no entry, and then a status with `*`. */
 export function statedAs(topic: Topic, name: string, { fields }: ReadOptions): string | undefined {
   if (fields === undefined) return undefined
   const wanted = `${topic}:${name}`
   const isSame = (subject: string) => subject.startsWith(`${topic}:`) && spellingOf(subject) === spellingOf(wanted)
-  return fields[wanted] ?? fields[Object.keys(fields).find(isSame) ?? '']
+  const isLike = (subject: string) => topic === 'status' && matches(subject, wanted)
+  return fields[wanted] ?? fields[Object.keys(fields).find(isSame) ?? Object.keys(fields).find(isLike) ?? '']
 }
+
+/** In a pattern, `*` stands for a key or a number: any characters but blanks and `+`, which joins the fields of a record. */
+export function matches(pattern: string, subject: string): boolean {
+  return pattern.includes('*') && expressionOf(pattern).test(subject)
+}
+
+const expressionOf = remembered(
+  (pattern: string) => new RegExp(`^${pattern.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '[^ +]*')}$`, 'i'),
+)
 
 /** One form for all spellings of a subject. The statuses -1 and 1 differ, and so do the functions kv/get and lock/get. */
 export function spellingOf(subject: string): string {
@@ -54,7 +70,7 @@ export type Entry = readonly [subject: string, meaning: string]
 
 /** Reads `client=worker,f:store=write`. In a name, `%2C` is a comma and `%3D` an equals sign. */
 export function entriesIn(text: string): readonly Entry[] {
-  const decoded = (part: string) => part.replace(/%(?:25|27|2C|3D)/g, decodeURIComponent)
+  const decoded = (part: string) => part.replace(/%(?:[01][\dA-F]|25|27|2C|3D)/g, decodeURIComponent)
   const pairs = text.split(',').map((pair) => pair.split('=').map(decoded))
   return pairs.map(([subject = '', meaning = '']) => [subject, meaning])
 }
@@ -62,9 +78,9 @@ export function entriesIn(text: string): readonly Entry[] {
 /** The option that states these entries, for a shell. */
 export function optionFor(entries: Entries): string {
   const encoded = (part: string) =>
-    part.replace(/[%',=]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`)
+    part.replace(/[%',=]|[^ -\uffff]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`)
   const text = Object.entries(entries)
     .map((pair) => pair.map(encoded).join('='))
     .join()
-  return `--fields ${/^[\w%+,./:=-]*$/.test(text) ? text : `'${text}'`}`
+  return `--fields ${shellWord(text)}`
 }

@@ -162,7 +162,9 @@ export function namesFor(role: Role, names: readonly string[]): readonly string[
 
 /** Says what is wrong with an entry of `--fields`; `undefined` if it is well-formed. */
 export function problemWithEntry(subject: string, meaning: string): string | undefined {
-  if (/^read:(?!empty$)/i.test(subject)) return `expected read:empty instead of ${subject}`
+  if (/^read:(?!empty$)/i.test(subject))
+    return `expected read:empty instead of ${subject}; another word for an absent key is status:WORD=missing`
+  if (/^cell:(?!spellings$)/i.test(subject)) return `expected cell:spellings instead of ${subject}`
   if (/^lock:(?!release$)/i.test(subject)) return `expected lock:release instead of ${subject}`
   const expected = Object.entries(meanings).find(([topic]) => subject.startsWith(`${topic}:`))?.[1]
   if (expected !== undefined)

@@ -1,9 +1,10 @@
 /** What a word, an HTTP status, or the error of a store, proves about an operation. */
 
 import type { Json } from '../../../base/data/json.ts'
-import type { HistoryEvent } from '../../../base/history/history.ts'
+import type { HistoryEvent, ReadOptions } from '../../../base/history/history.ts'
 import { plainName, remembered } from '../../events/functions.ts'
 import type { Unreadable } from '../../text/value-reader.ts'
+import { meanings, statedAs } from './entries.ts'
 
 /**
  * - `missing`: the key was absent.
@@ -14,6 +15,10 @@ import type { Unreadable } from '../../text/value-reader.ts'
  *   So it proves neither a mismatch nor a failure.
  */
 export type Status = 'ok' | 'fail' | 'info' | 'missing' | 'mismatch' | 'exists' | 'unchanged' | 'conflict'
+
+export function isStatus(word: string | undefined): word is Status {
+  return word !== undefined && word !== 'value' && meanings.status.includes(word)
+}
 
 /** The number of a status such as 200, "200", "200 OK" or "HTTP/1.1 200 OK". Clients record 0 if there was no response. */
 export function codeIn(value: Json | undefined): number | undefined {
@@ -49,12 +54,31 @@ const statusOfError = remembered((text: string) => {
 })
 
 /** Whether an error may say that the key was absent. `ENOENT` may also be about a socket, and "not found" about a leader. */
-export function mayMeanAbsent(error: string | undefined): boolean {
-  return (
-    error !== undefined &&
-    /(?<!\be)not.?found|no.?such|enoent|n.?t.?exist|no.?(?:key|node)\b|missing|\b404\b/i.test(error)
-  )
+export const mayMeanAbsent = remembered(
+  (error: string): boolean =>
+    /(?<!\be)not.?found|no.?such|enoent|n.?t.?exist|no.?(?:key|node)\b|missing|absent|\b404\b/i.test(error) &&
+    !/no such host|leader/i.test(error),
+)
+
+/** Whether a returned string looks like a word for nothing, such as `nil`, `<empty>` or `NOT_FOUND`. */
+export function mayBeNothing(text: string): boolean {
+  const word =
+    /^[\W_]*(?:nil|null|none|nothing|empty|undefined|unset|miss|void|n\/?a|no.?value|deleted|)[\W_]*$|^<.*>$/i
+  return text.length < 40 && (word.test(text) || mayMeanAbsent(text))
 }
+
+export function mayMeanTimeout(error: string): boolean {
+  return /timed?.?out|deadline/i.test(error)
+}
+
+/** Whether an error is about the network or the cluster. An error that this misses only raises a question. */
+export const isAboutTransport = remembered(
+  (error: string): boolean =>
+    mayMeanTimeout(error) ||
+    /conn|socket|network|reset|refused|closed|pipe|\beof\b|\benotfound|host|reach|unavail|leader|quorum|cancel|abort|crash|shut.?down|overload|throttl|internal|partition|fetch failed|\b5\d\d\b/i.test(
+      error,
+    ),
+)
 
 /** Whether this is a status below 400 that proves nothing, such as 202, 206 or 307. */
 export function isInconclusive(value: Json | undefined): boolean {
@@ -130,7 +154,7 @@ const words: Readonly<Record<string, HistoryEvent['type']>> = {
   canceled: 'info',
   crashed: 'info',
   lost: 'info',
-  // What a read found. `answers.ts` decides whether the key was absent.
+  // What a read found.
   found: 'ok',
   notfound: 'ok',
   keynotfound: 'ok',
@@ -162,6 +186,16 @@ const eventWords: typeof words = {
   complete: 'ok',
 }
 
+/** Like `eventTypeIn`, but what the user has stated comes first. */
+export function statedTypeIn(
+  value: Json | Unreadable | undefined,
+  options: ReadOptions,
+): ReturnType<typeof eventTypeIn> {
+  const stated = statedAs('status', String(value), options)
+  if (!isStatus(stated)) return eventTypeIn(value)
+  return stated === 'fail' || stated === 'info' ? stated : 'ok'
+}
+
 /** The type of an event. */
 export function eventTypeIn(value: Json | Unreadable | undefined): HistoryEvent['type'] | undefined {
   return outcomeIn(value) ?? (typeof value === 'string' ? eventWords[plainName(value)] : undefined)
@@ -172,10 +206,14 @@ export function unknownOutcome(text: string): string {
 }
 
 /** How Go, Python and others print that there was no error. */
-const noError = /^(?:|0|ok|false|null|none|<?nil>?)$/i
+const noError = /^(?:|\[\]|0|ok|false|null|none|<?nil>?)$/i
 
 export function isError(error: Json | undefined): boolean {
-  return error !== undefined && error !== null && !noError.test(String(error))
+  return (
+    error !== undefined &&
+    error !== null &&
+    !noError.test(typeof error === 'object' ? JSON.stringify(error) : String(error))
+  )
 }
 
 /** `undefined` unless the value is true or false, in one of the usual spellings. */

@@ -4,7 +4,7 @@ import type { Json } from '../../../base/data/json.ts'
 import { remembered } from '../../events/functions.ts'
 import { missing } from '../mapping/fields.ts'
 import type { MappedFunction } from '../mapping/functions.ts'
-import { eventTypeIn } from '../names/statuses.ts'
+import { statedTypeIn } from '../names/statuses.ts'
 import { twoTests } from '../table/records.ts'
 import type { Cell, Fail } from '../table/table.ts'
 import type { Op, Reading } from './op.ts'
@@ -14,7 +14,7 @@ import { addRivals, answerReader, argumentAt, errorOf, functionAt, withPosition 
 export function eventsIn(reading: Reading): readonly Op[] {
   const { table, columns, times, processOf, fail } = reading
   const answerAt = answerReader(reading)
-  const typeOf = remembered(eventTypeIn)
+  const typeOf = remembered((cell: Cell | undefined) => statedTypeIn(cell, reading.options))
   const functions = new Map<number, MappedFunction>()
   const arguments_ = new Map<number, Json | undefined>()
   const typeAt = (row: number) =>
@@ -22,13 +22,12 @@ export function eventsIn(reading: Reading): readonly Op[] {
   const stepAt = (row: number): Step => ({ row, type: typeAt(row), process: processOf(row) })
   const steps = table.ids.length === 0 ? undefined : pairedByIds(table.rows().map(stepAt), table.ids)
   const ops = table.rows().map((row): Op => {
-    const { type: named, process, client } = steps?.[row] ?? stepAt(row)
-    const begun = named === 'invoke' || columns.f?.has(row) ? undefined : functions.get(process)
+    const { type, process, client } = steps?.[row] ?? stepAt(row)
+    const begun = type === 'invoke' || columns.f?.has(row) ? undefined : functions.get(process)
     const mapped = begun ?? functionAt(reading, row)
     const { f, name } = mapped
     functions.set(process, mapped)
     const value = columns.value?.value(row)
-    const type = named === 'fail' ? typeOfFailed(f, value, table.cell(row, 'swapped')) : named
     // Old versions of Jepsen put the error into the value.
     const holdsError = (type === 'fail' || type === 'info') && typeof value === 'string' && value.startsWith(':')
     const index = columns.index?.value(row) ?? table.placeOf(row)
@@ -43,6 +42,7 @@ export function eventsIn(reading: Reading): readonly Op[] {
       row,
       index,
       type,
+      status: undefined,
       process,
       client,
       time: times.begins[row] ?? Number.NaN,
@@ -59,13 +59,6 @@ export function eventsIn(reading: Reading): readonly Op[] {
   })
   if (columns.index !== undefined) refuseSecondTest(ops, fail)
   return ops
-}
-
-function typeOfFailed(f: string, value: Json | undefined, swapped: Cell | undefined): Op['type'] {
-  // A drain that failed after some items has removed them.
-  if (f === 'drain' && Array.isArray(value)) return 'info'
-  // `write.ts` marks a compare-and-set that was executed, but found another value.
-  return f === 'cas' && swapped === false ? 'ok' : 'fail'
 }
 
 /**

@@ -4,13 +4,19 @@ import type { Json } from '../../../base/data/json.ts'
 import type { HistoryEvent, ReadOptions } from '../../../base/history/history.ts'
 import { Unchecked } from '../../events/unchecked.ts'
 import type { Mapping } from '../mapping/mapping.ts'
-import type { Entries } from '../names/entries.ts'
+import type { Questions } from '../names/questions.ts'
 import { type AnswerRole, mayBeResponse } from '../names/roles.ts'
+import type { Status } from '../names/statuses.ts'
 import type { Fail } from '../table/table.ts'
 
 /** An event as it was recorded. */
 export interface Op {
   readonly type: HistoryEvent['type']
+  /**
+   * The outcome, if the record says more than its type (`outcomes/`). `applied` is a success that no flag can overrule.
+   * `declined` is a false flag of a change, which proves a refusal only if the change has a condition.
+   */
+  readonly status: Status | 'applied' | 'declined' | undefined
   readonly process: number
   /** Only if the client has several processes (`paired-ids.ts`). */
   readonly client: number | undefined
@@ -52,6 +58,15 @@ export function forEachOp(ops: Ops, visit: (op: Op) => void): void {
   })
 }
 
+/** A view stays a view. */
+export function mappedOps(ops: Ops, change: (op: Op) => Op): Ops {
+  if (Array.isArray(ops)) return ops.map(change)
+  return {
+    some: (test) => ops.some((op) => test(change(op))),
+    ...(ops.unusual && { unusual: mappedOps(ops.unusual, change) }),
+  }
+}
+
 export function listOf(ops: Ops): readonly Op[] {
   if (Array.isArray(ops)) return ops
   const list: Op[] = []
@@ -77,21 +92,12 @@ export interface Reading extends Mapping {
   readonly unchecked: Unchecked
   /** Later steps add the entries that depend on values, such as `result:remove=previous`. */
   readonly entries: Record<string, string>
-  readonly ambiguities: Ambiguity[]
+  readonly questions: Questions
   /** Each occurrence of a field inside `options` that has no known meaning. */
   readonly unknownOptions: { readonly name: string; readonly value: Json; readonly row: number }[]
 }
 
-/** A name with several common meanings. */
-export interface Ambiguity {
-  readonly name: string
-  /** The line of its first record. */
-  readonly line: number
-  /** The usual meaning comes first. */
-  readonly choices: readonly { readonly entries: Entries; readonly text: string }[]
-}
-
-export function readingOf(mapping: Mapping, options: ReadOptions, ambiguities: Ambiguity[]): Reading {
+export function readingOf(mapping: Mapping, options: ReadOptions, questions: Questions): Reading {
   const { fail, notes, skipped } = mapping.table
   const unchecked = new Unchecked(
     new Map(Object.entries(mapping.columns).map(([role, { written }]) => [role, written])),
@@ -104,7 +110,7 @@ export function readingOf(mapping: Mapping, options: ReadOptions, ambiguities: A
     notes,
     unchecked,
     entries: { ...mapping.entries },
-    ambiguities,
+    questions,
     unknownOptions: [],
   }
 }

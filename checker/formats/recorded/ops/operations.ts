@@ -6,16 +6,16 @@ import { missing } from '../mapping/fields.ts'
 import { isPoll } from '../names/logs.ts'
 import { answerRoles } from '../names/roles.ts'
 import { hasList, hasParts, isNothing, isTransaction } from '../names/shapes.ts'
-import { mayMeanAbsent, outcomeIn } from '../names/statuses.ts'
+import { outcomeIn } from '../names/statuses.ts'
 import { comparable, type Fail } from '../table/table.ts'
 import type { Op, Ops, Reading } from './op.ts'
 import { addRivals, answerReader, argumentAt, errorOf, functionAt, withPosition } from './row.ts'
 
 const noAnswer = {}
 
-/** Has two ops for each operation, and one if it never returned. */
+/** Has two ops for each operation. The second is an `info` if the record has neither an end nor a response. */
 export function operationsIn(reading: Reading): Ops {
-  const { table, columns, times, processOf, fail, unchecked } = reading
+  const { table, columns, times, processOf, fail } = reading
   const answerAt = answerReader(reading)
   refuseBlindReads(reading)
   // If responses are recorded apart from requests, the nil of a read in a request is only a placeholder.
@@ -24,6 +24,10 @@ export function operationsIn(reading: Reading): Ops {
   const hasEntries = columns.answer?.some(
     (cell, row) => isPoll(functionAt(reading, row).f) && hasList(comparable(cell)),
   )
+
+  // Porcupine's programs use the largest int64 also beside a real response. Other marks, such as -1, deny a response.
+  const isMarked = (row: number) =>
+    (columns.end ?? columns.duration)?.has(row) && Number(comparable(columns.end?.cell(row))) !== 2 ** 63
 
   function visit(row: number, test: (op: Op) => boolean): boolean {
     const time = times.begins[row] ?? Number.NaN
@@ -41,6 +45,7 @@ export function operationsIn(reading: Reading): Ops {
       row,
       index: 0,
       type: 'invoke',
+      status: undefined,
       process,
       client: undefined,
       time,
@@ -57,19 +62,21 @@ export function operationsIn(reading: Reading): Ops {
 
     const answer = answerAt(row)
     const given = columns.replaces === undefined ? columns.answer?.value(row) : versionedAnswer(reading, row, f)
-    const isAnswered = columns.replaces === undefined ? !Number.isNaN(end) || !isNothing(given) : given !== undefined
-    const type = outcomeIn(answer.outcome) ?? (isAnswered ? 'ok' : 'info')
-    if (type === 'info' && (f === 'read' || f === 'delete') && mayMeanAbsent(errorOf(answer)))
-      unchecked.addRole('error', f)
-    if (type === 'info' || type === 'invoke') return false
+    const isAnswered =
+      columns.replaces === undefined
+        ? !Number.isNaN(end) || !(isMarked(row) ? isZero : isNothing)(given)
+        : given !== undefined
+    const type = isAnswered ? 'ok' : 'info'
+    const hasValue = isAnswered && (outcomeIn(answer.outcome) ?? 'ok') === 'ok'
     const seen = given === undefined && (mapped.takesNothing || (isTxn && !hasResponses)) ? argument : given
-    if (f === 'read' && argument !== seen) refuseTwoValues([argument, seen], row, fail)
-    if (type === 'ok' && (hasNoArgument || f === 'get')) addRivals(reading, row, f, [seen])
+    if (hasValue && f === 'read' && argument !== seen) refuseTwoValues([argument, seen], row, fail)
+    if (hasValue && (hasNoArgument || f === 'get')) addRivals(reading, row, f, [seen])
     // A spread of the invocation would be slower.
     const completion: Op = {
       row,
       index: 0,
       type,
+      status: undefined,
       process,
       client: undefined,
       time: end,
@@ -94,6 +101,11 @@ export function operationsIn(reading: Reading): Ops {
   }
 }
 
+/** Go writes a response that never arrived with its zero values. */
+function isZero(response: Json | undefined): boolean {
+  return isFields(response) ? Object.values(response).every((each) => !each) : !response
+}
+
 /** The first row of each function, and all that are more than a read or a write of a plain value. */
 function unusualRows(reading: Reading): readonly number[] {
   const {
@@ -104,9 +116,13 @@ function unusualRows(reading: Reading): readonly number[] {
   return table.rows((row) => {
     const { f } = functionAt(reading, row)
     const response = answer?.cells[row]
-    const isKnown = f === 'read' ? seen.read++ > 0 : f === 'write' && seen.write++ > 0 && typeof response !== 'string'
-    return !isKnown || !isPlain(response) || !isPlain(value?.cells[row]) || !isPlain(from?.cells[row])
+    const isKnown = f === 'read' ? seen.read++ > 0 : f === 'write' && seen.write++ > 0
+    return !isKnown || !isPlain(response) || !isScalar(value?.cells[row]) || !isPlain(from?.cells[row])
   })
+}
+
+function isScalar(cell: unknown): boolean {
+  return typeof cell !== 'object' || cell === null
 }
 
 function isPlain(cell: unknown): boolean {

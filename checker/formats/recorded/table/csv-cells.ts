@@ -1,12 +1,16 @@
 /** Converts the cells of a table to values. A table has no types, and spreadsheets write numbers as their locale does. */
 
 import type { Json } from '../../../base/data/json.ts'
+import type { ReadOptions } from '../../../base/history/history.ts'
 import { remembered } from '../../events/functions.ts'
 import { exactNumber } from '../../text/exact-number.ts'
 import { FormatError } from '../../text/text.ts'
 import { Unreadable, ValueReader } from '../../text/value-reader.ts'
+import { functionIn } from '../names/conditions.ts'
+import { statedAs } from '../names/entries.ts'
+import type { Questions } from '../names/questions.ts'
 import { type Role, timeRoles } from '../names/roles.ts'
-import type { Cell, Column, Fail } from './table.ts'
+import type { Cell, Column, Fail, Table } from './table.ts'
 
 interface Sheet {
   /** The columns, with the roles that their names suggest. */
@@ -15,6 +19,9 @@ interface Sheet {
   /** Whether blanks around a cell are only layout. */
   readonly isPadded: boolean
   readonly fail: Fail
+  readonly table: Table
+  readonly options: ReadOptions
+  readonly questions: Questions
 }
 
 /** Replaces the text in each cell by its value. */
@@ -28,16 +35,18 @@ export function convertCells(table: Sheet): void {
   }
   const areStrings = appendsStrings(table)
   if (!areStrings) refuseTwoSpellings(table)
+  const verbatim = distinctSpellings(table)
   const valueIn = (cell: string, role: Role | undefined, row: number): Cell | bigint => {
     const text = cell.trim()
     if (isRounded(text)) fail(`${text} was rounded by a spreadsheet; save this column as text or with all digits`, row)
     if (/^#(?:N\/A|[A-Z/0]+[!?]|#+)$/.test(text)) fail(`${text} is an error of a spreadsheet; restore the cell`, row)
     // The keys 1.10 and 1.1 differ.
-    if (role === 'key') return text === '' ? null : text
+    if (role === 'key') return text === '' ? null : isPadded ? text : cell
     if (role === 'f' && /^[rw]$/i.test(text)) return /r/i.test(text) ? 'read' : 'write'
     const isValue = valueRoles.includes(role)
     // Blanks can be part of a stored string.
     const string = isValue && !isPadded ? cell : text
+    if (isValue && verbatim.has(string)) return string
     if (isNoValue(text)) return null
     if (isValue && areStrings && !/^(?:true|false)$/i.test(text)) return string
     if (/^(?:true|false)$/i.test(text)) return text.toLowerCase() === 'true'
@@ -86,6 +95,63 @@ export function isNoValue(text: string): boolean {
 /** If a table has appends and no lists, its values are strings: 3 and 4 make 34. */
 function appendsStrings(table: Sheet): boolean {
   return textsIn(table, ['f'], /^:?append$/i).length > 0 && textsIn(table, valueRoles, /^\[/).length === 0
+}
+
+/** How the value of a cell is printed. It differs from cells such as 1.10, 1e+3, TRUE and NULL. */
+function usualSpelling(cell: string): string {
+  const text = cell.trim()
+  if (isNoValue(text)) return ''
+  return number.test(text) ? String(numberIn(text)) : /^(?:true|false)$/i.test(text) ? text.toLowerCase() : cell
+}
+
+/**
+ * The cells that stay strings, because another text would become the same value. Two spellings that are both written are
+ * two values. If one is only read, the store or the program that saved the table may have changed it.
+ */
+function distinctSpellings({ columns, table, isPadded, options, questions }: Sheet): ReadonlySet<string> {
+  const values = columns.filter(({ role }) => valueRoles.includes(role))
+  const textOf = (cell: unknown) => (isPadded ? String(cell).trim() : String(cell))
+  const usualOf = remembered(usualSpelling)
+  const isOdd = (cell: unknown) =>
+    typeof cell === 'string' && /^[-\s\d<(\\ntf]/i.test(cell) && usualOf(textOf(cell)) !== textOf(cell)
+  const odd = new Set(values.flatMap(({ column }) => (column.areWhole ? [] : column.cells.filter(isOdd).map(textOf))))
+  const stated = statedAs('cell', 'spellings', options)
+  if (odd.size === 0 || stated === 'same') return new Set()
+  const f = columns.find(({ role }) => role === 'f') ?? columns.find(({ role }) => role === 'type')
+  const functionOf = remembered((cell: unknown) => {
+    const name = statedAs('f', String(cell).trim(), options) ?? String(cell).trim()
+    return functionIn(name)?.[0] ?? name
+  })
+  const groups = new Map(
+    Array.from(odd, (text) => [usualOf(text), { written: new Set<string>(), read: new Map<string, number>() }]),
+  )
+  const response = values.find(({ role }) => role === 'answer') ?? values.find(({ role }) => role === 'value')
+  for (const each of values) {
+    each.column.cells.forEach((cell, row) => {
+      const [text, name] = [textOf(cell), functionOf(f?.column.cells[row])]
+      const group = groups.get(usualOf(text))
+      const isStored =
+        name === 'cas'
+          ? each.role !== 'from' && usualOf(text) !== ''
+          : each.role === 'value' && /^(?:w|1|write|enqueue|push)$/i.test(name)
+      if (isStored && each.role !== 'answer' && text !== '') group?.written.add(text)
+      else if (each === response && /^(?:r|0|read|dequeue|pop)$/i.test(name)) group?.read.set(text, row)
+    })
+  }
+  const meanings = { same: 'two spellings such as 1.10 and 1.1 are one value', different: 'they are two' }
+  const distinct = [...groups].flatMap(([usual, { written, read }]) => {
+    // pandas writes 1 as 1.0 in a column with empty cells.
+    const isWritten = (text: string) => [text, `${text}.0`, text.replace(/\.0$/, '')].some((each) => written.has(each))
+    const [, row] = [...read].find(([text]) => written.size > 0 && !isWritten(text)) ?? []
+    const meaning =
+      written.size > 1
+        ? 'different'
+        : row === undefined
+          ? stated
+          : questions.ask('cell', 'spellings', table.lineOf(row), meanings)
+    return meaning === 'different' ? [...written, ...(usual === '' ? [] : read.keys())] : []
+  })
+  return new Set(distinct.filter((text) => odd.has(text)))
 }
 
 /** A spreadsheet formats each cell by itself, so a written 1,000 and a read 1000 may be one number, or two strings. */

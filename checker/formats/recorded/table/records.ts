@@ -7,7 +7,7 @@ import { partIn } from '../../../engines/transactions/codec.ts'
 import { isStoreFunction, plainName, storeFunction } from '../../events/functions.ts'
 import { invalidByteIn, notUtf8, piecesIn, type Text, withLineFeeds } from '../../text/text.ts'
 import { Unreadable, ValueReader } from '../../text/value-reader.ts'
-import { Column, removeNemesis, Table } from './table.ts'
+import { Column, comparable, removeNemesis, Table } from './table.ts'
 
 export type Notation = 'edn' | 'json' | 'lines'
 
@@ -19,6 +19,8 @@ interface Skipping {
   isId(name: string): boolean
   /** Whether a request stays one field. By default its fields count as fields of the record. */
   readonly keepsRequests?: boolean
+  /** Whether the text joins several files, each of which may be a list. */
+  readonly isJoined?: boolean
 }
 
 export function readRecords(text: Text, notation: Notation, skipping: Skipping): Table {
@@ -89,6 +91,7 @@ class RecordReader {
     const reader = this.#reader
     if (isList(reader.peek()) && listOfRecords.test(reader.next(1000))) {
       this.#readList()
+      while (this.#skipping.isJoined && isList(reader.peek())) this.#readList()
       if (!reader.isAtEnd) reader.fail('there is more text after the list of operations')
     } else while (!reader.isAtEnd) this.#readOne()
   }
@@ -133,6 +136,15 @@ class RecordReader {
       if (this.#isAtRecords(name)) this.#readList()
       else if (this.#skipping.isSkipped(plainName(name))) this.#readField(name)
       else others.set(name, reader.valueOrUnreadable())
+    }
+    const initial = [...others.keys()].find((name) =>
+      /^(?:init(?:ial)?(?:val|values?|state)?|startvalue)$/.test(plainName(name)),
+    )
+    if (initial !== undefined) {
+      const cell = others.get(initial)
+      this.#table.initial = typeof cell === 'bigint' ? String(cell) : comparable(cell)
+      this.#table.initialName = initial
+      others.delete(initial)
     }
     for (const name of others.keys()) if (!columns.get(plainName(name))?.some()) skipped.add(name)
     // A further list may have more operations, and an initial value changes their meaning.

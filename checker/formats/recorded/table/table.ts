@@ -20,6 +20,8 @@ export class Column {
   readonly written: string
   /** By row. A whole number of 64 bits may be a bigint, which is much smaller than an `Unreadable`. */
   cells: (Cell | bigint | undefined)[] = []
+  /** Whether its values are only compared. Numbers of 64 bits can then be strings. */
+  isOpaque = false
   readonly #fail: Fail
   #values: readonly Cell[] | undefined
   #areWhole: boolean | undefined
@@ -46,6 +48,7 @@ export class Column {
     if (!(cell instanceof Unreadable)) return cell
     // Transactions only compare their values, so 64-bit ids can be strings. They may be inside `[key value]`.
     const { withDigits } = cell
+    if (this.isOpaque && withDigits !== undefined) return withDigits
     return hasParts(withDigits) || (Array.isArray(withDigits) && hasParts(withDigits[1])) ? withDigits : cell.throw()
   }
 
@@ -114,6 +117,9 @@ export class Table {
   /** The names, as written, of the skipped fields that have a value. */
   readonly skipped = new Set<string>()
   readonly notes: string[] = []
+  /** The initial state beside the list of records, and the name of its field. */
+  initial: Json | undefined
+  initialName = ''
   readonly fail: Fail
   /** For each row: its offset in the text, its line, and its position before any row was removed. */
   #offsets: number[] = []

@@ -19,7 +19,6 @@ test.each([
   ['2 transactions began and ended', lines(txn(1, 5, 5), txn(1, 5, 5)), lines(txn(1, 0, 5), txn(1, 5, 5))],
   ['0 is bob, 1 is al', lines(txn('bob', 0, 1), txn('al', 2, 3)), lines(txn('c7', 0, 1), txn('c3', 2, 3))],
   ['pass --fields client=session', lines(txn(1, 0, 1, { session: 4 })), lines(txn(1, 0, 1))],
-  ['an empty status was read as ok for 1 operation', statuses(''), statuses('ok')],
   ['fewer than two reads', transfer(0, 1) + read('[5 5]'), transfer(0, 1) + read('[5 5]').repeat(2)],
   ['no read shows the account 2', transfer(1, 2) + read('[5 5]').repeat(2), transfer(0, 1) + read('[5 5]').repeat(2)],
   [
@@ -30,6 +29,11 @@ test.each([
 ])('the note "%s" appears only where it applies', (note, applies, other) => {
   expect(readHistory(applies).notes.join()).toContain(note)
   expect(readHistory(other).notes).toHaveLength(readHistory(applies).notes.length - 1)
+})
+
+test('an empty status is refused if the verdict depends on it', () => {
+  expect(() => readHistory(`${statuses('')}\nread,1,5,6,ok`)).toThrow('status:write:none=info')
+  expect(readHistory(`${statuses('')}\nread,2,5,6,ok`).notes).toEqual([])
 })
 
 test('the accounts of a read may be keywords', () => {

@@ -5,8 +5,6 @@ import { isFields } from '../../../base/data/json.ts'
 import type { HistoryEvent, ReadOptions } from '../../../base/history/history.ts'
 import { plural } from '../../../base/text/plural.ts'
 import { balancesIn, transferIn } from '../../../models/bank.ts'
-import { plainName } from '../../events/functions.ts'
-import { isNothing } from '../names/shapes.ts'
 import { listOf, type Op, type Ops, type Reading } from '../ops/op.ts'
 import type { Column } from '../table/table.ts'
 
@@ -91,24 +89,4 @@ function countSimultaneous(ops: readonly Op[]): number {
   const instants = ops.filter(({ type, time }, place) => type === 'ok' && ops[place - 1]?.time === time)
   const groups = [...groupBy(instants, ({ process, time }) => `${process} ${time}`).values()]
   return groups.reduce((sum, { length }) => sum + (length > 1 ? length : 0), 0)
-}
-
-/** An empty status may mean a timeout, if other operations with the same function say ok. */
-export function aboutEmptyOutcomes(given: Ops, { table, columns: { outcome }, isLog }: Reading): readonly string[] {
-  if (
-    isLog ||
-    outcome === undefined ||
-    (outcome.cells.length === table.length && ![undefined, null, ''].some((none) => outcome.cells.includes(none)))
-  )
-    return []
-  const ops = listOf(given)
-  const saysOk = ({ answer: { outcome } }: Op) => typeof outcome === 'string' && plainName(outcome) === 'ok'
-  const functions = new Set(ops.filter(saysOk).map(({ f }) => f))
-  const { length } = ops.filter(
-    ({ type, f, answer, error }) => type === 'ok' && functions.has(f) && isNothing(answer.outcome) && !error,
-  )
-  if (length === 0) return []
-  return [
-    `an empty status was read as ok for ${plural(length, 'operation')} with an end; write timeout if it is unknown`,
-  ]
 }

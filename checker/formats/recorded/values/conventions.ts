@@ -1,84 +1,113 @@
-/**
- * Applies the entries `read:empty` and `lock:release`. Unless the user states them, they follow from the whole file. The
- * mapping then shows them, and a note names the line that decided.
- */
+/** Applies the entries `read:empty` and `lock:release`, and the initial value that a file states. */
 
 import { isFields, type Json } from '../../../base/data/json.ts'
-import { functionOf } from '../../events/functions.ts'
+import type { KvValue } from '../../../base/history/kv-operations.ts'
+import { initialOption, shellWord } from '../../../base/text/shell-word.ts'
+import { isModelName } from '../../../models/index.ts'
+import { functionOf, plainName } from '../../events/functions.ts'
 import { keysOf } from '../../events/numbers.ts'
 import type { Draft } from '../../events/order.ts'
-import { statedAs } from '../names/entries.ts'
+import { emptyMeanings, statedAs } from '../names/entries.ts'
+import { isIgnored } from '../names/roles.ts'
+import { isNothing } from '../names/shapes.ts'
 import type { Reading } from '../ops/op.ts'
 
 /**
- * Programs in Go read "" for an absent key. If only other strings are written and nothing is deleted, "" is the initial
- * value. Returns that value, and makes the reads of an absent key agree with it.
+ * Programs in Go read "" for an absent key. It may also be a value if the file stores it, or also has reads of null.
+ * Returns the initial value, and makes the reads of an absent key agree with it.
  */
-export function settleEmptyReads(events: readonly Draft[], { options, entries, notes }: Reading): '' | null {
-  const stated = statedAs('read', 'empty', options)
+export function settleEmptyReads(events: readonly Draft[], { options, entries, questions, table }: Reading): '' | null {
   const hasRead = ({ output }: Draft, value: Json) => isFields(output) && output.value === value
-  entries['read:empty'] = 'value'
-  if (stated === 'value') return null
   const valuesOf = ({ value }: Draft) => (value === undefined ? [] : [value].flat())
-  const obstacle = events.find(
-    (event) => event.f === 'delete' || valuesOf(event).some((value) => typeof value !== 'string' || value === ''),
-  )
-  const isInitial = obstacle === undefined && events.some((event) => valuesOf(event).length > 0)
   const keys = keysOf(events)
   // The last value of a compare-and-set is the one that it stores.
   const storing = new Set(events.flatMap((event, place) => (valuesOf(event).at(-1) === '' ? [keys[place]] : [])))
-  if (!isInitial && stated === undefined) {
-    const read = events.find((event, place) => hasRead(event, '') && !storing.has(keys[place]))
-    const what = obstacle?.f === 'delete' ? 'a delete' : `the value ${JSON.stringify(obstacle?.value)}`
-    const reason = obstacle === undefined ? 'nothing is written' : `line ${obstacle.line} has ${what}`
-    if (read !== undefined)
-      notes.push(
-        `the read of "" in line ${read.line} counted as a value, as ${reason}; pass --fields read:empty=absent if it means an absent key`,
-      )
-    return null
-  }
+  const hasNull = events.some((event) => hasRead(event, null))
+  const isInitialEmpty = (options.initial ?? table.initial) === ''
+  // A file that also has null tells an absent key from a stored "".
+  const mayBeAbsent = (place: number) => !hasNull || !storing.has(keys[place])
+  const read = events.find((event, place) => hasRead(event, '') && mayBeAbsent(place))
+  const meaning =
+    read !== undefined && !isInitialEmpty && (hasNull || storing.size > 0)
+      ? questions.ask('read', 'empty', read.line ?? 1, emptyMeanings)
+      : (statedAs('read', 'empty', options) ?? (read === undefined ? 'value' : 'absent'))
+  entries['read:empty'] = meaning
+  if (meaning === 'value') return null
+  // If only other strings are written and nothing is deleted, "" can be the initial value.
+  const isInitial =
+    events.some((event) => valuesOf(event).length > 0) &&
+    events.every((event) => event.f !== 'delete' && valuesOf(event).every((each) => typeof each === 'string' && each))
+  if (isInitialEmpty && !isInitial) return null
   const [initial, other] = isInitial ? (['', null] as const) : ([null, ''] as const)
-  if (stated === undefined && events.some((event) => hasRead(event, null)))
-    notes.push('reads of "" and of null both counted as an absent key; pass --fields read:empty=value if "" is a value')
-  for (const [place, event] of events.entries())
-    if (isFields(event.output) && hasRead(event, other) && !storing.has(keys[place]))
-      event.output = { ...event.output, value: initial }
-  entries['read:empty'] = 'absent'
+  const settled = (value: Json): Json => (Array.isArray(value) ? value.map(settled) : value === other ? initial : value)
+  events.forEach((event, place) => {
+    if (!mayBeAbsent(place)) return
+    if (isFields(event.output) && hasRead(event, other)) event.output = { ...event.output, value: initial }
+    if (event.value !== undefined && event.f !== 'append') event.value = settled(event.value)
+  })
   return initial
 }
 
-/** The owner of a lock is the value of an operation, or else its `client`. Most events have a client only if one overlaps itself. */
-export function settleOwners(events: readonly Draft[], { options, entries, notes }: Reading): void {
+/** The owner of a lock is the value of an operation, or else its `client`. In Jepsen's histories, any client may release it. */
+export function settleOwners(events: readonly Draft[], { options, entries, questions, columns, isLog }: Reading): void {
   const unowned = events.filter(({ type, value }) => type === 'invoke' && value === undefined)
   if (unowned.length === 0) return
-  const stated = statedAs('lock', 'release', options)
-  const meaning = stated ?? (unowned.every(({ client }) => client !== undefined) ? 'holder' : 'anyone')
+  const hasClients = unowned.every(({ client }) => client !== undefined)
+  const isOfJepsen = isLog && columns.client?.name === 'process' && !hasClients
+  const stranger = isOfJepsen ? undefined : releaseByStranger(unowned)
+  const meaning =
+    stranger === undefined
+      ? (statedAs('lock', 'release', options) ?? (hasClients ? 'holder' : 'anyone'))
+      : questions.ask('lock', 'release', stranger.line ?? 1, {
+          anyone: 'any client may release a lock',
+          holder: 'only the client that acquired it may',
+        })
   entries['lock:release'] = meaning
   for (const event of unowned) {
     if (meaning === 'holder') event.client ??= event.process
     else if (event.client !== undefined) event.value = true // An unknown owner.
   }
-  if (stated === undefined) notes.push(...(meaning === 'holder' ? aboutOverlap(events) : aboutStrangers(unowned)))
 }
 
-const orOwner = 'or --fields value=NAME if a field holds the owner'
-
-function aboutOverlap(events: readonly Draft[]): readonly string[] {
-  const overlap = events.find(({ process, client = process }) => client !== process)
-  const reason = `as a client calls again before its response in line ${overlap?.line}`
-  return [
-    `only the client that acquired a lock was allowed to release it, ${reason}; pass --fields lock:release=anyone to allow all, ${orOwner}`,
-  ]
-}
-
-function aboutStrangers(invocations: readonly Draft[]): readonly string[] {
+/** The first release that follows no acquire by its client. */
+function releaseByStranger(invocations: readonly Draft[]): Draft | undefined {
   const holders = new Set<string>()
-  for (const { f, key, process, client = process, line } of invocations) {
-    if (functionOf(['acquire'], f) === 'acquire') holders.add(`${client} ${key}`)
-    else if (!holders.has(`${client} ${key}`))
-      return [
-        `a release by a client that never acquired the lock was allowed, first in line ${line}; pass --fields lock:release=holder to forbid that, ${orOwner}`,
-      ]
+  return invocations.find(({ f, key, process, client = process }) => {
+    if (functionOf(['acquire'], f) !== 'acquire') return !holders.delete(`${client} ${key}`)
+    holders.add(`${client} ${key}`)
+    return false
+  })
+}
+
+/** The initial value beside the list of operations. Fails if the model cannot begin with it. */
+export function initialIn(events: readonly Draft[], model: string, reading: Reading): KvValue | undefined {
+  const { table, options, fail } = reading
+  const { initial: given = null, initialName } = table
+  if (options.initial !== undefined) return undefined
+  if (table.initial === undefined && model === 'cas-register') refuseUnknownInitial(events, reading)
+  if (given === null) return undefined
+  const isByKey = isFields(given) && events.some(({ key = '' }) => Object.hasOwn(given, key))
+  const [initial = null, ...others] = isByKey ? new Set(keysOf(events).map((key = '') => given[key] ?? null)) : [given]
+  const isScalar = others.length === 0 && (initial === null || typeof initial !== 'object')
+  if (isScalar && (isModelName(model) || initial === null)) return initial
+  const text = JSON.stringify(initial)
+  if (model === 'bank' || text === '[]' || text === '{}' || (isScalar && !initial && /counter|mutex/.test(model)))
+    return undefined
+  const advice =
+    isScalar && /^(?:transactions|conditional-kv|counter)$/.test(model)
+      ? `pass ${initialOption(initial)}`
+      : 'record it as operations before all others'
+  return fail(`the file states an initial state; ${advice}, or pass --ignore-field ${initialName} to begin empty`, 0)
+}
+
+/** A field such as `initialPresets` has no known form. It matters if a read returns a value that nothing wrote. */
+function refuseUnknownInitial(events: readonly Draft[], { table, options, fail }: Reading): void {
+  const name = [...table.skipped].find((each) => /^init/i.test(each) && !isIgnored(plainName(each), options))
+  if (name === undefined) return
+  const written = new Set<Json | undefined>(events.flatMap(({ value = [] }) => value))
+  for (const { output } of events) {
+    if (!isFields(output) || isNothing(output.value) || written.has(output.value)) continue
+    const advice = `pass ${initialOption(output.value)} if keys begin with that value, or --ignore-field ${shellWord(name)} if they begin absent`
+    fail(`nothing writes ${JSON.stringify(output.value)}, and ${JSON.stringify(name)} is not understood; ${advice}`, 0)
   }
-  return []
 }

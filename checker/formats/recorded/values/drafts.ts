@@ -7,11 +7,11 @@ import { isStoreFunction } from '../../events/functions.ts'
 import { mayNeedNormalizing } from '../../events/normalize.ts'
 import type { Draft } from '../../events/order.ts'
 import { isPoll } from '../names/logs.ts'
-import { mayMeanAbsent } from '../names/statuses.ts'
 import { forEachOp, type Op, type Reading } from '../ops/op.ts'
 import type { Fail } from '../table/table.ts'
 import { isRepeated } from './answers.ts'
 import type { Meaning } from './meaning.ts'
+import { textOf } from './opaque.ts'
 import { defined, type Ended, endingReader } from './outputs.ts'
 import { addUnchecked } from './unchecked-fields.ts'
 
@@ -93,9 +93,10 @@ export function draftsOf({ ops, model }: Meaning, reading: Reading): Drafts {
       found.hasEmptyReads ||= isFields(output) && output.value === ''
       found.needsNormalizing ||= mayNeedNormalizing(output)
     }
+    // A whole operation without a response keeps only its invocation.
+    if (!isLog && type === 'info' && f === 'read' && op.error !== undefined)
+      Object.assign(drafts.at(-1) ?? {}, { error: op.error })
     const event = add(op, type, isArgument ? value : undefined, output)
-    if (isStore && type !== 'ok' && (f === 'read' || f === 'delete') && mayMeanAbsent(op.error))
-      unchecked.addRole('error', f)
     if (op.type === 'ok' && !isWhole)
       addUnchecked({ op, event, argument, isTakenApart: isStore && isStoreFunction(f) }, unchecked, options)
   }
@@ -108,11 +109,11 @@ export function draftsOf({ ops, model }: Meaning, reading: Reading): Drafts {
 function keyNames(fail: Fail): (key: Json, row: number) => string {
   const keys = new Map<string, Json>()
   return (key, row) => {
-    if (typeof key === 'object' && key !== null) return fail('a key should be a number or a string', row)
-    const name = String(key)
+    const name = typeof key === 'object' ? textOf(key) : String(key)
     const known = keys.get(name)
     if (known === undefined) keys.set(name, key)
-    else if (known !== key) fail(`the keys ${JSON.stringify(known)} and ${JSON.stringify(key)} have the same name`, row)
+    else if (typeof known !== typeof key)
+      fail(`the keys ${JSON.stringify(known)} and ${JSON.stringify(key)} have the same name`, row)
     return name
   }
 }

@@ -9,15 +9,17 @@
 
 import { isFields, type Json } from '../../../base/data/json.ts'
 import type { ReadOptions } from '../../../base/history/history.ts'
-import { impliedModel, modelsKnowing, plainName, takesNothing } from '../../events/functions.ts'
+import { impliedModel } from '../../events/functions.ts'
 import { needsConditions, withConditions } from '../conditions/conditions.ts'
 import { withDeleteResponses } from '../conditions/delete-values.ts'
+import { functionIn } from '../names/conditions.ts'
 import { isOfLog } from '../names/logs.ts'
 import { isTransaction } from '../names/shapes.ts'
-import { outcomeIn } from '../names/statuses.ts'
 import { findOp, listOf, type Op, type Ops, type Reading } from '../ops/op.ts'
 import { surveyOf } from '../ops/survey.ts'
+import { withOutcomes } from '../outcomes/with-outcomes.ts'
 import type { Fail } from '../table/table.ts'
+import { withOpaqueValues } from './opaque.ts'
 import { refuseJoinedLists, withWrites } from './transactions.ts'
 
 export interface Meaning {
@@ -38,15 +40,26 @@ export function meaningOf(given: Ops, reading: Reading): Meaning {
     ops = step(before)
     if (ops !== before) survey = surveyOf(ops, reading)
   }
-  if (survey.hasWords) apply(withOutcomes)
   if (options.independent ?? areKeyed(ops)) apply((all) => withoutKeys(all, options, fail))
   if (taken !== undefined) {
+    const isRegister = !survey.hasTransactions && survey.functions.every((f) => f !== 'append' && functionIn(f))
+    if (survey.hasComposites && isRegister && ops.some((op) => !isVersioned(op)))
+      apply((all) => withOpaqueValues(all, reading, needsConditions(survey, { ...reading, taken })))
     if (survey.hasDeleteValues && !isLog) apply((all) => withDeleteResponses(all, reading))
-    if (needsConditions(survey, { ...reading, taken })) apply((all) => withConditions(all, { ...reading, taken }))
+  }
+  const decided = withOutcomes(ops, reading)
+  ops = decided
+  if (taken !== undefined) {
+    // Only `conditional-kv` knows a delete that found nothing.
+    const hasMiss = () =>
+      survey.functions.includes('delete') &&
+      (decided.unusual ?? decided).some(({ f, status }) => f === 'delete' && status === 'missing')
+    if (needsConditions({ ...survey, hasConditions: survey.hasConditions || hasMiss() }, { ...reading, taken }))
+      apply((all) => withConditions(all, { ...reading, taken }))
   }
   if (!ops.some((op) => !isVersioned(op))) apply(withoutVersions)
   if (survey.hasTransactions) apply((all) => withWrites(all.map(asTransaction), notes, fail))
-  const hasFacts = ops !== given && ops.some(({ facts }) => facts !== undefined)
+  const hasFacts = ops !== decided && ops.some(({ facts }) => facts !== undefined)
   const model = hasFacts ? 'conditional-kv' : modelOf(ops, survey.functions)
   if (model === 'transactions') refuseJoinedLists(listOf(ops), fail)
   return { ops, model, functions: survey.functions, hasTransactions }
@@ -57,23 +70,6 @@ function modelOf(ops: Ops, functions: readonly string[]): string {
   const seenIn = ({ value, answer }: Op) => (isFields(value) ? value.value : value) ?? answer.value ?? null
   const read = findOp(ops, (op) => op.f === 'read' && op.type === 'ok' && seenIn(op) !== null)
   return impliedModel(functions, read && seenIn(read))
-}
-
-/**
- * One field may have the value for reads, and a word such as ok or timeout for other operations. A read that says timeout
- * has then not returned this word, unless an operation wrote it.
- */
-function withOutcomes(ops: readonly Op[]): readonly Op[] {
-  const hasWord = ({ type, value }: Op) => type === 'ok' && outcomeIn(value) !== undefined
-  const written = new Set(ops.flatMap(({ type, value }) => (type === 'invoke' ? [value].flat(2) : [])))
-  const isOutcome = (op: Op) => hasWord(op) && op.answer.outcome === undefined && !written.has(op.value)
-  // The user's own model may expect these words.
-  const isKnown = modelsKnowing([...new Set(ops.map(({ f }) => f))]).length > 0
-  if (!isKnown || !ops.some((op) => !takesNothing(op.f) && isOutcome(op))) return ops
-  const hasNoValue = ({ value }: Op) => outcomeIn(value) !== 'ok' || plainName(String(value)).endsWith('notfound')
-  return ops.map((op) =>
-    isOutcome(op) && hasNoValue(op) ? { ...op, value: null, answer: { ...op.answer, outcome: op.value } } : op,
-  )
 }
 
 /** Some tests give a transaction the function of its parts, such as `read`. */

@@ -6,7 +6,8 @@ import { isStoreFunction, plainName, remembered, withPlainNames } from '../../ev
 import { isPoll, logPositionIn } from '../names/logs.ts'
 import { isIgnored, isSkipped } from '../names/roles.ts'
 import { listOf, type Op, type Ops, type Reading } from '../ops/op.ts'
-import { type Ending, endingOf, endOf, isOpaque, withResponse } from './answers.ts'
+import { actionOf, returnedBy } from '../outcomes/claims.ts'
+import { isOpaque, outputOf, withResponse } from './answers.ts'
 import { repeatingFunctions } from './repeats.ts'
 import { withAnyValues } from './transactions.ts'
 
@@ -19,9 +20,9 @@ export interface Ended {
 
 const written: Ended = { type: 'ok', output: {}, isWhole: true }
 
-function isPlainSuccess({ answer, facts }: Op): boolean {
+function isPlainSuccess({ answer, facts, status = 'ok' }: Op): boolean {
   for (const role in answer) if (role !== 'outcome' || answer.outcome !== 'ok') return false
-  return facts === undefined
+  return facts === undefined && status === 'ok'
 }
 
 /** Whether a response already has the form that the key-value models expect. */
@@ -29,14 +30,12 @@ function isOutputOf(f: string, response: Fields): boolean {
   let count = 0
   for (const _ in response) count++
   if (f === 'write') return count === 0
-  return (
-    count === 1 && (f === 'read' ? response.value !== undefined : f === 'cas' && typeof response.swapped === 'boolean')
-  )
+  return count === 1 && f === 'read' && response.value !== undefined
 }
 
-/** Returns a function that finds the output of an `ok`, or its true type if the operation did not succeed. */
+/** Returns a function that finds the output of an `ok`, or another type if the model has no output for its status. */
 export function endingReader(ops: Ops, model: string, reading: Reading): (op: Op, argument: Json | undefined) => Ended {
-  const { options, isLog } = reading
+  const { options } = reading
   const { nilReadsMatchAnything = false, addsReturnSums } = options
   const isStore = isStoreName(model)
   const repeats =
@@ -46,16 +45,16 @@ export function endingReader(ops: Ops, model: string, reading: Reading): (op: Op
     Object.keys(value).every(isPart)
       ? value
       : Object.fromEntries(Object.entries(value).filter(([name]) => isPart(name)))
-  const keepsOutputs = isPart('value') && isPart('swapped')
+  const keepsOutputs = isPart('value')
   let row = 0
+  let showsValues: boolean | undefined
   const fail = (message: string) => reading.fail(message, row)
 
-  function ofStore(ending: Ending, facts: Op['facts']): Ended {
-    if (ending.type !== 'ok') return ending
-    const isWildcard = nilReadsMatchAnything && ending.output.value === null
-    if (facts !== undefined) return { type: 'ok', output: defined({ ...(!isWildcard && ending.output), ...facts }) }
+  function ofStore(output: Fields, facts: Op['facts']): Ended {
+    const isWildcard = nilReadsMatchAnything && output.value === null
+    if (facts !== undefined) return { type: 'ok', output: defined({ ...(!isWildcard && output), ...facts }) }
     // For `conditional-kv`, an empty output of a read would mean an absent key.
-    return isWildcard ? { type: model === 'conditional-kv' ? 'fail' : 'ok', output: {} } : ending
+    return isWildcard ? { type: model === 'conditional-kv' ? 'fail' : 'ok', output: {} } : { type: 'ok', output }
   }
 
   function ofObject({ f, value }: Op, seen: Json): Ended {
@@ -82,13 +81,21 @@ export function endingReader(ops: Ops, model: string, reading: Reading): (op: Op
       if (isFields(value) && keepsOutputs && isOutputOf(f, value))
         return f === 'write' ? written : { type: 'ok', output: value, isWhole: true }
     }
-    // A compare-and-set that ends with ok has swapped, unless a field of its response says otherwise.
-    const answer = f === 'cas' && isLog ? { done: true, ...op.answer } : op.answer
+    const { status = 'ok' } = op
+    if (status === 'declined') return { type: 'info' }
+    const isEmpty = status === 'missing' && actionOf(f) === 'read' && model !== 'log'
+    const isRefusal = f === 'cas' && (status === 'mismatch' || status === 'missing')
+    if (status !== 'ok' && status !== 'applied' && !isEmpty && !isRefusal) return { type: 'fail' }
     const seen = isFields(value) ? partsOf(value) : value
+    // Programs leave out empty values, but hardly those of all reads.
+    if (isStore && f === 'read' && isFields(seen) && Object.keys(seen).length === 0 && !isEmpty) {
+      showsValues ??= ops.some((each) => each.f === 'read' && returnedBy(each) !== null)
+      if (!showsValues && (op.answer.version ?? op.answer.revision) === undefined)
+        fail('its response does not show what it read')
+    }
     if (isStore && isStoreFunction(f) && !(f === 'read' && isOpaque(seen)))
-      return ofStore(endingOf(f, argument, withResponse(answer, seen, fail), fail), op.facts)
-    const type = answer.done === false ? 'info' : endOf(answer, fail)
-    return type === 'ok' ? ofObject(op, seen) : { type }
+      return ofStore(outputOf(op, argument, withResponse(op.answer, seen, fail), fail), op.facts)
+    return ofObject(op, isEmpty ? null : seen)
   }
 }
 

@@ -28,7 +28,9 @@ export function addUnchecked(
   if (event.type === 'info' && answer.done === false && outcomeIn(answer.outcome) === 'ok') unchecked.addRole('done', f)
   if (event.type !== 'ok') return
   let role: keyof typeof answer
-  for (role in answer) if (!isKept(role, answer[role], event)) unchecked.addRole(role, f)
+  for (role in answer)
+    if (!isKept(role, answer[role], event) && !(role === 'exists' && op.status === 'missing'))
+      unchecked.addRole(role, f)
   if (!isTakenApart) return
   if (!isFields(value)) {
     if (f === 'cas' && typeof value !== 'boolean' && !saysNothing(value, argument)) unchecked.add(undefined, f)
@@ -65,10 +67,6 @@ function isKept(role: string, fact: Json | undefined, { f, output }: HistoryEven
     case 'exists':
       if (f === 'read' && typeof fact === 'boolean') return fact ? seen.value !== null : isAbsent
       return seen.found === fact || seen.existed === fact
-    case 'done':
-      return fact === true || isAbsent || [seen.swapped, seen.applied, seen.existed].includes(false)
-    case 'error':
-      return !isError(fact) || isAbsent || [seen.swapped, seen.applied, seen.existed].includes(false)
     case 'value':
       return f !== 'read' || seen.value === fact || fact === '' || fact === 0
     default:

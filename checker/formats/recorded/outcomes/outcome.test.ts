@@ -1,0 +1,78 @@
+/** Records of home-made harnesses, each in a harmless history and in a broken one. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { main } from '../../../cli/main.ts'
+import { del, get, lines, outcomeOf, put } from '../records.fixture.ts'
+
+const ok = { ok: true }
+const cas = { op: 'cas', expected: 9, value: 2, swapped: false, ok: true }
+const table = (...rows: readonly string[]) =>
+  ['op,value,start,end', ...rows.map((row, at) => `${row},${2 * at},${2 * at + 1}`)].join('\n')
+const long = (text: string) => text.replaceAll('"value":', '"value":512345678901234567')
+
+// biome-ignore format: One history on each line is easier to compare.
+test.each<[title: string, text: (isBroken: boolean) => string, fields?: Record<string, string>]>([
+  ['an error for an absent key', (bug) => lines(put(1), bug ? put(2) : del(), get(null, { success: false, error: 'key not found' }))],
+  ['errors that name their key', (bug) => lines(put(1), bug ? put(2) : del(), get(null, { error: 'k is gone' })), { 'status:* is gone': 'missing' }],
+  ['a refusal beside ok', (bug) => lines(put(1, ok), cas, get(bug ? 2 : 1, ok))],
+  ['the flag of a cas in all records', (bug) => lines(...[put(1), put(3), cas, get(bug ? 1 : 3)].map((each) => ({ ...each, ...ok, swapped: false })))],
+  ['a word for an absent key', (bug) => lines(put(1), bug ? put(2) : del(), get('NotFound')), { 'status:NotFound': 'missing' }],
+  ['a word for an empty queue', (bug) => table('enqueue,a', bug ? 'enqueue,b' : 'dequeue,a', 'dequeue,<empty>'), { 'status:<empty>': 'missing' }],
+  ['two spellings', (bug) => table('put,1.10', 'put,1.1', bug ? 'get,1.10' : 'get,1.1')],
+  ['objects', (bug) => lines(put({ a: 1, b: 2 }), get({ b: 2, a: bug ? 2 : 1 }))],
+  ['objects with the names of a response', (bug) => lines(put({ version: 1 }), get({ version: 1 }), get({ version: bug ? 2 : 1 }))],
+  ['an unknown result beside ok', (bug) => lines(put(1, ok), { op: 'cas', value: [9, 2], result: 0, ok: true }, get(bug ? 2 : 1, ok)), { 'status:cas:result:0': 'mismatch' }],
+  ['lists', (bug) => lines(put([1, 2]), get(bug ? '[1,2]' : [1, 2]))],
+  ['64-bit integers', (bug) => long(lines(put(1), put(2), get(bug ? 1 : 2)))],
+  ['an initial value', (bug) => `{"initial":7,"operations":[${lines(get(bug ? 6 : 7))}]}`],
+  ['only updates', (bug) => table('update,1', 'update,2', bug ? 'read,1' : 'read,2')],
+  ...[-1, 0, 'Infinity', Number.MAX_SAFE_INTEGER].map((end): [string, (bug: boolean) => string] => [`the end ${end}`, (bug) => lines(put(1), put(2, { end }), get(1), get(2), get(bug ? 1 : 2))]),
+])('%s', (_, text, fields = {}) => {
+  expect([false, true].map((isBroken) => outcomeOf(text(isBroken), { fields }).verdict)).toEqual(['valid', 'illegal'])
+})
+
+test.each([{ ok: false }, { success: false }, { error: { code: 'NoSuchKey' } }, { status: 200, error: 'reset' }])(
+  'a read with %j is refused only if the verdict depends on it',
+  (fields) => {
+    const text = lines(put(1, ok), get(null, fields), get(1, ok))
+    expect(outcomeOf(text)).toEqual({ verdict: 'refused', says: expect.stringContaining(text.split('\n')[1] ?? '') })
+    expect(outcomeOf(lines(get(null, fields), put(1, ok), get(1, ok))).verdict).toBe('valid')
+  },
+)
+
+test('an initial state in an unknown form is refused if a read may show it', () => {
+  const text = (value: number) => `{"initialRows":[7],"operations":[${lines(put(1), get(value))}]}`
+  expect(outcomeOf(text(1)).verdict).toBe('valid')
+  expect(outcomeOf(text(7))).toEqual({ verdict: 'refused', says: expect.stringContaining('--initial 7') })
+})
+
+test('a pass counts its failed operations by their reason', () => {
+  const failed = [
+    get(null, { error: 'timeout' }),
+    get(null, { error: 'timeout' }),
+    put(2, { failed: true, error: 'full' }),
+  ]
+  expect(outcomeOf(lines(put(1), ...failed, get(1))).says).toBe(
+    '3 operations left out as failed: read with "timeout" (2), write with "full" (1)',
+  )
+})
+
+test('a folder with a file for each client is one history', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'clients-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const [a, b] = [join(folder, 'a.csv'), join(folder, 'b.csv')]
+  async function said(read: string, ...words: readonly string[]) {
+    writeFileSync(a, table('put,x', 'put,y'))
+    writeFileSync(b, `op,value,start,end\nget,${read},8,9\n`)
+    const texts: string[] = []
+    await main(words, { out: (text) => texts.push(text), err: (text) => texts.push(text), hasColour: false })
+    return texts.join('')
+  }
+  expect(await said('y', folder)).toContain(': valid')
+  expect(await said('x', folder)).toMatch(/stale read.*in b.csv: line 2/s)
+  expect(await said('y,z', folder)).toMatch(/line 2, column 1: in b.csv.*Convert your own records/s)
+  expect(await said('y', a, b)).toMatch(/status:y=missing.*Try --initial '"y"'.*pass a folder/s)
+  expect(await said('y', b, '--initial', 'y')).toContain(': valid')
+})
