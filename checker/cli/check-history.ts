@@ -247,7 +247,7 @@ function decided(
 /** A word that nothing wrote may be how the file spells an absent key. */
 function aboutPhantom({ kind, focus }: Anomaly): readonly string[] {
   const word = kind === 'phantom' ? focus?.value : undefined
-  if (typeof word !== 'string' || !/^\D{1,40}$/.test(word)) return []
+  if (typeof word !== 'string' || !/^[^\d{[]{1,40}$/.test(word)) return []
   return [
     `if ${JSON.stringify(word)} means that nothing was found, pass ${optionFor({ [`status:${word}`]: 'missing' })}`,
   ]

@@ -27,10 +27,14 @@ export function settleEmptyReads(events: readonly Draft[], { options, entries, q
   // A file that also has null tells an absent key from a stored "".
   const mayBeAbsent = (place: number) => !hasNull || !storing.has(keys[place])
   const read = events.find((event, place) => hasRead(event, '') && mayBeAbsent(place))
+  // If nothing is deleted and no string is stored, "" is compared with the initial value that the user has stated.
+  const showsInitial =
+    options.initial !== undefined &&
+    events.every((event) => event.f !== 'delete' && valuesOf(event).every((each) => typeof each !== 'string'))
   const meaning =
     read !== undefined && !isInitialEmpty && (hasNull || storing.size > 0)
       ? questions.ask('read', 'empty', read.line ?? 1, emptyMeanings)
-      : (statedAs('read', 'empty', options) ?? (read === undefined ? 'value' : 'absent'))
+      : (statedAs('read', 'empty', options) ?? (read === undefined || showsInitial ? 'value' : 'absent'))
   entries['read:empty'] = meaning
   if (meaning === 'value') return null
   // If only other strings are written and nothing is deleted, "" can be the initial value.
