@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { definition } from '../false-fixes/project.ts'
-import { mutantsOf, writeMutant } from './mutants.ts'
+import { mutantsOf, sets, writeMutant } from './mutants.ts'
 import { stores } from './stores.ts'
 
 async function outcomeOf(scenario: string, write: (project: string) => void) {
@@ -22,10 +22,11 @@ async function outcomeOf(scenario: string, write: (project: string) => void) {
 
 test.each([
   ['own-vote', 'example-7', /^invariant: .* voted for both/],
+  ['lost-candidacy', 'streaming-20', /^stuck: .* had not caught up/],
   ['after-recovery', 'example-15', /^node-crash: .*SyntaxError/],
   ['conflicting-snapshot', 'streaming-23', /^node-crash: .* beyond the log/],
 ])('%s fails the mutant %s, and passes its store', async (scenario, name, failure) => {
-  const mutant = mutantsOf('tuning').find((each) => each.name === name)!
+  const mutant = sets.flatMap(mutantsOf).find((each) => each.name === name)!
   expect(await outcomeOf(scenario, (project) => writeMutant(mutant, project))).toMatch(failure)
   expect(await outcomeOf(scenario, stores[mutant.store].write)).toMatch(/^valid/)
 })

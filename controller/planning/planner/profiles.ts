@@ -130,6 +130,7 @@ const rulesOfThree = drill(3, [
   'own-vote',
   'late-ack',
   'late-vote',
+  'lost-candidacy',
   'shorter-log',
   'second-crash',
   'longer-log',

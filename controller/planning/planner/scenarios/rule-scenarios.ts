@@ -38,6 +38,30 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
+  /**
+   * A candidate enters a new term, but its requests are lost, and the leader stays. With pre-vote, it cannot stand again, so
+   * it rejoins only if the leader learns of that term from its responses.
+   */
+  'lost-candidacy': {
+    ...common,
+    needs: [...common.needs, 'pause'],
+    write(s) {
+      const { leader, candidate } = chooseRoles(s)
+      const requests = s.hold('onward', 'vote', candidate)
+      const pause = s.hit('pause', leader)
+      s.held(requests, 3)
+      const cut = s.hit('partition', candidate, undefined, { isLossy: true })
+      s.end(pause)
+      s.wait(0.1, 0.1)
+      s.end(requests)
+      s.write(leader, 1)
+      s.writes(1, [candidate], 0.5)
+      s.wait(0.05, 0.05)
+      s.end(cut)
+      s.wait(0.3, 0.3)
+    },
+  },
+
   /** The first candidate lacks the last committed entry. The voters may restart when they have learned of its term. */
   'shorter-log': {
     ...common,
