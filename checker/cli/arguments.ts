@@ -213,7 +213,7 @@ Input
                       result:NAME=MEANING what a function returns: ${meanings.result.join(', ')}
                       read:empty=MEANING  what a read of "" means: ${meanings.read.join(', ')}
                       lock:release=WHO    who may release a lock if no value names its owner: ${meanings.lock.join(', ')}
-                      cell:spellings=WHAT what 1.10 and 1.1 in a table are: ${meanings.cell.join(', ')}
+                      cell:spellings=WHAT what "1" and 1, or the cells 1.10 and 1.1, are: ${meanings.cell.join(', ')}
   --ignore-field NAME a field that does not change the verdict; can be repeated
   --independent       values are [key value]; --no-independent: they are not (default: detected)
   --adds-return-sums  an add returns the counter's sum; --no-adds-return-sums: it does not (default: detected)

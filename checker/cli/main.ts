@@ -11,7 +11,7 @@ import { HistoryError } from '../base/history/pairs.ts'
 import { ModelError } from '../base/model-error.ts'
 import { initialOption } from '../base/text/shell-word.ts'
 import { readHistory } from '../formats/guess.ts'
-import { AmbiguityError } from '../formats/recorded/ambiguity.ts'
+import { AmbiguityError, isOfOneClient } from '../formats/recorded/ambiguity.ts'
 import { isWorkloadName, linearizableModels } from '../formats/recorded/jepsen/maelstrom.ts'
 import { FormatError } from '../formats/text/text.ts'
 import { type WriterName, writers } from '../formats/write.ts'
@@ -90,7 +90,7 @@ export async function main(given: readonly string[], output: Output, harness: Ha
     for (const file of read.files) {
       reports.push(await (read.isJson ? reportOn(file, args, harness) : printedReportOn(file, args, harness, output)))
     }
-    if (reports.every((each) => 'checked' in each && each.isOfOneClient)) output.err(`hint: ${oneClientEach}\n`)
+    if (reports.every((each) => each.isOfOneClient)) output.err(`hint: ${oneClientEach}\n`)
     const exitCode = exitCodeOf(reports)
     if (read.isJson) output.out(asJson(reports, exitCode))
     return exitCode
@@ -157,12 +157,12 @@ async function reportOn(
   } catch (error) {
     const isOfShape =
       error instanceof HistoryError || (error instanceof FormatError && !(error instanceof AmbiguityError))
-    return { file, damage: { ...damageOf(error), ...(isOfShape && { hint: otherShapes }) } }
+    return {
+      file,
+      damage: { ...damageOf(error), ...(isOfShape && { hint: otherShapes }) },
+      isOfOneClient: args.files.length > 1 && error instanceof AmbiguityError && error.isOfOneClient,
+    }
   }
-}
-
-function isOfOneClient({ events }: History): boolean {
-  return events.every(({ process, client = process }) => client === (events[0]?.client ?? events[0]?.process))
 }
 
 const oneClientEach =

@@ -20,7 +20,7 @@ export type Report =
       readonly pageError?: string
       readonly isOfOneClient?: boolean
     }
-  | { readonly file: string; readonly damage: Damage }
+  | { readonly file: string; readonly damage: Damage; readonly isOfOneClient?: boolean }
 
 export interface Damage {
   readonly message: string

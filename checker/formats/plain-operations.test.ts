@@ -30,7 +30,9 @@ const style = fc.record({
 const texts = fc.tuple(fc.array(operation, { maxLength: 6 }), style).map(([drawn, style]) => {
   const { names, order, origin, hasVersions, hasBlanks, isList, writesEndOfTime } = style
   const read = { client: 0, f: 'read', key: 'a', values: [1, null], version: 0, call: 7, length: 1 } as const
-  const lines = [read, ...drawn].map(({ client, f, key, values: [one, other], version, call, length }) => {
+  // Unless it is written, a read of this word is ambiguous.
+  const write = { ...read, client: 4, f: 'write', values: ['fail', null] } as const
+  const lines = [read, write, ...drawn].map(({ client, f, key, values: [one, other], version, call, length }) => {
     const input = { f, key, value: { write: one, append: one, cas: [other, one] }[f as string] }
     const seen = { read: { value: other }, cas: { swapped: one === other } }[f as string]
     const output = JSON.stringify({ ...seen, ...(hasVersions ? { version } : {}) })

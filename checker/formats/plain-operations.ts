@@ -15,7 +15,7 @@ import { impliedModel } from './events/functions.ts'
 import { normalized } from './events/normalize.ts'
 import { type Draft, inOrderOfTime } from './events/order.ts'
 import { mappingOf } from './recorded/mapping/mapping.ts'
-import { mayBeNothing, outcomeIn } from './recorded/names/statuses.ts'
+import { mayBeFailure, mayBeNothing } from './recorded/names/statuses.ts'
 import { withSharedTimes } from './recorded/ops/split-transactions.ts'
 import { readRecords } from './recorded/table/records.ts'
 import { lineBreaksIn, piecesIn, startOf, type Text, withLineFeeds } from './text/text.ts'
@@ -169,9 +169,9 @@ class PlainReader {
     if (!isStore || !(this.#latest - this.#earliest <= longestSpan)) return undefined
     // A value that nothing wrote may stand for an absent key or a timeout (`with-outcomes.ts`).
     const words = [...this.#returned].filter((word) => !this.#written.has(word))
-    if (words.some((word) => mayBeNothing(String(word)) || outcomeIn(word) === 'info')) return undefined
+    if (words.some((word) => mayBeNothing(String(word)) || mayBeFailure(String(word)))) return undefined
     const showsAbsence = ({ output }: Draft) => isFields(output) && output.value === null
-    if (words.length === 1 && events.some(({ f }) => f === 'delete') && !events.some(showsAbsence)) return undefined
+    if (words.length === 1 && !events.some(showsAbsence)) return undefined
     // As in `inOrder`, large times count from the earliest one.
     const start = this.#earliest
     if (start < 0) for (const event of events) event.timeUs = (Math.round(event.timeUs * 1000) - start) / 1000

@@ -8,7 +8,11 @@ import { showsNumeric, withNumbers } from './numbers.ts'
 type Normalizer = (events: readonly HistoryEvent[]) => readonly [readonly HistoryEvent[], note: string] | undefined
 
 /** Adds a note about each change. */
-export function normalized(given: readonly HistoryEvent[], notes: string[]): readonly HistoryEvent[] {
+export function normalized(
+  given: readonly HistoryEvent[],
+  notes: string[],
+  areNumbersSame?: boolean,
+): readonly HistoryEvent[] {
   const hasVersions = given.some(({ output }) => versionIn(output) !== undefined)
   const versioned = (hasVersions ? [versionsFromZero, versionsAfterDeletes, revisions] : []).reduce(
     (events, normalize) => {
@@ -18,7 +22,7 @@ export function normalized(given: readonly HistoryEvent[], notes: string[]): rea
     },
     given,
   )
-  return withNumbers(versioned, notes)
+  return withNumbers(versioned, notes, areNumbersSame)
 }
 
 /** `normalized` changes nothing in a history without such an output. */

@@ -1,6 +1,7 @@
 /**
  * Some clients, such as those of Redis, write numbers but read strings. So a read of "1" counts as 1 if its key stores
- * numbers, never stores "1", and is never read as a number.
+ * numbers, never stores "1", and is never read as a number. That only renames the values of the key, so it hides no
+ * anomaly of their order. The user can also state whether they `areSame`.
  */
 
 import { isFields, type Json } from '../../base/data/json.ts'
@@ -17,9 +18,14 @@ interface Usage {
   numberRead?: HistoryEvent
 }
 
-export function withNumbers(events: readonly HistoryEvent[], notes: string[]): readonly HistoryEvent[] {
-  if (!events.some(({ output }) => showsNumeric(output))) return events
-  if (!events.some((event) => writtenBy(event).some(([value]) => typeof value === 'number'))) return events
+export function withNumbers(
+  events: readonly HistoryEvent[],
+  notes: string[],
+  areSame?: boolean,
+): readonly HistoryEvent[] {
+  if (areSame === false) return events
+  if (!areSame && !events.some(({ output }) => showsNumeric(output))) return events
+  if (!areSame && !events.some((event) => writtenBy(event).some(([value]) => typeof value === 'number'))) return events
   const keys = keysOf(events)
   const usages = usagesOf(events, keys)
   // A key without writes shows the initial value, which all keys share.
@@ -28,18 +34,20 @@ export function withNumbers(events: readonly HistoryEvent[], notes: string[]): r
   const changed = events.map((event, place) =>
     withReads(event, (value, key = keys[place]) => {
       const usage = usages.get(key)
+      if (areSame && typeof value === 'number' && usage?.written.has(String(value)) && !usage.written.has(value))
+        return String(value)
       if (usage === undefined || !isNumeric(value) || usage.written.has(value) || usage.hasOtherStrings) return value
       if (!(usage.written.size === 0 ? isInitialNumber : usage.hasNumbers)) return value
-      if (usage.numberRead === undefined) {
+      if (areSame || usage.numberRead === undefined) {
         said.equal ??= `${value} was written as a number and read as a string; such values are treated as equal`
         return Number(value)
       }
-      said.different ??= `"${value}" in line ${event.line} did not count as a number, as the same key returns a number in line ${usage.numberRead.line}`
+      said.different ??= `"${value}" in line ${event.line} did not count as a number, as the same key returns a number in line ${usage.numberRead.line}; pass --fields cell:spellings=same if it is one`
       return value
     }),
   )
   notes.push(...Object.values(said))
-  return said.equal === undefined ? events : changed
+  return said.equal === undefined && !areSame ? events : changed
 }
 
 /** Whether an output has a string that spells a number. */

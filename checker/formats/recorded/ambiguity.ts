@@ -20,7 +20,10 @@ import { type Entries, optionFor } from './names/entries.ts'
 import { type Question, Questions } from './names/questions.ts'
 
 /** The file can be read, once the user has chosen a reading. */
-export class AmbiguityError extends FormatError {}
+export class AmbiguityError extends FormatError {
+  /** A value that nothing wrote may then come from the file of another client. */
+  isOfOneClient = false
+}
 
 type Read = (options: ReadOptions, questions: Questions) => History
 
@@ -34,6 +37,7 @@ interface Checked {
 
 /** A file with more readings is refused. */
 const maxReadings = 100
+const maxSeparate = 3
 const maxQuoted = 200
 const maxQuestions = 8
 
@@ -49,7 +53,8 @@ export function unambiguous(text: Text, read: Read, options: ReadOptions): Histo
     const history = attempt(() => read(stated, questions))
     first ??= history
     const answers = new Map(given)
-    for (const [subject, question] of questions.all) {
+    for (const question of bundled([...questions.all.values()])) {
+      const { subject } = question
       if (answers.has(subject)) continue
       if (!asked.has(subject)) asked.set(subject, question)
       const [taken, ...others] = question.choices
@@ -80,7 +85,9 @@ export function unambiguous(text: Text, read: Read, options: ReadOptions): Histo
   }
   if (new Set(checked.map(({ verdict }) => verdict)).size > 1) {
     const deciding = [...asked.values()].filter(({ subject }) => decides(subject, checked))
-    throw refusal(text, deciding.length > 0 ? deciding : [...asked.values()], checked)
+    const error = refusal(text, deciding.length > 0 ? deciding : [...asked.values()], checked)
+    error.isOfOneClient = isOfOneClient(best.history)
+    throw error
   }
   const { history, entries } = best
   const note = `the explanation rests on ${optionFor(entries)}; the other readings give no legal history either`
@@ -89,6 +96,27 @@ export function unambiguous(text: Text, read: Read, options: ReadOptions): Histo
     mapping: { ...history.mapping, ...entries },
     notes: best.illegalKeys > 0 ? [...history.notes, note] : history.notes,
   }
+}
+
+export function isOfOneClient({ events }: History): boolean {
+  return events.every(({ process, client = process }) => client === (events[0]?.client ?? events[0]?.process))
+}
+
+/**
+ * Joins many questions that ask only whether an outcome is unknown. An unknown outcome allows every order that a known
+ * one allows. So if the verdict is the same with all of them unknown and all of them known, each mixture has it too.
+ */
+function bundled(questions: readonly Question[]): readonly Question[] {
+  const alike = questions.filter(
+    ({ subject, choices }) => choices.length === 2 && choices[0]?.entries[subject] === 'info',
+  )
+  const [first] = alike
+  if (first === undefined || alike.length <= maxSeparate || alike.length > maxReadings) return questions
+  const choices = first.choices.map(({ text }, place) => ({
+    text: `${text} (each entry can also be chosen separately)`,
+    entries: Object.assign({}, ...alike.map((each) => each.choices[place]?.entries)),
+  }))
+  return [{ ...first, choices }, ...questions.filter((each) => !alike.includes(each))]
 }
 
 function entriesOf(answers: Answers): Entries {
@@ -138,7 +166,7 @@ function decides(subject: string, checked: readonly Checked[]): boolean {
   return checked.some((a) => checked.some((b) => a.verdict !== b.verdict && agreeElsewhere(a.answers, b.answers)))
 }
 
-function refusal(text: Text, questions: readonly Question[], checked: readonly Checked[]): FormatError {
+function refusal(text: Text, questions: readonly Question[], checked: readonly Checked[]): AmbiguityError {
   const sentences = questions.slice(0, maxQuestions).map(({ line, choices }) => {
     const options = choices.map(({ entries, text: meaning }) => `${optionFor(entries)} if ${meaning}`)
     return `For records like \`${quoted(text, line)}\`, pass ${options.join('; or ')}`

@@ -23,6 +23,7 @@ import { isKafka, kafkaHistory, takeKafkaFields } from './jepsen/kafka.ts'
 import { isFinalMark, takeWorkloadFields, workloadHistory } from './jepsen/maelstrom.ts'
 import { mappingOf } from './mapping/mapping.ts'
 import { aboutUnmatched, applyPaths, statedPaths } from './mapping/stated.ts'
+import { statedAs } from './names/entries.ts'
 import { Questions } from './names/questions.ts'
 import { contradictionIn, isId, isIgnored, isSkipped, problemWithEntry } from './names/roles.ts'
 import { aboutEnds } from './ops/durations.ts'
@@ -129,7 +130,9 @@ function historyOf(ops: Ops, reading: Reading, whole: Extras['whole']): History 
   if (meaning.functions.includes('drain')) expandDrains(ordered) // Refuses a drain that makes the history undecidable.
   if (whole === undefined && (model === 'mutex' || model === 'fenced-lock')) settleOwners(ordered, reading)
   notes.push(...assumptionsOf(model, drafts, options))
-  const events = needsNormalizing ? normalized(ordered, notes) : ordered
+  const spellings = statedAs('cell', 'spellings', options)
+  const areSame = spellings === undefined ? undefined : spellings === 'same'
+  const events = needsNormalizing || areSame ? normalized(ordered, notes, areSame) : ordered
   for (const [event, condition] of conditions) {
     event.value = event.value === undefined ? condition : { value: event.value, ...condition }
   }

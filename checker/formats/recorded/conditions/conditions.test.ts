@@ -75,7 +75,7 @@ const rows: readonly Row[] = [
   ['a new tag beside the old one', 'lost update', lines(put('a', { new_etag: 'x' }), put('b', { etag: 'x', new_etag: 'y' }), put('c', { etag: 'x', new_etag: 'z' }))],
   ['headers', 'lost update; not checked: "headers.Accept" of write', lines(put('a', { etag: '"x"' }), put('b', { headers: { 'If-Match': '"x"', Accept: '*/*' }, etag: 'y' }), put('c', { headers: { 'If-Match': 'x' }, etag: 'z' }))],
   ['412 although the tag matched', 'false conflict', lines(put('a', { etag: 'x', status: 200 }), put('b', { if_match: 'x', status: 412 }))],
-  ['409 although the tag matched', /^valid; 1 operation ended with a conflict/, lines(put('a', { etag: 'x', status: 200 }), put('b', { if_match: 'x', status: 409 }), get('a', { etag: 'x', status: 200 }))],
+  ['409 although the tag matched', 'valid', lines(put('a', { etag: 'x', status: 200 }), put('b', { if_match: 'x', status: 409 }), get('a', { etag: 'x', status: 200 })), { fields: { 'status:409': 'conflict' } }],
   ['412 for a weak tag', /^valid; .* weak ETag/, lines(put('a', { etag: 'W/"x"', status: 200 }), put('b', { if_match: 'W/"x"', status: 412 }))],
   ['a refused put that took effect', 'value of a failed write', lines(put('a', { etag: 'x', status: 200 }), put('b', { if_match: 'y', status: 412 }), get('b', { status: 200 }))],
   ['the exception of DynamoDB', 'false conflict', lines(put('a', { version: 1, status: 200 }), put('b', { expected_version: 1, status: 400, error: 'ConditionalCheckFailedException' }))],

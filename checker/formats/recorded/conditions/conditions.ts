@@ -43,10 +43,9 @@ export function withConditions(ops: readonly Op[], context: ConditionContext): r
     names.every((f) => f === 'insert') || (names.includes('remove') && names.every((f) => /^(?:remove|read)$/.test(f)))
   const isStore = !isOther && names.every((f) => functionIn(f) !== undefined)
   for (const { type, status, row } of ops) {
-    if (type !== 'info') continue
+    if (type !== 'info' || status === 'conflict') continue
     const given = context.taken.fieldsAt(row)?.status
-    if (status === 'conflict') remarks.add('conflict')
-    else if (isInconclusive(given)) remarks.add('inconclusive', String(codeIn(given)))
+    if (isInconclusive(given)) remarks.add('inconclusive', String(codeIn(given)))
     else if (
       context.taken.status &&
       !context.isLog &&

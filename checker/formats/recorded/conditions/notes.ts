@@ -3,9 +3,6 @@
 import { plural } from '../../../base/text/plural.ts'
 
 const sentences = {
-  conflict: (count: string) =>
-    `${count} ended with a conflict, which proves neither a mismatch nor a failure, and counted as a timeout; ` +
-    'pass --fields status:409=mismatch if the condition did not hold, or status:409=fail if the operation surely had no effect',
   inconclusive: (count: string, code: string) => `${count} with the status ${code} counted as a timeout`,
   noStatus: (count: string) => `${count} without a known status counted as a timeout`,
   unexplained: (count: string) =>

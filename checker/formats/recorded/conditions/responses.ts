@@ -5,6 +5,7 @@ import { isCount, kindOf } from '../names/conditions.ts'
 import { emptyMeanings, statedAs } from '../names/entries.ts'
 import { codeIn, type Status, statusIn } from '../names/statuses.ts'
 import type { Op } from '../ops/op.ts'
+import { descriptions } from '../outcomes/outcome.ts'
 import { askAboutDelete } from './delete-values.ts'
 import type { ConditionContext } from './exchanges.ts'
 import { type Exchange, type Flag, flagsOf, groupOf, hasCondition, result, status, statusOf } from './flags.ts'
@@ -124,7 +125,12 @@ export class Responses {
         exchange.request.nx !== undefined ||
         exchange.request.xx !== undefined
       if (omitted !== result || isRedis) {
-        remarks.add('omitted', this.#text(omitted))
+        const { questions, table } = this.#context
+        const { mismatch, info } = descriptions
+        // `outcome.ts` applies the answer, so only the first reading gets here.
+        if (omitted !== result && Object.keys(response).length === 0 && op.status === undefined)
+          questions.ask('status', `${op.name}:none`, table.lineOf(op.row), { mismatch, info })
+        else remarks.add('omitted', this.#text(omitted))
         return this.#refused(exchange, op, 'mismatch')
       }
     }

@@ -69,7 +69,7 @@ const rows: readonly Row[] = [
   ['an unknown status', lines(put('a', { status: 'busy' }), get('a', { status: 'ok' })), /^refused.*status:busy=/, { 'status:busy=info': 'valid', 'outcome=status,status:busy=fail': 'illegal' }],
   ['statuses that are numbers', lines(put('a', { rc: 0 }), get(null, { rc: 5 }), get('a', { rc: 0 })), /^refused/, { 'outcome=rc,status:0=ok,status:5=missing': 'illegal', 'outcome=rc,status:0=ok,status:5=info': 'valid' }],
   ...['ok', 200].map((status): Row => [`the status ${status} without an end`, lines(put('a', { status }), put('b', { status, end: null }), get('a', { status })), /^valid.*no end, first in line 2/]),
-  ['a conflict', lines(created, get('a', ok('e1')), put('b', { if_match: 'e1', status: 409 })), /^valid.*status:409=mismatch/, { 'status:409=mismatch': 'illegal' }],
+  ['a conflict', lines(created, get('a', ok('e1')), put('b', { if_match: 'e1', status: 409 })), /^refused.*status:409=mismatch/, { 'status:409=conflict': 'valid', 'status:409=mismatch': 'illegal' }],
   ['an unknown error', lines(put('a'), get(null, { error: 'ENOENT' }), get('a')), /^refused.*status:ENOENT=missing/, { 'status:ENOENT=info': 'valid', 'status:ENOENT=missing': 'illegal' }],
   ['a nested status', lines(put('a', { response: { status: 503 } }), { op: 'get', response: { status: 200, body: 'a' } }), /^valid/, { 'status:503=fail': 'illegal' }],
 

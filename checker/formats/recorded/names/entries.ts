@@ -34,7 +34,7 @@ export const meanings: Readonly<Record<'field' | 'status' | 'result' | 'read' | 
   read: ['absent', 'value'],
   /** `lock:release` says which client may release a lock whose operations name no owner. */
   lock: ['holder', 'anyone'],
-  /** `cell:spellings` says whether cells such as 1.10 and 1.1 are the same value. */
+  /** `cell:spellings` says whether 1.10 and 1.1 in a table, or "1" and 1, are the same value. */
   cell: ['same', 'different'],
 }
 

@@ -57,7 +57,7 @@ const statusOfError = remembered((text: string) => {
 export const mayMeanAbsent = remembered(
   (error: string): boolean =>
     /(?<!\be)not.?found|no.?such|enoent|n.?t.?exist|no.?(?:key|node)\b|missing|absent|\b404\b/i.test(error) &&
-    !/no such host|leader/i.test(error),
+    (/\bkey\b/i.test(error) || !/no such host|leader/i.test(error)),
 )
 
 /** Whether a returned string looks like a word for nothing, such as `nil`, `<empty>` or `NOT_FOUND`. */
@@ -67,17 +67,16 @@ export function mayBeNothing(text: string): boolean {
   return text.length < 40 && (word.test(text) || mayMeanAbsent(text))
 }
 
-export function mayMeanTimeout(error: string): boolean {
-  return /timed?.?out|deadline/i.test(error)
+/** Whether a returned string looks like the error of its request. */
+export function mayBeFailure(text: string): boolean {
+  return (outcomeIn(text) ?? 'ok') !== 'ok' || isAboutTransport(text)
 }
 
 /** Whether an error is about the network or the cluster. An error that this misses only raises a question. */
-export const isAboutTransport = remembered(
-  (error: string): boolean =>
-    mayMeanTimeout(error) ||
-    /conn|socket|network|reset|refused|closed|pipe|\beof\b|\benotfound|host|reach|unavail|leader|quorum|cancel|abort|crash|shut.?down|overload|throttl|internal|partition|fetch failed|\b5\d\d\b/i.test(
-      error,
-    ),
+export const isAboutTransport = remembered((error: string): boolean =>
+  /timed?.?out|deadline|conn|socket|network|reset|refused|closed|pipe|\beof\b|\benotfound|host|reach|unavail|leader|quorum|cancel|abort|crash|shut.?down|overload|throttl|internal|partition|fetch failed|\b5\d\d\b/i.test(
+    error,
+  ),
 )
 
 /** Whether this is a status below 400 that proves nothing, such as 202, 206 or 307. */
@@ -206,7 +205,7 @@ export function unknownOutcome(text: string): string {
 }
 
 /** How Go, Python and others print that there was no error. */
-const noError = /^(?:|\[\]|0|ok|false|null|none|<?nil>?)$/i
+const noError = /^(?:|\[\]|0|ok|success|false|null|none|<?nil>?)$/i
 
 export function isError(error: Json | undefined): boolean {
   return (

@@ -29,6 +29,8 @@ export const actionOf = remembered((name: string): 'read' | 'write' | 'cas' | 'd
   return takesNothing(f) ? 'read' : /^(?:write|append|enqueue|push)$/.test(f) ? 'write' : 'other'
 })
 
+export const isOkFlag = remembered((name: string) => /^(?:ok|success)$/.test(plainName(name)))
+
 /** Returns a function that lists the claims beside a response. For a store, it also lists those inside. */
 export function claimReader({ columns, taken, options, fail }: Reading, isStore: boolean): (op: Op) => Claim[] {
   const roleOf = remembered((name: string) =>
@@ -50,7 +52,7 @@ export function claimReader({ columns, taken, options, fail }: Reading, isStore:
       const flag = flagIn(value)
       if (role === 'done' ? flag === undefined : /unknown|failed/.test(role) && typeof value !== 'boolean')
         fail(`${role} should be true or false, not ${JSON.stringify(value)}`, op.row)
-      const isOfRequest = role === 'done' && /^(?:ok|success)$/.test(plainName(name))
+      const isOfRequest = role === 'done' && isOkFlag(name)
       const says = flag === undefined ? undefined : flags[isOfRequest ? 'ok' : role]?.[Number(flag)]
       if (says !== undefined) claims.push({ source: 'flag', word: `${plainName(name)}:${flag}`, says })
     }

@@ -9,6 +9,9 @@ import { actionOf, type Claim, returnedBy } from './claims.ts'
 export interface File extends Reading {
   readonly isStore: boolean
   readonly hasStatuses: boolean
+  readonly hasOkFlags: boolean
+  /** Whether each read returns one written value, as it does in a register or a queue. */
+  readonly readsWholeValues: boolean
   /** Whether the model is a built-in one. The user's own model may expect any word as a response. */
   readonly isBuiltIn: boolean
   /** Whether an object can become empty again, and reads return whole written values. */
@@ -30,7 +33,7 @@ export interface Habits {
   readonly showsAbsence: boolean
   /** Whether changes return words such as ok or timeout. */
   readonly returnsWords: boolean
-  /** How many completions of an action have a trait: the word of a claim, `says MEANING`, `ok status`, `bare not-ok` or `any`. */
+  /** How many completions of an action have a trait: the word of a claim, `says MEANING`, `ok status`, `ok flag of NAME`, `bare not-ok` or `any`. */
   count(action: ReturnType<typeof actionOf>, trait: string): number
 }
 
@@ -54,6 +57,7 @@ export function habitsOf(ops: Ops, claimsOf: (op: Op) => readonly Claim[]): Habi
       see(`says ${says}`)
       if (source !== 'flag') statuses.add(word)
       if (source === 'status' && says === 'ok') see('ok status')
+      if (source === 'flag' && says === 'ok') see(`ok flag of ${op.name}`)
       if (says === 'not-ok' && claims.every((each) => each.source === 'flag' && each.says !== 'info'))
         see('bare not-ok')
     }

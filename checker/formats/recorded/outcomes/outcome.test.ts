@@ -42,6 +42,49 @@ test.each([{ ok: false }, { success: false }, { error: { code: 'NoSuchKey' } }, 
   },
 )
 
+const swap = (expected: number, value: number, more = {}) => ({ op: 'cas', expected, value, ...more })
+const http = { status: 200 }
+
+// biome-ignore format: One history on each line is easier to compare.
+test.each<[subject: string, ifValid: string, ifIllegal: string, text: string]>([
+  ['status:nada', 'missing', 'value', lines(get('nada'), put('a'), get('a'))],
+  ['status:-999', 'missing', 'value', lines(put(1), get(1), del(), get(-999))],
+  ['status:connection reset', 'info', 'value', lines(put('a'), get('connection reset'), get('a'))],
+  ['status:409', 'conflict', 'mismatch', lines(put(1, http), put(3, { status: 409 }), swap(1, 2, { status: 409 }), get(1, http))],
+  ['status:409', 'conflict', 'fail', lines(put(1, http), put(2, { status: 409 }), get(2, http))],
+  ['status:expected *', 'info', 'mismatch', lines(put(1), swap(1, 2, { error: 'expected 1' }), get(1))],
+  ['status:cas:none', 'info', 'mismatch', lines(put(1), swap(1, 2, { swapped: true }), swap(2, 3), get(3))],
+  ['status:create:none', 'info', 'mismatch', lines({ op: 'create', value: 1, applied: true }, del(), { op: 'create', value: 2 }, get(2))],
+  ['status:put:none', 'info', 'ok', lines(put(1, ok), put(2), get(1, ok))],
+  ['status:put:EOF+failed', 'info', 'fail', lines(put(1), put(2, { status: 'failed', error: 'EOF' }), get(2))],
+  ['status:get:error', 'info', 'missing', lines(put(1), get(1), get(null, { status: 'error' }))],
+  ['status:unknown key', 'info', 'missing', lines(put(1, http), get(1, http), get(null, { status: 500, error: 'unknown key' }))],
+  ['status:* is gone', 'info', 'missing', lines(put(1), get(1), get(null, { error: 'k is gone' })).replaceAll(/\bk\b/g, 'host')],
+])('a file is refused if it is valid with %s=%s, and illegal with %s', (subject, ifValid, ifIllegal, text) => {
+  for (const [verdict, meaning] of Object.entries({ valid: ifValid, illegal: ifIllegal })) {
+    expect(outcomeOf(text)).toEqual({ verdict: 'refused', says: expect.stringContaining(`${subject}=${meaning}`) })
+    expect(outcomeOf(text, { fields: { [subject]: meaning } }).verdict).toBe(verdict)
+  }
+})
+
+test.each([
+  ['valid', lines(put(1), get('1'))],
+  ['illegal', lines(put(1), get(1), get('1'))],
+  ['illegal', lines(put('1'), get(1))],
+])('the user can state whether "1" and 1 are one value, in a file that is otherwise %s', (verdict, text) => {
+  const verdicts = [{}, { 'cell:spellings': 'same' }, { 'cell:spellings': 'different' }].map(
+    (fields) => outcomeOf(text, { fields }).verdict,
+  )
+  expect(verdicts).toEqual([verdict, 'valid', 'illegal'])
+})
+
+test('many unknown errors are refused only if the verdict depends on one', () => {
+  const failed = [...'abcdefgh'].map((letter) => get(null, { error: `oops ${letter}` }))
+  expect(outcomeOf(lines(...failed, put(1), get(1))).verdict).toBe('valid')
+  expect(outcomeOf(lines(...failed, put(1), put(2), get(1))).verdict).toBe('illegal')
+  expect(outcomeOf(lines(...failed, put(1), get(1), get(null, { error: 'gone' }))).verdict).toBe('refused')
+})
+
 test('an initial state in an unknown form is refused if a read may show it', () => {
   const text = (value: number) => `{"initialRows":[7],"operations":[${lines(put(1), get(value))}]}`
   expect(outcomeOf(text(1)).verdict).toBe('valid')
@@ -73,6 +116,7 @@ test('a folder with a file for each client is one history', async () => {
   expect(await said('y', folder)).toContain(': valid')
   expect(await said('x', folder)).toMatch(/stale read.*in b.csv: line 2/s)
   expect(await said('y,z', folder)).toMatch(/line 2, column 1: in b.csv.*Convert your own records/s)
+  expect(await said('seed', a, b)).toMatch(/--initial '"seed"'.*status:seed=missing.*pass a folder/s)
   expect(await said('y', a, b)).toMatch(/status:y=missing.*Try --initial '"y"'.*pass a folder/s)
   expect(await said('y', b, '--initial', 'y')).toContain(': valid')
 })

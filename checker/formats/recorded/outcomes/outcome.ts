@@ -5,14 +5,13 @@
 
 import { isFields, type Json } from '../../../base/data/json.ts'
 import { errorPattern } from '../../events/left-out.ts'
-import { functionIn, isCondition, kindOf } from '../names/conditions.ts'
+import { functionIn, isCondition, kindOf, knownName } from '../names/conditions.ts'
 import { isNothing } from '../names/shapes.ts'
 import {
   codeIn,
   isAboutTransport,
   isStatus,
   mayMeanAbsent,
-  mayMeanTimeout,
   type Status,
   statusIn,
   unknownOutcome,
@@ -24,6 +23,8 @@ import type { File, Habits } from './habits.ts'
 /** One completion, with what is known about its file. */
 interface Case {
   readonly op: Op
+  /** Its invocation. */
+  readonly request: Op
   readonly claims: readonly Claim[]
   /** Names all records with this function and these claims, such as `get:reset+200`. */
   readonly kind: () => string
@@ -57,7 +58,7 @@ export function outcomeOf(given: Case): Op['status'] {
     const status = claims.some(({ source }) => source !== 'flag') ? 'ok' : undefined
     // A record without an end has a response only if its status says so.
     if (op.type === 'info' && status === undefined) return 'info'
-    return claims.length === 0 && lacksStatus(given) ? byLackOfStatus(given) : (byFlags(given) ?? status)
+    return (claims.length === 0 ? byOmission(given) : undefined) ?? byFlags(given) ?? status
   }
 
   const { says, word } = trouble
@@ -82,10 +83,26 @@ export function outcomeOf(given: Case): Op['status'] {
     if (word !== status) file.entries[`status:${word}`] = status
     return status
   }
-  const isTimeout = (each: Claim) => mayMeanTimeout(each.word) || (each.source === 'flag' && each.says === 'info')
-  if (says === 'fail' && action !== 'read' && claims.some(isTimeout)) return ask(given, kind(), ['info', 'fail'])
+  const isConditional = dependsOnKey(given)
+  // The first record with this status asks for all of them, and a later one may have a condition.
+  if (says === 'conflict' && file.isStore && action !== 'read')
+    return ask(given, word, isConditional ? [says, 'mismatch'] : [says, 'fail', 'mismatch'])
+  // Harnesses also call a request failed if only its response was lost.
+  const mayBeLost = (each: Claim) =>
+    each.source === 'flag' ? each.says === 'info' : each.says !== 'fail' && isAboutTransport(patternOf(each, op))
+  if (says === 'fail' && action !== 'read' && claims.some(mayBeLost)) return ask(given, kind(), ['info', 'fail'])
   const error = first(claims, 'error', 'unknown')
-  return error && mayShowAbsence(given, error) ? ask(given, patternOf(error, op), [status, 'missing']) : status
+  if (error === undefined) {
+    // Without a reason, these words say no more than `ok: false`.
+    const isBare = /^(?:error|fail)/i.test(word) && trouble.source === 'status'
+    return isBare && mayShowAbsence(given, trouble) ? ask(given, kind(), [status, 'missing']) : status
+  }
+  const pattern = patternOf(error, op)
+  if (mayShowAbsence(given, error)) return ask(given, pattern, [status, showsKey(given) ? 'ok' : 'missing'])
+  if (!isConditional || claims.some((each) => isAboutTransport(patternOf(each, op)))) return status
+  if (file.habits().count(action === 'cas' ? 'write' : 'read', pattern) > 0) return status
+  // The error of a refusal often quotes the values that were compared.
+  return ask(given, pattern.replace(/(?<=\W)\w*\d\w*/g, '*'), [status, 'mismatch'])
 }
 
 /** The outcome of a response without an error; `undefined` if its flags only confirm it. */
@@ -115,11 +132,12 @@ function byFlags(given: Case): Op['status'] {
     // In a log, the type ok says that it swapped.
     const silent = file.isLog ? 'ok' : undefined
     if (claims.length === 0 && Array.isArray(op.value) && file.columns.done === undefined) return silent
-    // Go leaves out a flag that is false.
+    // Go leaves out a flag that is false. A record without any sign of a response may also have timed out.
+    const omitted = () => (claims.length > 0 ? 'mismatch' : ask(given, kind(), ['mismatch', 'info']))
     const count = (trait: string) => file.habits().count('cas', trait)
-    if (hasOwnFlag() && count('says unapplied') === 0) return 'mismatch'
+    if (hasOwnFlag() && count('says unapplied') === 0) return omitted()
     if (claims.some(({ source, says }) => source === 'flag' && says === 'ok')) return 'applied'
-    return count('ok:true') + count('success:true') > 0 && count('says not-ok') === 0 ? 'mismatch' : silent
+    return count('ok:true') + count('success:true') > 0 && count('says not-ok') === 0 ? omitted() : silent
   }
   // Go also writes the flag of a compare-and-set in all other records.
   const isUnused = unapplied?.word === 'swapped:false' && file.habits().count(action, 'swapped:true') === 0
@@ -128,7 +146,7 @@ function byFlags(given: Case): Op['status'] {
     if (denial === undefined) return isUnused && file.habits().count('cas', 'any') > 0 ? 'applied' : undefined
     const { count } = file.habits()
     const isConstant = count('write', denial.word) === count('write', 'any') && count('write', 'any') > 0
-    const isPlain = functionIn(op.f)?.[1] === 'plain' && !hasCondition(given)
+    const isPlain = functionIn(op.f)?.[1] === 'plain' && !file.isLog && !dependsOnKey(given)
     return isConstant && isPlain && denial.word !== 'result:false' ? ask(given, kind(), ['info', 'ok']) : 'declined'
   }
   const notFound = first(claims, 'not-found')
@@ -147,6 +165,8 @@ function byType(given: Case, trouble: Claim | undefined): Op['status'] {
   const [action, type] = [actionOf(op.f), op.type === 'fail' ? 'fail' : 'info'] as const
   const isOfHttp = (file.taken?.names.size ?? 0) > 0
   if (type === 'fail' && first(claims, 'applied')) return ask(given, kind(), ['fail', 'ok'])
+  if (trouble?.says === 'conflict' && type === 'fail' && isOfHttp && dependsOnKey(given))
+    return ask(given, trouble.word, ['conflict', 'mismatch'])
   if (trouble && isStatus(trouble.says) && type === 'fail' && file.isStore) {
     if (isOfHttp || action === 'delete' || functionIn(op.f)?.[1] !== 'plain') return trouble.says
     if (action === 'write' && trouble.says !== 'info' && trouble.says !== 'conflict') return trouble.says
@@ -154,22 +174,25 @@ function byType(given: Case, trouble: Claim | undefined): Op['status'] {
   // `write.ts` marks a compare-and-set that was executed, but found another value.
   if (type === 'fail' && action === 'cas' && !trouble && claims.some(({ word }) => word === 'swapped:false'))
     return 'mismatch'
-  const error = claims.find(({ source, word }) => source !== 'flag' && mayMeanAbsent(word))
+  const error =
+    claims.find(({ source, word }) => source !== 'flag' && mayMeanAbsent(word)) ??
+    (type === 'fail' ? first(claims, 'error') : undefined)
   if (error && file.isStore && mayShowAbsence(given, error)) return ask(given, patternOf(error, op), [type, 'missing'])
   // A drain that failed after some items has removed them.
   return op.f === 'drain' && Array.isArray(op.value) ? 'info' : type
 }
 
-/** Whether a record has no response at all, although others of its function have a status. */
-function lacksStatus({ op, file }: Case): boolean {
-  if (!file.hasStatuses || file.isLog || (op.value !== null && !isEmpty(op.value))) return false
-  const fields = Object.keys(file.taken?.fieldsAt(op.row) ?? {})
-  return fields.every((name) => isCondition(kindOf(name))) && file.habits().count(actionOf(op.f), 'ok status') > 0
-}
-
-/** Each HTTP response has a status. */
-function byLackOfStatus(given: Case): Op['status'] {
-  return hasCodes(given) ? 'info' : ask(given, given.kind(), ['ok', 'info'])
+/** The outcome of a record without a response, if others of its function have a status or `ok: true`. */
+function byOmission(given: Case): Op['status'] {
+  const { op, kind, file } = given
+  if (!(file.hasStatuses || file.hasOkFlags) || file.isLog || (op.value !== null && !isEmpty(op.value)))
+    return undefined
+  if (!Object.keys(file.taken?.fieldsAt(op.row) ?? {}).every((name) => isCondition(kindOf(name)))) return undefined
+  const { count } = file.habits()
+  // Each HTTP response has a status.
+  if (count(actionOf(op.f), 'ok status') > 0) return hasCodes(given) ? 'info' : ask(given, kind(), ['ok', 'info'])
+  const lacksFlag = count(actionOf(op.f), `ok flag of ${op.name}`) > 0 && !dependsOnKey(given)
+  return lacksFlag ? ask(given, kind(), ['ok', 'info']) : undefined
 }
 
 /** Any error may mean an absent key, unless it is about the transport, or the file shows that it does not. */
@@ -177,12 +200,14 @@ function mayShowAbsence({ op, claims, file }: Case, error: Claim): boolean {
   const action = actionOf(op.f)
   if (action !== 'read' && action !== 'delete') return false
   const isLikely = mayMeanAbsent(error.word)
-  if (!isLikely && (action === 'delete' || claims.some(({ word }) => isAboutTransport(word)))) return false
+  // Simple servers respond to every error with 500.
+  const isOfTransport = (each: Claim) => codeIn(each.word) !== 500 && isAboutTransport(patternOf(each, op))
+  if (!isLikely && (action === 'delete' || claims.some(isOfTransport))) return false
   const { count, showsAbsence } = file.habits()
   return count('write', patternOf(error, op)) === 0 && (isLikely || !showsAbsence)
 }
 
-const descriptions: Readonly<Record<Status, string>> = {
+export const descriptions: Readonly<Record<Status, string>> = {
   ok: 'it succeeded',
   fail: 'it failed without an effect',
   info: 'its outcome is unknown',
@@ -190,7 +215,7 @@ const descriptions: Readonly<Record<Status, string>> = {
   mismatch: 'its condition did not hold',
   exists: 'its key existed',
   unchanged: 'its key had the named tag',
-  conflict: 'it met a concurrent request',
+  conflict: 'it met a concurrent request, and may have had an effect',
 }
 
 function ask({ op, file }: Case, name: string, statuses: readonly Status[]): Op['status'] {
@@ -219,8 +244,12 @@ function hasFailedWrites({ count }: Habits): boolean {
   return count('write', 'bare not-ok') > 0 && count('write', 'says ok') > 0
 }
 
-function hasCondition({ op, file }: Case): boolean {
-  return file.isLog || Object.keys(file.taken?.fieldsAt(op.row) ?? {}).some((name) => isCondition(kindOf(name)))
+/** Whether this is a change that a store may refuse because of the state of its key. */
+function dependsOnKey({ op, request, file }: Case): boolean {
+  if (!file.isStore || actionOf(op.f) === 'read') return false
+  if (actionOf(op.f) === 'cas' || functionIn(op.f)?.[1] !== 'plain') return true
+  const fields = { ...file.taken?.fieldsAt(request.row), ...(isFields(request.value) && request.value) }
+  return Object.keys(fields).some((name) => isCondition(kindOf(knownName(name, file.options))))
 }
 
 function hasCodes({ file }: Case): boolean {
