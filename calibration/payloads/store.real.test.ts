@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { checkedPlan } from '../../controller/planning/inputs/read-plan.ts'
 import { planOf } from '../../controller/planning/planner/planner.ts'
-import { newlyRefused, withProbedPayloads } from '../../controller/run/payloads/probe.ts'
+import { newlyRefused, withProbedPayloads } from '../../controller/run/payload-probe.ts'
+import { probers } from '../../controller/run/simulate/probers.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { type Plan, withPayloads } from '../../nemesis/plan/plan.ts'
 
@@ -48,7 +49,7 @@ test('numbers hide such a bug, and need no probe', async () => {
 })
 
 test('a value that blocks the cluster is left out', async () => {
-  const { acceptedPayloads } = await withProbedPayloads(planWith({ bug: 'oversized-entry' }), { mode: 'sim' })
+  const { acceptedPayloads } = await withProbedPayloads(planWith({ bug: 'oversized-entry' }), { prober: probers.sim })
   expect(acceptedPayloads).toMatchObject({
     bytes: 24_000,
     refused: { large: expect.stringContaining('stopped serving') },
@@ -60,6 +61,9 @@ test.for([
   ['1kB', 'large values'],
   ['ascii', 'values outside ASCII'],
 ] as const)('a stored plan notices that the store now takes %s', async ([takes, refused]) => {
-  const stored = checkedPlan(await withProbedPayloads(planWith({}), { mode: 'sim' }), { mode: 'sim', set: { takes } })
-  expect(await newlyRefused(stored, { mode: 'sim' })).toBe(refused)
+  const stored = checkedPlan(await withProbedPayloads(planWith({}), { prober: probers.sim }), {
+    mode: 'sim',
+    set: { takes },
+  })
+  expect(await newlyRefused(stored, { prober: probers.sim })).toBe(refused)
 })

@@ -17,7 +17,7 @@ import { createDirectory, type DirectoryOptions, type RunDirectory } from './dir
 import { describeEnvironment } from './environment.ts'
 import type { HistorySize } from './history-limits.ts'
 import { Nodes } from './nodes.ts'
-import { withProbedPayloads } from './payloads/probe.ts'
+import { realProber, withProbedPayloads } from './payload-probe.ts'
 import { type Display, showRun } from './phases.ts'
 import { revisionOf } from './revision.ts'
 import type { Ending } from './session/end-policy.ts'
@@ -87,7 +87,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     ...(kind.protocol && { protocol: kind.protocol }),
     ...(runtime.network && { network: runtime.network(setup.usedControls ?? [], recordsMessages) }),
   }
-  const probed = await withProbedPayloads(plan, { mode: 'real', parts, signal: options.signal })
+  const probed = await withProbedPayloads(plan, { prober: realProber, parts, signal: options.signal })
   const stored = createDirectory(probed, environment, options)
   stored.reserveOutcome()
   const unlock = lockDirectory(stored.dir)

@@ -5,7 +5,8 @@ import { count } from '../../../results/format/figures.ts'
 import { payloadGap } from '../../../results/text/payload-gap.ts'
 import { askedKinds } from '../../../workloads/payloads/payload.ts'
 import { partsOf } from '../../planning/inputs/parts.ts'
-import { probe } from '../../run/payloads/probe.ts'
+import { probe } from '../../run/payload-probe.ts'
+import { probers } from '../../run/simulate/probers.ts'
 import type { Checklist } from './checklist.ts'
 
 /** The probe starts its own cluster, so no other one may hold the ports of the system. It never fails the check. */
@@ -18,7 +19,7 @@ export async function tryPayloads(checklist: Checklist, plan: Plan, mode: Mode):
     checklist.note('runs write only numbers. If the client takes strings, add --with payloads=all')
   const asking = plans.find(({ workload }) => askedKinds(workload).length > 0)
   if (asking === undefined) return
-  const accepted = await probe(asking, { mode })
+  const accepted = await probe(asking, { prober: probers[mode] })
   const { bytes, kinds } = accepted
   if (kinds.length > 0) checklist.pass(`it takes payloads of up to ${count(bytes)} bytes: ${kinds.join(', ')}`)
   const gap = payloadGap(accepted)

@@ -16,7 +16,8 @@ import { systemNamed } from '../../planning/inputs/parts.ts'
 import { numberOf } from '../../planning/inputs/seed.ts'
 import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 import type { SessionResult } from '../judge/session-result.ts'
-import { newlyRefused } from '../payloads/probe.ts'
+import { newlyRefused } from '../payload-probe.ts'
+import { probers } from '../simulate/probers.ts'
 import { planAsRun, runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
 import { asWord, type PlannedRun } from './planned-run.ts'
 
@@ -106,7 +107,7 @@ export async function refusalIn(
   { mode, plan, repeatsProbe }: PlannedRun,
   signal?: AbortSignal,
 ): Promise<Pick<FinishedRun, 'refusedPayloads'>> {
-  const refusedPayloads = repeatsProbe && (await newlyRefused(plan, { mode, signal }))
+  const refusedPayloads = repeatsProbe && (await newlyRefused(plan, { prober: probers[mode], signal }))
   return refusedPayloads ? { refusedPayloads } : {}
 }
 

@@ -41,7 +41,7 @@ const laterFlags = [
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
 
 const { simulateHere } = await import('./simulate-here.ts')
-const { trySamples } = await import('../payloads/samples.ts')
+const { trySamples } = await import('../responses/payload-samples.ts')
 const { inSimulation, testResponses } = await import('../responses/own-cluster.ts')
 startWatchdog({
   limitS: Number(process.env.FAULTLINE_LOOP_LIMIT ?? defaultLoopLimitS),

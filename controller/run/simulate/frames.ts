@@ -4,7 +4,7 @@ import type { UsageFacts } from '../../../cluster/base/usage.ts'
 import type { Cutoff, EndlessLoop, Inspection, Refusal } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import type { Sample, TriedSample } from '../payloads/samples.ts'
+import type { Sample, TriedSample } from '../responses/payload-samples.ts'
 import type { Finding } from '../responses/verdicts.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 

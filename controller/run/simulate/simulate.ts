@@ -4,9 +4,10 @@ import { whyNodeIsUnsupported } from '../../../cluster/runtimes/nodejs/self-test
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { asSimulationUsage, asUsage, NotSimulated, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
 import { codeFingerprintOf, fingerprintOfRun } from '../code-fingerprint.ts'
-import { withProbedPayloads } from '../payloads/probe.ts'
+import { withProbedPayloads } from '../payload-probe.ts'
 import { inProjectTurn, WaitInterrupted } from '../project-turn.ts'
 import { Interrupted, simulateIsolated } from './isolated.ts'
+import { probers } from './probers.ts'
 import { type SimulatedRun, type SimulateOptions, simulateHere } from './simulate-here.ts'
 
 export { closeIdleProcesses, Interrupted } from './isolated.ts'
@@ -54,7 +55,7 @@ async function simulateNow(given: Plan, options: SimulateOptions): Promise<Simul
   const { name } = given.system
   const { isolation } = runtimeOf(name, systemNamed(name), 'sim')
   if (isolation) checkSimulable(given)
-  const plan = await withProbedPayloads(given, { mode: 'sim', signal: options.signal })
+  const plan = await withProbedPayloads(given, { prober: probers.sim, signal: options.signal })
   const atStart = codeFingerprintOf(plan.system, 'sim')
   try {
     const run = await (isolation

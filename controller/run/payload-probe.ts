@@ -2,22 +2,32 @@
  * Finds the payloads that a store takes, so that no run accuses it for the limits of its API. One accepted value can block
  * replication for good, so the probe starts its own clusters, without faults. Nothing that happens there is a finding.
  */
-import { UsageError } from '../../../cluster/base/usage.ts'
-import { type AcceptedPayloads, type PayloadKind, payloadNouns } from '../../../cluster/interfaces/payloads.ts'
-import { type Mode, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
-import { type Plan, payloadsOf } from '../../../nemesis/plan/plan.ts'
-import { askedKinds } from '../../../workloads/payloads/payload.ts'
-import { shareOfAccepted } from '../../../workloads/payloads/wrapper.ts'
-import { type Parts, partsOf } from '../../planning/inputs/parts.ts'
-import { onUncaught } from '../../terminal/uncaught.ts'
-import { codeFingerprintOf } from '../code-fingerprint.ts'
-import { inProjectTurn, WaitInterrupted } from '../project-turn.ts'
-import { onProcesses } from '../responses/own-cluster.ts'
-import { Interrupted, trySamplesIsolated } from '../simulate/isolated.ts'
-import { endsProbe, type Sample, type TriedSample, trySamples } from './samples.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
+import { type AcceptedPayloads, type PayloadKind, payloadNouns } from '../../cluster/interfaces/payloads.ts'
+import { type Mode, SimulationRefused } from '../../cluster/interfaces/runtime.ts'
+import { type Plan, payloadsOf } from '../../nemesis/plan/plan.ts'
+import { askedKinds } from '../../workloads/payloads/payload.ts'
+import { shareOfAccepted } from '../../workloads/payloads/wrapper.ts'
+import { type Parts, partsOf } from '../planning/inputs/parts.ts'
+import { onUncaught } from '../terminal/uncaught.ts'
+import { codeFingerprintOf } from './code-fingerprint.ts'
+import { inProjectTurn, WaitInterrupted } from './project-turn.ts'
+import { onProcesses } from './responses/own-cluster.ts'
+import { endsProbe, type Sample, type TriedSample, trySamples } from './responses/payload-samples.ts'
+
+export interface Prober {
+  readonly mode: Mode
+  /** Tries the samples on one new cluster. */
+  trySamples(plan: Plan, samples: readonly Sample[], options: ProbeOptions): Promise<readonly TriedSample[]>
+}
+
+export const realProber: Prober = {
+  mode: 'real',
+  trySamples: (plan, samples, options) => onProcesses(plan, (cluster) => trySamples(cluster, samples), options),
+}
 
 export interface ProbeOptions {
-  readonly mode: Mode
+  readonly prober: Prober
   /** Default: those that the plan names. */
   readonly parts?: Parts | undefined
   readonly signal?: AbortSignal | undefined
@@ -49,7 +59,8 @@ export async function newlyRefused(plan: Plan, options: ProbeOptions): Promise<s
 }
 
 export async function probe(plan: Plan, options: ProbeOptions): Promise<AcceptedPayloads> {
-  const { mode, parts = partsOf(plan), signal } = options
+  const { parts = partsOf(plan), signal } = options
+  const { mode } = options.prober
   const { payloads: { unescapedIn } = {}, runtimes, source } = parts.system
   const all = askedKinds(plan.workload).flatMap((kind) =>
     (kind === 'large' ? largeBytes : [smallBytes]).map((bytes) => ({ kind, bytes })),
@@ -76,8 +87,7 @@ export async function probe(plan: Plan, options: ProbeOptions): Promise<Accepted
     })
   } catch (error) {
     // The run itself reports these.
-    if (![Interrupted, WaitInterrupted, SimulationRefused, UsageError].some((kind) => error instanceof kind))
-      throw error
+    if (![WaitInterrupted, SimulationRefused, UsageError].some((kind) => error instanceof kind)) throw error
     return acceptedOf(untried(samples))
   } finally {
     stopIgnoring()
@@ -86,10 +96,7 @@ export async function probe(plan: Plan, options: ProbeOptions): Promise<Accepted
 
 /** Starts a new cluster after each sample that has broken one. */
 async function tryAll(plan: Plan, samples: readonly Sample[], options: ProbeOptions): Promise<TriedSample[]> {
-  const flags = options.parts?.system.runtimes.sim?.isolation?.flags ?? []
-  const tried = await (options.mode === 'real'
-    ? onProcesses(plan, (cluster) => trySamples(cluster, samples), options)
-    : trySamplesIsolated({ plan, flags }, samples, options.signal))
+  const tried = await options.prober.trySamples(plan, samples, options)
   if (tried.length === 0) return untried(samples)
   const left = tried.some(endsProbe) ? [] : samples.slice(tried.length)
   return [...tried, ...(left.length > 0 ? await tryAll(plan, left, options) : [])]

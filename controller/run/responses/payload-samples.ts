@@ -5,7 +5,7 @@ import type { PayloadKind } from '../../../cluster/interfaces/payloads.ts'
 import { type NodeId, servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import { payloadOf } from '../../../workloads/payloads/payload.ts'
-import type { OwnCluster } from '../responses/own-cluster.ts'
+import type { OwnCluster } from './own-cluster.ts'
 
 export interface Sample {
   readonly kind: PayloadKind
