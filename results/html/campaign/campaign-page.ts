@@ -1,6 +1,5 @@
-/** The page of a campaign. Its first screen has the result and the overview. The findings and the details follow. */
+/** The page of a campaign. Its result and the findings that fail it come first. The coverage and the details follow. */
 
-import { findingTitle } from '../../findings/advice.ts'
 import type { CampaignRun } from '../../findings/finding.ts'
 import { isOpen, statusWord } from '../../findings/rows.ts'
 import { count, plural } from '../../format/figures.ts'
@@ -23,7 +22,7 @@ import {
   timeText,
 } from '../../text/campaign/of-campaign.ts'
 import { gapsAtMost, type Overview, overviewOf } from '../../text/campaign/overview.ts'
-import { briefCard, findingCard, frequencyText } from './finding-cards.ts'
+import { briefCard, findingCard } from './finding-cards.ts'
 import { runsTable } from './finding-page.ts'
 import { commandsNote, definitions, type Links, linked, type Page, type Place, tableOf, withCode } from './frame.ts'
 import { gapList, overviewPanels } from './overview.ts'
@@ -38,9 +37,6 @@ interface ShownCampaign {
   readonly state: CampaignState
 }
 
-/** The head names so many findings. Their cards follow the overview. */
-const findingsInHead = 4
-
 export function campaignPage(campaign: ShownCampaign, place: Place): Page {
   const { summary, findings, state } = campaign
   const { links } = place
@@ -52,8 +48,9 @@ export function campaignPage(campaign: ShownCampaign, place: Place): Page {
     ' ',
   )
   const body = html`${head(campaign, { overview, headline, links })}
+${open.map((finding) => findingCard(finding, place))}
 ${overviewPanels(summary, overview, links)}
-${[...open, ...unseen].map((finding) => findingCard(finding, place))}
+${unseen.map((finding) => findingCard(finding, place))}
 ${others.length === 0 ? undefined : html`<h2 class="group">Findings that do not fail this campaign</h2>`}
 ${others.map((finding) => briefCard(finding, links))}
 <h2 class="group" id="details">Details</h2>
@@ -75,16 +72,9 @@ function head(
   campaign: ShownCampaign,
   { overview, headline, links }: { overview: Overview; headline: string; links: Links },
 ): Html {
-  const { summary, findings, state } = campaign
+  const { summary, state } = campaign
   const { name, startedAt, finished, planned, outcomes: counts, hints = [] } = summary
   const { tone, text } = resultOf(summary, state)
-  const named = findings
-    .filter(({ row }) => isOpen(row))
-    .slice(0, findingsInHead)
-    .map(
-      ({ row }) =>
-        html`<li>${linked(links.finding(row.signature), findingTitle(row))} <span class="quiet">${statusWord(row.status)}, in ${frequencyText(row)}</span></li>`,
-    )
   const figures = [
     ...Object.entries(counts).map(
       ([outcome, times]) => html`<span><b>${count(times)}</b> ${outcome} ${times === 1 ? 'run' : 'runs'}</span>`,
@@ -96,7 +86,6 @@ function head(
   return html`<section class="panel verdict tone-${tone}">
 <p><span class="badge">${text}</span> <span class="class">campaign ${name}${startedAt && html` · <time>${timeText(startedAt)} UTC</time>`}</span></p>
 <h1>${headline}</h1>
-${named.length === 0 ? undefined : html`<ul class="named">${named}</ul>`}
 <p id="tested"><b>Tested</b> ${overview.subject && `${overview.subject}: `}${overview.amounts.join(', and ')}.</p>
 <p class="figures">${figures}</p>
 ${notices(campaign).map(noticeOf)}

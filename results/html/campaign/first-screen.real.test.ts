@@ -97,6 +97,10 @@ describe.skipIf(browserPath === undefined)(`the first screen${missing}`, { tags:
     const row = { ...seen, ...crash, signature: 'raft-kv/node-crash/boom', dir: stored.dir }
     const { page } = await watchedPage(browser, { offline: true })
     await page.goto(pageOf('failed', { exitCode: 1, findings: [row] }))
+    const [card, coverage] = await Promise.all(
+      ['.finding', '.overview'].map((part) => page.locator(part).boundingBox()),
+    )
+    expect(card!.y).toBeLessThan(coverage!.y)
     await page.click('.finding >> text=report')
     await page.waitForURL(/#failure-boom$/)
     expect(await page.locator('h1:visible').allTextContents()).toEqual(['Node crash: n1'])

@@ -36,7 +36,7 @@ td code { display: inline-block; font-size: 12.5px; overflow-wrap: anywhere }
 .nights { display: inline-flex; align-items: baseline; gap: 2px } .nights small { margin-right: 5px; color: var(--soft) }
 .nights span { width: 7px; height: 4px; border-radius: 2px; background: var(--soft) }
 .nights .bad { height: 15px; background: var(--bad) } .nights .good { height: 7px; border-radius: 50%; background: var(--good) }
-.named { margin: 4px 0 8px; padding-left: 20px } .named a { font-weight: 600 } #tested { margin: 6px 0 0 } .warn { color: var(--warn) }
+#tested { margin: 6px 0 0 } .warn { color: var(--warn) }
 .overview { display: grid; grid-template-columns: minmax(0, 5fr) minmax(0, 8fr) minmax(0, 5fr); gap: 12px; margin-top: 12px; font-size: 13.5px }
 .overview .panel { margin: 0; padding: 14px 18px } .overview h2 { font-size: 16px; margin-bottom: 8px } .overview h2 a { font-size: 13px; font-weight: 400; margin-left: 6px }
 .bars { display: grid; grid-template-columns: minmax(0, max-content) minmax(30px, 1fr) max-content; gap: 1px 10px; align-items: center; margin: 0; padding: 0 }
@@ -57,14 +57,14 @@ details.panel { padding-block: 12px; margin-top: 12px } details.panel > summary 
 .runs details { margin: 0 } .runs summary { color: var(--ink); font-weight: 400 } .runs th:last-child { width: 55% }
 @media (max-width: 700px) {
   .overview { font-size: 12.5px; line-height: 1.35 } .overview .panel { padding: 8px 12px } .overview h2 { font-size: 14.5px; margin-bottom: 4px } .gaps li { margin-bottom: 4px }
-  #tested, .named, .figures { font-size: 13.5px; line-height: 1.35 } .figures { gap: 0 14px } .verdict:has(#tested) { margin-top: 6px } .verdict:has(#tested) .class { display: inline; font-size: 12px } .verdict:has(#tested) .badge { font-size: 12px }
+  #tested, .figures { font-size: 13.5px; line-height: 1.35 } .figures { gap: 0 14px } .verdict:has(#tested) { margin-top: 6px } .verdict:has(#tested) .class { display: inline; font-size: 12px } .verdict:has(#tested) .badge { font-size: 12px }
   .bars { grid-template-columns: 1fr 1fr; gap: 2px 12px } .bars li { position: relative; display: flex; justify-content: space-between; padding-bottom: 3px } .bars i { position: absolute; bottom: 0; height: 3px }
   .columns { --height: 28px }
   .finding { padding: 12px } .finding h3 { order: 1; flex-basis: 100% } .finding .nights { margin-left: auto } .finding .story { -webkit-line-clamp: 6 }
   .finding dt:has(+ dd .repeat) { display: none } .finding dd:has(.repeat) { grid-column: 1 / -1 }
-  .tested td { display: block !important } .tested td::before { display: none } .tested td:first-child { font-weight: 600 }
+  .tested td { display: block !important } .tested td:first-child { font-weight: 600 }
   .compare { display: none } td { overflow-wrap: anywhere }
-  .panel:not(#figures, #plan) .wide {
+  .panel:not(#figures, #plan) .wide:not(.trail *) {
     thead { display: none }
     tr { display: block; padding: 10px 0; border-bottom: 1px solid var(--line) }
     td { display: inline-block; padding: 2px 14px 2px 0; border: 0 }
