@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { count, duration, moment, momentsOf, plural, shortened, shortenedAtWord } from './figures.ts'
+import { count, duration, moment, plural, shortened, shortenedAtWord } from './figures.ts'
 
 test.each([
   [0, '0 µs'],
@@ -25,11 +25,6 @@ test('digits are grouped, and nouns have the right number', () => {
     '1 op',
     '2,000 ops',
   ])
-})
-
-test('times are shown in microseconds if they would look the same in milliseconds', () => {
-  expect(momentsOf([{ callUs: 1_000, returnUs: 9_000 }])(9_000)).toBe(moment(9_000))
-  expect(momentsOf([{ callUs: 1_000, returnUs: 1_200 }, { callUs: 9_000 }])(9_000)).toBe('0.009000 s')
 })
 
 test('a long text is cut between characters', () => {

@@ -7,16 +7,12 @@ export function moment(us: number): string {
 
 /** A time in a column or on an axis, where it may be negative. */
 export function timestamp(us: number): string {
-  return `${(us / 1e6).toFixed(3)} s`
+  return `${inSeconds(us)} s`
 }
 
-/** Formats the times of some ops in milliseconds, or in microseconds if two different times would look the same. */
-export function momentsOf(
-  ops: readonly { readonly callUs: number; readonly returnUs?: number }[],
-): (us: number) => string {
-  const times = new Set(ops.flatMap(({ callUs, returnUs }) => (returnUs === undefined ? [callUs] : [callUs, returnUs])))
-  const rounded = new Set([...times].map((us) => Math.round(us / 1000)))
-  return rounded.size === times.size ? moment : (us) => `${(us / 1e6).toFixed(6)} s`
+/** All times of a report have the precision of its stored sentences. A shorter distance is given as a `duration`. */
+export function inSeconds(us: number): string {
+  return (us / 1e6).toFixed(3)
 }
 
 /** A length of time with three digits: `850 µs`, `1.25 ms`, `340 ms`, `12.5 s`, `3 min 20 s`. */

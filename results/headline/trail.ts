@@ -1,7 +1,7 @@
 /** Writes the trail of a failure, line by line, for the terminal and the pages. */
 
 import type { Stack } from '../../cluster/interfaces/stacks.ts'
-import { count, duration, plural } from '../format/figures.ts'
+import { count, duration, plural, inSeconds as time } from '../format/figures.ts'
 import type {
   CallRow,
   Copy,
@@ -59,10 +59,6 @@ export function trailLines(trail: Trail): string[] {
 /** A message that took longer shows the time of its other end too. */
 const promptUs = 20_000
 
-function time(us: number): string {
-  return (us / 1e6).toFixed(4)
-}
-
 function headingOf(view: View): string {
   switch (view.type) {
     case 'value':
@@ -117,13 +113,13 @@ const columns = [
   ['files', 'still in'],
 ] as const
 
-function tableOf({ copies, leader }: ValueSubject): TrailPart[][] {
+function tableOf({ copies, leader, write }: ValueSubject): TrailPart[][] {
   const shown = columns.filter(([field]) => copies.some((copy) => copy[field] !== undefined))
   return [
     [{ text: '' }, ...shown.map(([, text]) => ({ text }))],
     ...copies.map((copy) => [
       { text: copy.node === leader ? `${copy.node} (leader)` : copy.node },
-      ...shown.map(([field]) => cellOf(copy[field])),
+      ...shown.map(([field]) => (field === 'synced' ? syncedCell(copy, write) : cellOf(copy[field]))),
     ]),
   ]
 }
@@ -132,6 +128,17 @@ function cellOf(cell: Copy['received' | 'files'] = 'unknown'): TrailPart {
   if (typeof cell === 'string') return { text: { client: 'client', never: '-', unknown: '?' }[cell] }
   if ('timeUs' in cell) return { text: time(cell.timeUs), messageId: cell.messageId }
   return { text: lastFew(cell.map(({ path, times }) => (times > 1 ? `${path} (${times}×)` : path))) || '-' }
+}
+
+/** Rounding must not hide that a sync came too late. */
+function syncedCell({ synced, confirmed }: Copy, write: ValueSubject['write']): TrailPart {
+  const cell = cellOf(synced)
+  if (typeof synced !== 'object') return cell
+  const hidden = [
+    ...(typeof confirmed === 'object' ? [{ timeUs: confirmed.timeUs, name: 'it confirmed' }] : []),
+    ...(write.result === 'ok' ? [{ timeUs: write.timeUs, name: 'the acknowledgement' }] : []),
+  ].find(({ timeUs }) => timeUs < synced.timeUs && time(timeUs) === cell.text)
+  return hidden ? { text: `${cell.text} (${duration(synced.timeUs - hidden.timeUs)} after ${hidden.name})` } : cell
 }
 
 function lastFew(names: readonly string[]): string {

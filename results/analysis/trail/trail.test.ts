@@ -51,16 +51,16 @@ function trailWith({ value = 400503, encode = (each) => each, noise = {}, isComp
 }
 
 test.each<[string, Changes, string, string]>([
-  ['is plain', {}, '0.0032', '-'],
-  ['is in Base64', { encode: (each) => btoa(String(each)) }, '0.0032', '-'],
+  ['is plain', {}, '0.003', '-'],
+  ['is in Base64', { encode: (each) => btoa(String(each)) }, '0.003', '-'],
   ['is encrypted', { encode: () => 'xyz' }, '?', '?'],
-  ['may be in a missing message', { isComplete: false }, '0.0032', '?'],
-  ['is a part of a longer number', { noise: { time: 14005039 } }, '0.0032', '-'],
+  ['may be in a missing message', { isComplete: false }, '0.003', '?'],
+  ['is a part of a longer number', { noise: { time: 14005039 } }, '0.003', '-'],
   // A short value may be in a message of an unknown kind, in surroundings that no other value has shown.
-  ['equals a term', { value: 3, noise: { key: 'k1', term: 3 } }, '0.0032', '?'],
-  ['equals an index', { value: 7003, noise: { index: 7003, commit: 7002 } }, '0.0032', '?'],
-  ['is short and in a snapshot', { value: 7003, noise: { state: [['k1', 7003]] } }, '0.0032', '0.0041'],
-  ['is a piece and equals a fraction', { value: '0.6 ', noise: { load: 0.6 } }, '0.0032', '-'],
+  ['equals a term', { value: 3, noise: { key: 'k1', term: 3 } }, '0.003', '?'],
+  ['equals an index', { value: 7003, noise: { index: 7003, commit: 7002 } }, '0.003', '?'],
+  ['is short and in a snapshot', { value: 7003, noise: { state: [['k1', 7003]] } }, '0.003', '0.004'],
+  ['is a piece and equals a fraction', { value: '0.6 ', noise: { load: 0.6 } }, '0.003', '-'],
 ])('a value that %s is received only where that is certain', (_title, changes, atN2, atN3) => {
   expect(trailLines(trailWith(changes)).slice(2, 5)).toEqual(['  n1  client', `  n2  ${atN2}`, `  n3  ${atN3}`])
 })

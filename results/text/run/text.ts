@@ -6,7 +6,7 @@ import { effectsText } from '../../../nemesis/faults/node-faults.ts'
 import type { Recovery } from '../../../nemesis/plan/plan.ts'
 import { isStillActive } from '../../../nemesis/plan/plan.ts'
 import { upgradeOf } from '../../analysis/timeline/versions.ts'
-import { count, duration, moment, momentsOf, plural, share, shortened } from '../../format/figures.ts'
+import { count, duration, moment, plural, share, shortened } from '../../format/figures.ts'
 import { escapeWorkflowCommands, visible } from '../../format/html.ts'
 import { quoted } from '../../format/shell.ts'
 import { stillServedText } from '../../headline/facts.ts'
@@ -143,16 +143,15 @@ export function coreLanes(core: readonly ShownOperation[]): string[] {
   const from = Math.min(...inOrder.map(({ callUs }) => callUs))
   const to = Math.max(from + 1, ...inOrder.map(({ callUs, returnUs }) => returnUs ?? callUs))
   const column = (us: number) => Math.round(((us - from) / (to - from)) * (barWidth - 1))
-  const at = momentsOf(core)
   const names = inOrder.map((op) => (op.node === undefined ? actorOf(op) : `${actorOf(op)} → ${op.node}`))
   const nameWidth = Math.max(...names.map((name) => name.length))
   const lines = inOrder.map((operation, place) => {
     const name = (names[place] ?? '').padEnd(nameWidth)
     const text = laneText(visible(operation.text)).padEnd(textWidth)
-    return `  ${name}  ${text} │${bar(operation, column)}│ ${timesOf(operation, at)}`
+    return `  ${name}  ${text} │${bar(operation, column)}│ ${timesOf(operation)}`
   })
-  const start = at(from)
-  const end = at(to)
+  const start = moment(from)
+  const end = moment(to)
   const indent = ' '.repeat(nameWidth + textWidth + 6)
   return [...lines, `${indent}${start}${' '.repeat(Math.max(1, barWidth - start.length - end.length))}${end}`]
 }
@@ -175,8 +174,10 @@ function bar({ callUs, returnUs }: ShownOperation, column: (us: number) => numbe
   return `${' '.repeat(left)}${drawn}`.padEnd(barWidth)
 }
 
-function timesOf({ callUs, returnUs }: ShownOperation, at: (us: number) => string): string {
-  return returnUs === undefined ? `${at(callUs)}, no result` : `${at(callUs)}, took ${duration(returnUs - callUs)}`
+function timesOf({ callUs, returnUs }: ShownOperation): string {
+  return returnUs === undefined
+    ? `${moment(callUs)}, no result`
+    : `${moment(callUs)}, took ${duration(returnUs - callUs)}`
 }
 
 /** The figures of a run, each with its name. */

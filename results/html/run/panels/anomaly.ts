@@ -2,7 +2,7 @@
 import { mapFocus } from 'porcupine-ts'
 import { corePicture } from 'porcupine-ts/visualize'
 import { hasFailed } from '../../../../nemesis/plan/liveness-check.ts'
-import { duration, moment, momentsOf } from '../../../format/figures.ts'
+import { duration, moment } from '../../../format/figures.ts'
 import { type Html, html } from '../../../format/html.ts'
 import { failureOf } from '../../../store/messages.ts'
 import { actorOf, type ShownOperation } from '../../../store/operations.ts'
@@ -29,7 +29,7 @@ export function failurePicture(run: LoadedRun, endUs: number): Html | undefined 
   // A system that is stuck shows it long after the last fault.
   const lastFaults = outcome.outcome === 'stuck' ? lastFaultsOf(run, endUs) : []
   const focus = [...steps, ...lastFaults].map(({ toUs }) => toUs)
-  const whole = withContext(run, { steps, focus, at: moment }, endUs)
+  const whole = withContext(run, { steps, focus }, endUs)
   return whole.rows.some(({ kind }) => kind !== 'event')
     ? corePicture({ label: 'timeline of the failure', at: moment, ...whole }, [])
     : undefined
@@ -46,23 +46,27 @@ function lastFaultsOf(run: LoadedRun, endUs: number): Band[] {
 function anomalyPicture(run: LoadedRun, anomaly: Anomaly, endUs: number): Html {
   const { proof, guarantee, confirmed, arrows = [] } = anomaly
   const core = anomaly.core.toSorted((a, b) => a.callUs - b.callUs)
-  const at = formatOf(core)
-  const operations = core.map((operation) => operationStep(operation, at))
+  const operations = core.map(operationStep)
   const lastUs = Math.max(...operations.map(({ toUs }) => toUs))
-  const broken = invariantStep(run.outcome, at).filter(({ fromUs }) => fromUs <= lastUs)
+  const broken = invariantStep(run.outcome).filter(({ fromUs }) => fromUs <= lastUs)
   const { timeUs: explainedUs, period } = run.outcome?.explained ?? {}
   const moments = explainedUs === undefined ? operations.flatMap(({ fromUs, toUs }) => [fromUs, toUs]) : [explainedUs]
   const focus = [...moments, ...broken.map(({ fromUs }) => fromUs)]
   const facts = run.outcome?.problems?.find((each) => each.anomaly !== undefined)?.origin?.facts ?? []
   const stall = stallSteps(run, anomaly, facts)
-  const steps = [...operations, ...lossSteps(facts, core, at), ...stall, ...broken]
+  const steps = [...operations, ...lossSteps(facts, core), ...stall, ...broken]
   const context = withContext(
     run,
-    { steps, focus: stall.length > 0 ? stall.map(({ toUs }) => toUs) : focus, period, at },
+    { steps, focus: stall.length > 0 ? stall.map(({ toUs }) => toUs) : focus, period },
     endUs,
   )
   const ofBars = `The bar of an operation spans from request to response.${guarantee === undefined ? inRealTime : ''}`
-  const whole = { label: 'timeline of the anomaly', at, ...context, caption: `${ofBars} ${context.caption}`.trim() }
+  const whole = {
+    label: 'timeline of the anomaly',
+    at: moment,
+    ...context,
+    caption: `${ofBars} ${context.caption}`.trim(),
+  }
   const [heading, ...responses] = responseLines(core)
   const searched = confirmed ? ' An exhaustive search confirms it.' : ''
   const rows = anomaly.core.map((each) => core.indexOf(each))
@@ -74,7 +78,7 @@ ${heading && html`<details><summary>Raw responses</summary><pre class="output">$
 }
 
 /** The operations between which a value was lost, unless the core has them. */
-function lossSteps(facts: readonly Fact[], core: readonly ShownOperation[], at: (us: number) => string): Step[] {
+function lossSteps(facts: readonly Fact[], core: readonly ShownOperation[]): Step[] {
   const loss = facts.find((fact) => fact.type === 'loss')
   if (loss === undefined || loss.isLater) return []
   return [
@@ -82,7 +86,7 @@ function lossSteps(facts: readonly Fact[], core: readonly ShownOperation[], at: 
     { ...loss.lacked, text: 'lacked the value for the first time' },
   ]
     .filter(({ callUs, timeUs }) => !core.some((each) => each.callUs === callUs && each.returnUs === timeUs))
-    .map(({ node, timeUs, text }) => eventStep(timeUs, { name: node, text }, at))
+    .map(({ node, timeUs, text }) => eventStep(timeUs, { name: node, text }))
 }
 
 /** The beginning of a stall. Its operations are only the last ones that failed, and the faults of that time explain nothing. */
@@ -96,24 +100,18 @@ function stallSteps({ outcome }: LoadedRun, anomaly: Anomaly, facts: readonly Fa
   ]
 }
 
-/** Microseconds are needed only to tell the times of different operations apart. Each row says how long its own took. */
-function formatOf(core: readonly ShownOperation[]): (us: number) => string {
-  const times = core.flatMap(({ callUs, returnUs = callUs }) => [...new Set([moment(callUs), moment(returnUs)])])
-  return new Set(times).size === times.length ? moment : momentsOf(core)
-}
-
-function operationStep(operation: ShownOperation, at: (us: number) => string): Step {
+function operationStep(operation: ShownOperation): Step {
   const { text, node, callUs: start, returnUs } = operation
   const took = returnUs === undefined ? 'may take effect at any later time' : `took ${duration(returnUs - start)}`
   const detail = `${node === undefined ? '' : `on ${node}, `}${took}`
   const bars = [{ start, end: returnUs ?? Number.POSITIVE_INFINITY, title: text }]
-  const row = { kind: 'core', when: at(start), name: actorOf(operation), text, detail, bars } as const
+  const row = { kind: 'core', when: moment(start), name: actorOf(operation), text, detail, bars } as const
   return { row, node, fromUs: start, toUs: returnUs ?? start }
 }
 
 /** The events that show a failure without an anomaly. */
 function eventSteps({ events, history }: LoadedRun, outcome: Outcome, endUs: number): Step[] {
-  const broken = invariantStep(outcome, moment)
+  const broken = invariantStep(outcome)
   if (outcome.outcome === 'invariant') return broken
   if (isDeathOutcome(outcome.outcome)) {
     const { timeUs } = failureOf(outcome, events, endUs)
@@ -134,13 +132,13 @@ function eventSteps({ events, history }: LoadedRun, outcome: Outcome, endUs: num
   ]
 }
 
-function invariantStep(outcome: Outcome | undefined, at: (us: number) => string): Step[] {
+function invariantStep(outcome: Outcome | undefined): Step[] {
   if (outcome?.invariant === undefined) return []
   const { node, name, timeUs } = outcome.invariant
-  return [eventStep(timeUs, { name: node, text: `broke the invariant “${name.replaceAll('-', ' ')}”` }, at)]
+  return [eventStep(timeUs, { name: node, text: `broke the invariant “${name.replaceAll('-', ' ')}”` })]
 }
 
-function eventStep(timeUs: number, { name, text }: { name: string; text: string }, at = moment): Step {
+function eventStep(timeUs: number, { name, text }: { name: string; text: string }): Step {
   const bars = [{ start: timeUs, title: text }]
-  return { fromUs: timeUs, toUs: timeUs, row: { kind: 'event', when: at(timeUs), name, text, bars } }
+  return { fromUs: timeUs, toUs: timeUs, row: { kind: 'event', when: moment(timeUs), name, text, bars } }
 }

@@ -32,8 +32,6 @@ export interface Picture {
   readonly focus: readonly number[]
   /** The time in which a value was lost. Its faults and leaders matter, too. */
   readonly period?: Period | undefined
-  /** Formats the time at which a row begins. */
-  at(us: number): string
 }
 
 /** Of more faults or leaders, those nearest to the focus are drawn. */
@@ -47,7 +45,7 @@ const electionUs = 2_000_000
 /** The lanes of the nodes, and then all other rows in the order of their beginnings. `caption` says what they leave open. */
 export function withContext(
   { events, evidence, outcome }: Pick<LoadedRun, 'events' | 'evidence' | 'outcome'>,
-  { steps, focus, period, at }: Picture,
+  { steps, focus, period }: Picture,
   endUs: number,
 ): { readonly rows: Row[]; readonly from: number; readonly caption: string } {
   const lastUs = Math.max(...steps.map(({ toUs }) => toUs), ...focus)
@@ -84,7 +82,6 @@ export function withContext(
     endUs,
     hasTerms: hasTerms(events) || marksTerms,
     isPolled: lagOf(events) > 0,
-    at,
   }
   const all = [
     ...faults.map((fault) => faultStep(fault, context)),
@@ -109,7 +106,7 @@ export function withContext(
   return { rows: [...lanesOf({ events, evidence }, shown), ...rows], from, caption }
 }
 
-interface RowContext extends Pick<Picture, 'steps' | 'at'> {
+interface RowContext extends Pick<Picture, 'steps'> {
   readonly leaders: readonly Reign[]
   /** Where the picture begins. */
   readonly from: number
@@ -118,17 +115,17 @@ interface RowContext extends Pick<Picture, 'steps' | 'at'> {
   readonly isPolled: boolean
 }
 
-function faultStep({ id, fault, target, effect, isOfCheck, fromUs, toUs }: Band, { endUs, at }: RowContext): Step {
+function faultStep({ id, fault, target, effect, isOfCheck, fromUs, toUs }: Band, { endUs }: RowContext): Step {
   const isIdle = effect === undefined && toUs < endUs
   const name = `fault ${id}${isOfCheck ? ' of a liveness check' : ''}`
   const facts = [name, toUs > fromUs && until(toUs, endUs), isIdle && 'no effect observed']
   const bars = [{ start: fromUs, end: toUs, text: fault, title: `${fault}: ${target}` }]
   const detail = facts.filter(Boolean).join(', ')
-  return { fromUs, toUs, row: { kind: 'fault', when: at(fromUs), name: fault, text: target, detail, bars } }
+  return { fromUs, toUs, row: { kind: 'fault', when: moment(fromUs), name: fault, text: target, detail, bars } }
 }
 
 /** A leader from before the picture stands above the first operation that it served, or served after it was replaced. */
-function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, isPolled, at }: RowContext): Step {
+function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, isPolled }: RowContext): Step {
   const { node, fromUs, toUs } = leader
   const { term } = leader.election
   const served = steps.filter((step) => step.node === node && step.fromUs < toUs && step.toUs > fromUs)
@@ -153,7 +150,7 @@ function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, isPo
   const isOutdated = leaders.some((other) => follows(leader, other) && !replaces(leader, other) && other.toUs > fromUs)
   const began = leader.election.timeUs < fromUs ? 'led again in the same term' : 'became leader'
   const text = isOutdated ? 'also acted as leader' : began
-  return { fromUs, toUs, row: { ...row, when: at(fromUs), text } }
+  return { fromUs, toUs, row: { ...row, when: moment(fromUs), text } }
 }
 
 function follows(later: Reign, earlier: Reign): boolean {

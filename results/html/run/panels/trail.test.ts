@@ -52,6 +52,20 @@ test('the terminal, the summary and the issue keep the columns', () => {
   expect(issueText(undefined, run)).toContain(['```', lines, '```'].join('\n'))
 })
 
+test.each([
+  [1_000_050, 2e6, '1.000 (50 µs after the acknowledgement)  2.000'],
+  [500_300, 500_100, '0.500 (200 µs after it confirmed)  0.500'],
+  [500_100, 500_300, '0.500   0.500'],
+])('a sync at %i µs with a confirmation at %i µs reads %s', (syncedUs, confirmedUs, text) => {
+  const copy = {
+    node: 'n1',
+    received: 'client',
+    synced: { timeUs: syncedUs },
+    confirmed: { timeUs: confirmedUs },
+  } as const
+  expect(trailLines(trail.map((view) => ({ ...view, copies: [copy] }))).join('\n')).toContain(text)
+})
+
 test('only a run without a trail shows its quoted messages', () => {
   for (const show of [reportText, (run: LoadedRun) => reportHtml(run, '')]) {
     expect(show(runWith(old))).toContain('an old quote')
