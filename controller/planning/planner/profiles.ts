@@ -121,8 +121,12 @@ function drill(size: number, scenarios: readonly string[]): Row {
   }
 }
 
-/** Together, these two have the rules of figure 2 of the Raft paper. */
+/**
+ * Together, these two have the rules of figures 2 and 13 of the Raft paper. The backlog comes while snapshots are still small,
+ * because a leader that resends a large one in vain is slow to simulate.
+ */
 const rulesOfThree = drill(3, [
+  'long-backlog',
   'old-append',
   'forgotten-vote',
   'late-append',
