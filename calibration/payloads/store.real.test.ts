@@ -9,8 +9,8 @@ import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { type Plan, withPayloads } from '../../nemesis/plan/plan.ts'
 
 const system = join(import.meta.dirname, 'kv.yaml')
-const planWith = (systemOptions: Record<string, string>, seed = 'v6-3'): Plan => ({
-  ...planOf({ system, seed, isSimulated: true, systemOptions }),
+const planWith = (systemOptions: Record<string, string>): Plan => ({
+  ...planOf({ system, seed: 'v6-3', isSimulated: true, systemOptions }),
   endsSoonAfter: 'violation',
 })
 const outcomeOf = async (plan: Plan) => (await runSimulated(plan, { repeats: 'never', isDiscarded: true })).outcome
@@ -28,13 +28,13 @@ test.for([
 })
 
 test.for([
-  ['split-character', 'v6-13', /^damaged value: .* From byte [\d,]+ on, it has "\ufffd/],
-  ['raw-newline', 'v6-3', /^damaged value: .* it has nothing in place of "\\n/],
-  ['empty-dropped', 'v6-3', /absent/],
-  ['character-length', 'v6-3', /^lost acknowledged write/],
-  ['skipped-entry', 'v6-3', /^lost acknowledged write|^(stale|non-monotonic) read/],
-] as const)('payloads show the bug %s', async ([bug, seed, cause]) => {
-  const outcome = await outcomeOf(planWith({ bug }, seed))
+  ['split-character', /^damaged value: .* From byte [\d,]+ on, it has "\ufffd/],
+  ['raw-newline', /^damaged value: .* it has nothing in place of "\\n/],
+  ['empty-dropped', /absent/],
+  ['character-length', /^lost acknowledged write/],
+  ['skipped-entry', /^lost acknowledged write|^(stale|non-monotonic) read/],
+] as const)('payloads show the bug %s', async ([bug, cause]) => {
+  const outcome = await outcomeOf(planWith({ bug }))
   expect(outcome).toMatchObject({ outcome: 'illegal', cause: expect.stringMatching(cause) })
   expect(outcome.problems.map(({ name }) => name)).not.toContain('phantom')
 })

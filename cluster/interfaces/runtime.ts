@@ -255,8 +255,8 @@ export interface World {
   readonly crashPoints?: number
   /** Whether a node may receive one write of another node in several reads. Default: false. */
   readonly splitsSegments?: boolean
-  /** With `splitsSegments`, the first 64 KiB of each write arrive in parts of at most this size. Default: 64 KiB. */
-  readonly segmentBytes?: number
+  /** With `splitsSegments`, a write with text outside ASCII is always cut within a character. Default: false. */
+  readonly splitsCharacters?: boolean
   /** Whether a node may receive several writes of another node in one read. Default: false. */
   readonly mergesSegments?: boolean
   /** Half of the connections between nodes have an extra delay of up to this. Default: 0. */

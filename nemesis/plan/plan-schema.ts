@@ -196,7 +196,7 @@ const plan = object({
       branches: v.optional(v.array(object({ atMs: v.pipe(v.number(), v.minValue(0)), seed: v.string() }))),
       encodesMessages: v.optional(v.boolean()),
       splitsSegments: v.optional(v.boolean()),
-      segmentBytes: v.optional(wholeAbove0),
+      splitsCharacters: v.optional(v.boolean()),
       mergesSegments: v.optional(v.boolean()),
       connectionDelayUs: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(60e6))),
       crashPoints: v.optional(v.pipe(v.number(probability), v.minValue(0, probability), v.maxValue(1, probability))),

@@ -268,7 +268,7 @@ function rangesOfPayloads(ranges: Ranges, { number }: Seed): Partial<Ranges> {
     // One run in three exceeds the 4 MB of gRPC. That is costly if a store rewrites its whole log, or resends it in vain.
     backlogBytes: Math.floor(number / 10) % 3 === 1 ? 6e6 : 1.8e6,
     ...(simulatesPrograms(subject) && {
-      drawWorld: (random, size) => ({ ...drawWorld?.(random, size), splitsSegments: true, segmentBytes: 8192 }),
+      drawWorld: (random, size) => ({ ...drawWorld?.(random, size), splitsSegments: true, splitsCharacters: true }),
     }),
   }
 }

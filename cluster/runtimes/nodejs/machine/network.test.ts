@@ -47,6 +47,22 @@ test.each([
   expect(Math.sign(reads.length - writes.length)).toBe(moreReads)
 })
 
+test.each(['n1', 'clients'])('only a node has each write cut within a character: %s', (from) => {
+  const { accepted, connect, wait } = twoMachines({ splitsSegments: true, splitsCharacters: true })
+  const socket = connect(from)
+  wait()
+  const [receiver] = accepted as [Socket]
+  receiver.onReadable = undefined
+  for (const text of writes.map((each) => `${each}é${each}`)) {
+    socket.send(Buffer.from(text))
+    wait()
+    const parts: Buffer[] = []
+    while (receiver.isReadable) parts.push(receiver.read() as Buffer)
+    expect(String(Buffer.concat(parts))).toBe(text)
+    expect(parts.join('') === text).toBe(from === 'clients')
+  }
+})
+
 test('with delays, a later connection can overtake an earlier one', () => {
   const { connect, reads, wait, clock } = twoMachines({ connectionDelayUs: 20_000 })
   for (const [at, text] of writes.entries()) clock.after(at * 2000, () => connect().send(Buffer.from(text)))

@@ -3,6 +3,7 @@
  * segments may be split and merged, and each connection may have its own delay.
  */
 
+import { isAscii } from 'node:buffer'
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import type { Link, LinkWeather } from '../../../interfaces/controls.ts'
@@ -16,7 +17,7 @@ export type Segment = Buffer | 'end' | 'reset'
 export interface PathOptions {
   readonly clock: Clock
   readonly random: Random
-  readonly world: Pick<World, 'splitsSegments' | 'segmentBytes' | 'mergesSegments' | 'connectionDelayUs'>
+  readonly world: Pick<World, 'splitsSegments' | 'splitsCharacters' | 'mergesSegments' | 'connectionDelayUs'>
   /** Called when a segment arrives. */
   readonly onSegment?: ((link: Link, segment: Segment) => void) | undefined
   /** Exists if messages may be held. It must listen to the tap of the network. */
@@ -151,10 +152,9 @@ export class Socket {
     if (held) this.#queue ??= new HeldQueue()
     if (this.holdUs) this.#arrivalUs = Math.max(this.#arrivalUs, this.#nowUs + this.holdUs(bytes))
     const splits = this.isBetweenNodes && world.splitsSegments === true
+    const cut = splits && world.splitsCharacters ? offsetInCharacter(bytes, random) : 0
     for (let at = 0; at < bytes.length; ) {
-      // Small parts throughout a write of megabytes would be slow to simulate.
-      const mostBytes = (splits && at < maxReadBytes && world.segmentBytes) || maxReadBytes
-      const left = Math.min(bytes.length - at, mostBytes, maxReadBytes)
+      const left = Math.min((at < cut ? cut : bytes.length) - at, maxReadBytes)
       const length = splits && random.chance(splitChance) ? random.between(1, left) : left
       this.#sendSegment(length === bytes.length ? bytes : bytes.subarray(at, at + length), held)
       at += length
@@ -244,4 +244,15 @@ export class Socket {
       if (!waits) peer.onReadable?.()
     })
   }
+}
+
+/** The offset of a random byte that continues a character of UTF-8, or 0 if there is none. */
+function offsetInCharacter(bytes: Buffer, random: Random): number {
+  if (isAscii(bytes)) return 0
+  const start = random.between(0, bytes.length - 1)
+  for (let step = 0; step < bytes.length; step++) {
+    const at = (start + step) % bytes.length
+    if (((bytes[at] ?? 0) & 0xc0) === 0x80) return at
+  }
+  return 0
 }
