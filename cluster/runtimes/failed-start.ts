@@ -80,7 +80,7 @@ export function missingFileAdvice(log: string, definition: InProject, node: Defi
   const hints = [
     module ? ofModule(module) : file && ofFile(file),
     javaClass &&
-      `${node.id} runs in its own directory, and does not find ${javaClass}. Build it first, and write \`java -cp PATHS\` in \`start\`, with paths from ${place} (docs/definitions.md#a-store-on-the-jvm).`,
+      `${node.id} runs in its own directory, and does not find ${javaClass}. Build it first, and write \`java -cp PATHS\` in \`start\`, with paths from ${place} (docs/recipes.md#a-store-on-the-jvm).`,
     lacksEnv && !module && `the project has ${basename(template)}, but no .env. If the nodes need one, copy it.`,
   ]
   return hints.flatMap((hint) => (hint ? `Hint from faultline: ${hint}` : [])).join('\n') || undefined

@@ -8,7 +8,7 @@ type Scalar = string | number | boolean | null
 type Fields = ReadonlyMap<string, Scalar>
 
 export const otherProtocolAdvice =
-  'For gRPC, add `proto: FILE.proto`, and replace `request` by `grpc: SERVICE/METHOD` (docs/definitions.md#grpc). For other protocols, write a `client` program (docs/definitions.md#a-client-in-any-language)'
+  'For gRPC, add `proto: FILE.proto`, and replace `request` by `grpc: SERVICE/METHOD` (docs/recipes.md#grpc). For other protocols, write a `client` program (docs/recipes.md#a-client-in-any-language)'
 
 /** Follows each condition that is proposed for the `surelyFailed` of changes. No experiment sees all errors of a store. */
 export const onlyIfCertain =

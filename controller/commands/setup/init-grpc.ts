@@ -32,7 +32,7 @@ export function grpcRequests(file: string): string {
 ${methods.map((each) => `#   ${each.path.slice(1)} ${fieldsOf(each.request)} -> ${fieldsOf(each.response)}`).join('\n')}
 proto: ${JSON.stringify(file)}
 
-# These requests are guessed from the names. See "gRPC" in docs/definitions.md.
+# These requests are guessed from the names. See "gRPC" in docs/recipes.md.
 # \`value\` is the path to the result in the response. You can add cas, with {from} and {to}.
 operations:
 ${operations.join('\n')}

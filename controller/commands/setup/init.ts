@@ -156,7 +156,7 @@ ${requests}
 # check-system says whether the messages look like Raft.
 # protocol: raft
 
-# For TLS and tokens; see "Secrets" in docs/definitions.md. The value of a variable is never stored.
+# For TLS and tokens; see "TLS and headers" in docs/recipes.md. The value of a variable is never stored.
 # url: 'https://{address}'
 # ca: ca.pem
 # servername: my-store.test
@@ -171,7 +171,7 @@ ready: { http: http, path: /health }
 # Instead of \`body\`, \`text: SET {key} {value}\` sends plain text. {requestId} is a unique number for each request.
 # Instead of a request, \`line: { op: get, key: '{key}' }\` sends a line of JSON over TCP, and
 # \`command: my-client --server {listen.http} get {key}\` runs a command. To use a client library of any language, see
-# "A client in any language" in docs/definitions.md.
+# "A client in any language" in docs/recipes.md.
 # For gRPC, run: npx faultline init FILE.proto
 operations:
   read:

@@ -13,11 +13,11 @@ import { launch } from '../fixtures/launch.ts'
 
 const root = join(import.meta.dirname, '../../..')
 const stores = 'controller/tests/fixtures/stores'
-const redis = recipe('definitions.md', 'The Redis protocol')
+const redis = recipe('recipes.md', 'The Redis protocol')
 
 test.skipIf(!isInstalled('javac'))('a store on the JVM finds its classes and jars (needs javac)', async () => {
   const cwd = projectWith({
-    'store.yaml': recipe('definitions.md', 'A store on the JVM'),
+    'store.yaml': recipe('recipes.md', 'A store on the JVM'),
     'target/dependency/.keep': '',
   })
   await execa({ cwd })`javac -d target/classes ${join(root, stores, 'Store.java')}`
