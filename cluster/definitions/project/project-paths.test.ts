@@ -13,6 +13,8 @@ test.each([
   ['java -cp dist:conf/*:none:/opt Main dist', 'java -cp dist:~/dist:conf/*:~/conf/*:none:/opt Main dist'],
   ['java -classpath . Main -p dist', 'java -classpath .:~ Main -p dist'],
   ['java --class-path=a.js:* Main', 'java --class-path=a.js:~/a.js:*:~/* Main'],
+  ['java -cp . --add-modules app -p dist Main', 'java -cp .:~ --add-modules app -p dist:~/dist Main'],
+  ['java -jar none.jar -p dist', 'java -jar none.jar -p dist'],
   ['java -Xmx1g -p dist -m app/Main', 'java -Xmx1g -p dist:~/dist -m app/Main'],
   ['env CLASSPATH=dist DATA=dist java Main', 'env CLASSPATH=dist:~/dist DATA=dist java Main'],
   [`sh -c 'exec java -cp "dist/*" Main'`, 'sh -c exec java -cp "dist/*:~/dist/*" Main'],

@@ -4,6 +4,9 @@ import { isAbsolute, resolve } from 'node:path'
 
 const flag = /^(-cp|-classpath|--class-path|--module-path)$/
 const prefix = /^(--class-path|--module-path|-Djava\.(class|library)\.path|CLASSPATH|PYTHONPATH|LD_LIBRARY_PATH)=/
+/** The options of `java` whose value is the next word, which is thus not the main class. */
+const flagWithValue =
+  /^(-p|-cp|-classpath|--[\w-]+-path|--add-\w+|--limit-modules|--patch-module|--enable-native-access|--source)$/
 
 /**
  * If the word is a search path, each of its entries that exists in the project is followed by its full path: `lib/*` becomes
@@ -22,5 +25,6 @@ export function withSearchPath(word: string, before: readonly string[], director
 function expectsSearchPath(before: readonly string[]): boolean {
   const last = before.at(-1) ?? ''
   if (last !== '-p') return flag.test(last) || prefix.exec(last)?.[0] === last
-  return /(^|\/)java$/.test(before.findLast((word) => !word.startsWith('-')) ?? '')
+  const program = before.findLast((word, at) => !word.startsWith('-') && !flagWithValue.test(before[at - 1] ?? ''))
+  return /(^|\/)java$/.test(program ?? '')
 }
