@@ -70,6 +70,7 @@ const common = {
     { name: 'slow', description: '`npm test` skips it, and `.ci/run` runs it.' },
     { name: 'long', description: '`npm test` skips it, and only `.ci/run --all` runs it.' },
   ],
+  setupFiles: ['scripts/seed-properties.ts'],
   testTimeout: 120_000,
   // Some hooks start a browser.
   hookTimeout: 120_000,
@@ -82,6 +83,8 @@ const common = {
   env: {
     // Commands colour their output where `CI` is set, even into a pipe.
     NO_COLOR: '1',
+    // A journey runs these tests too, whose commands must not all inherit its draws.
+    FAULTLINE_TEST_DRAWS: '',
     // The processes and threads that tests start share compiled code, which halves their start-up time.
     NODE_COMPILE_CACHE: join(tmpdir(), 'faultline-test-compile-cache'),
     XDG_CACHE_HOME: join(tmpdir(), `faultline-test-cache-${process.getuid?.()}`),

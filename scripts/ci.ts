@@ -1,7 +1,9 @@
 /**
  * The steps behind `.ci/run`. They go on after a failure, and the output ends with the counts and the failed steps.
- * Each commit runs the same tests. `--all` adds those with the tag `long`, and real runs of known bugs.
+ * Each commit runs the same tests with the same seed. `--all` draws a new seed, and adds the tests with the tag `long` and
+ * real runs of known bugs.
  */
+import { randomInt } from 'node:crypto'
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
@@ -41,6 +43,8 @@ const sh = $({ nothrow: true, stdio: 'inherit' })
 
 const { all: isAll } = parseArgs({ options: { all: { type: 'boolean', default: false } } }).values
 const tagsFilter = isAll ? [] : ['--tags-filter=!long']
+if (isAll) process.env.FAULTLINE_TEST_SEED ||= String(randomInt(2 ** 31))
+printSeed()
 
 const installation = installPackages().then(installMongodb).then(installPackageManagers)
 rmSync('.cache', { recursive: true, force: true })
@@ -48,10 +52,18 @@ await packForJourneys()
 const lanes = await Promise.all([waitingSteps(), computingSteps()])
 // The commands of these journeys have time limits that assume an idle machine.
 const alone = await step(testsOf('journeys-alone'))
+printSeed()
 const merged = await sh`vitest run --merge-reports=${reports} ${tagsFilter}`
 const failed = [...lanes.flat(), alone].filter(({ ok }) => !ok)
 for (const { name } of failed) console.log(`FAILED: ${name}`)
 process.exitCode = failed.length === 0 && merged.ok ? 0 : 1
+
+function printSeed(): void {
+  const seed = process.env.FAULTLINE_TEST_SEED
+  if (!seed) return
+  console.log(`The tests have the seed ${seed}. To repeat one file:`)
+  console.log(`  FAULTLINE_TEST_SEED=${seed} FAULTLINE_CASES=all npx vitest run FILE`)
+}
 
 /** Packs what `npm ci` has just built. A second build would replace files that running tests read. */
 async function packForJourneys(): Promise<void> {

@@ -11,15 +11,11 @@ test('a night leaves one summary, with its canaries', { tags: ['slow'], timeout 
   const cwd = mkdtempSync(join(tmpdir(), 'faultline-night-'))
   try {
     const args = ['--for', '1s', '--name', 'tiny', '--system', 'single-copy', '--time', '9', '--root', 'runs']
-    const { exitCode, stdout, stderr } = await launch(['nightly', ...args], { cwd })
-    expect(stderr).toBe('')
-    // The seeds are new, and a drawn fault may have no effect. Only more than a tenth of vacuous runs justify the code 2.
+    // Another seed may draw a fault without effect, so these draws stay the same in `.ci/run --all`.
+    const { exitCode, stdout, stderr } = await launch(['nightly', ...args], { cwd, draws: '1' })
+    expect({ exitCode, stderr }, stdout).toEqual({ exitCode: 0, stderr: '' })
     const { runs = [] } = readCampaign(join(cwd, 'campaigns', 'tiny')) ?? {}
-    const byMode = Map.groupBy(runs, ({ mode }) => mode)
-    const isVacuous = [...byMode.values()].some(
-      (all) => all.filter(({ outcome }) => outcome === 'vacuous').length > all.length / 10,
-    )
-    expect([[...byMode.keys()].sort(), exitCode], stdout).toEqual([['real', 'sim'], isVacuous ? 2 : 0])
+    expect(new Set(runs.map(({ mode }) => mode))).toEqual(new Set(['real', 'sim']))
     expect(stdout).toContain('summaries in campaigns/tiny')
     expect(readdirSync(join(cwd, 'campaigns'))).toEqual(['tiny'])
     const summary = readFileSync(join(cwd, 'campaigns', 'tiny', 'summary.md'), 'utf8')

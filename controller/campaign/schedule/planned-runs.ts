@@ -12,7 +12,7 @@ import { readCampaign } from '../../../results/text/campaign/of-campaign.ts'
 import { longChecks } from '../../planning/inputs/fewer-faults.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
-import { numberOf, parseSeed, seedAfter, seedText } from '../../planning/inputs/seed.ts'
+import { fixedDraw, numberOf, parseSeed, seedAfter, seedText } from '../../planning/inputs/seed.ts'
 import { drawableItemsOf } from '../../planning/planner/drawable-items.ts'
 import { planOf, repeatablePlan } from '../../planning/planner/planner.ts'
 import { longestTimeoutMs } from '../../planning/planner/ranges/ranges.ts'
@@ -235,12 +235,13 @@ function drawableItemsOfAll(
 export function seedOfNow(): string {
   const now = new Date()
   const day = Number(now.toISOString().slice(0, 10).replaceAll('-', ''))
-  return seedText({ number: day * 1e6 + Math.floor((now.getTime() % 86_400_000) / 100), isVaried: true })
+  const number = day * 1e6 + Math.floor((now.getTime() % 86_400_000) / 100)
+  return seedText({ number: fixedDraw() ?? number, isVaried: true })
 }
 
 /** The first simulated seed of a night. A later night begins beyond its last, unless this one ran 1,000 seeds a second. */
 export function simulatedSeedOfNow(): string {
-  return seedText({ number: Date.now(), isVaried: true })
+  return seedText({ number: fixedDraw() ?? Date.now(), isVaried: true })
 }
 
 export const definitionFile = 'campaign.json'

@@ -38,7 +38,7 @@ test('the commands find the planted bug, repeat it, and pass the correct store',
   expect(await servedPage(user, serve!)).toContain('Stale read')
   expect(await user.type(replay!, 1)).toMatch(/^identical: .*\nillegal: Stale read/m)
 
-  // The seed is new, and a drawn fault may have no effect.
+  // `.ci/run --all` draws a new seed, whose fault may have no effect.
   const { exitCode, output } = await user.start(start!).exited
   const outcome: OutcomeName = JSON.parse(user.read('results/runs/latest/summary.json')).outcome
   expect(['valid', 'vacuous'], output).toContain(outcome)

@@ -5,6 +5,8 @@ import { describeStore, fixStore, servedPage, shrink, verified } from './fixture
 import { Terminal } from './fixtures/terminal.ts'
 
 const finding = 'my-store/illegal/stale-read-from-deposed-leader'
+/** A rate of 3 in 5 needs 42 passes. The rest is for 30 nearby plans, the stored runs and the old code. */
+const mostTries = 100
 
 test.concurrent.for(simulatingMajors)(
   'on Node.js %i, the bug is found, shrunk, repeated and fixed',
@@ -25,6 +27,6 @@ test.concurrent.for(simulatingMajors)(
     expect(reproducer().size.operations).toBeLessThan(found.size.operations)
     expect(await user.type(loop.command('replay'), 1)).toMatch(/^identical: .*\nillegal: Stale read/m)
     await fixStore(user)
-    expect(await verified(user, loop.command('verify'))).toContain(`\nfixed: ${finding}\n`)
+    expect(await verified(user, loop.command('verify'), mostTries)).toContain(`\nfixed: ${finding}\n`)
   },
 )

@@ -4,6 +4,9 @@ import { oldestMajor } from '../../../scripts/node-versions.ts'
 import { describeStore, fixStore, shrink, verified } from './fixtures/readme-store.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
+/** A rate of 2 in 5 needs 24 passes. The rest is for up to 16 nearby plans, and for tries whose fault had no effect. */
+const mostTries = 50
+
 test(`on Node.js ${oldestMajor}, real processes find the bug and prove the fix`, async (context) => {
   const user = await Terminal.inNewProject(context, oldestMajor)
   const loop = await describeStore(user)
@@ -14,7 +17,7 @@ test(`on Node.js ${oldestMajor}, real processes find the bug and prove the fix`,
   expect(await user.type(`npx faultline run --system ./my-store.yaml ${sleeper}`, 1)).toMatch(/^ILLEGAL: /m)
   await shrink(user, 'npx faultline shrink --for 90s --jobs 2')
   await fixStore(user)
-  expect(await verified(user, `${loop.command('verify')} --for 2m --jobs 2`)).toMatch(
+  expect(await verified(user, `${loop.command('verify')} --for 3m --jobs 2`, mostTries)).toMatch(
     /^fixed: my-store\/illegal\/stale-read/m,
   )
 })

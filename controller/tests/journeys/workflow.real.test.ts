@@ -6,9 +6,12 @@ import type { FindingRow } from '../../../results/findings/rows.ts'
 import { readCampaign } from '../../../results/text/campaign/of-campaign.ts'
 import { eventually, processesOf } from '../fixtures/launch.ts'
 import { cancel, GitHubRunner, type Job } from './fixtures/github-runner.ts'
+import { finishedTries } from './fixtures/ledger.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
 const workflow = '.github/workflows/nightly.yml'
+/** The bug shows in nearly every try, so its rate takes about 20 tries, and its proof about 10. */
+const mostTries = 100
 
 test('nights pass, find a new bug, accept its known issue, and see that it is gone', async (context) => {
   const developer = await inRepository(context)
@@ -47,14 +50,20 @@ test('nights pass, find a new bug, accept its known issue, and see that it is go
     return status === 'gone'
   })
 
-  /** Each night must pass. On a slow machine, it leaves work on the finding to the next one, which gets more time. */
+  /**
+   * Each night must pass. On a slow machine, it leaves work on the finding to the next one, which gets more time. All
+   * nights share `mostTries`.
+   */
   async function nightsUntil(goal: string, isReached: (finding: FindingRow) => boolean): Promise<void> {
     const seen: FindingRow[] = []
-    for (const duration of ['1m', '2m', '4m', '8m']) {
+    for (const duration of ['1m', '2m', '4m']) {
       await commit(developer, duration)
       const night = await github.run(workflow)
       const { findings = [] } = summaryOf(night)
       expect([night.failedSteps, findings]).toMatchObject([[], [{ signature }]])
+      const tries = finishedTries(join(night.runner.cwd, 'results/runs')).length
+      console.log(`The nights have made ${tries} of at most ${mostTries} tries.`)
+      expect(tries, `tries until ${goal}`).toBeLessThanOrEqual(mostTries)
       if (isReached(findings[0]!)) return
       seen.push(...findings)
     }
