@@ -1,4 +1,5 @@
 /** Collects what the runs of a campaign have tested, for the table in its summary. */
+import { messageRules } from '../../cluster/interfaces/audit-settings.ts'
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import {
   type Coverage,
@@ -89,7 +90,7 @@ export class CampaignCoverage {
       }),
       ...(sim.runs > 0 && { sim: paceOf(sim, this.#simulated.us / 1e6) }),
       rows,
-      ...(tally.checkedRules && { checkedRules: tally.checkedRules }),
+      ...(tally.checkedRules && { checkedRules: tally.checkedRules, ruleCount: messageRules.length }),
       ...diskCoverage(tally),
     }
     return { situations: coveragePointRows(totals, rows), coverage }

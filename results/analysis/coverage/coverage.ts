@@ -71,6 +71,8 @@ export interface Coverage {
   readonly rows: readonly CoverageRow[]
   /** The rules that the audit of messages has checked in any run. Absent if no run was audited. */
   readonly checkedRules?: readonly string[]
+  /** The number of rules that the audit had in the release that ran the campaign. */
+  readonly ruleCount?: number
   /** The number of distinct disk steps, and those at which no node died. Absent if no run saw one. */
   readonly diskSteps?: { readonly seen: number; readonly missed: readonly string[] }
 }
@@ -90,7 +92,7 @@ export function coverageRows(items: readonly CoverageItem[], tally: Tally, known
     const count = countOf(item, tally)
     const row = rowOf(item, count)
     const isCutOff = tally.hasFailure && item.kind !== 'workload' && count.tries === 0 && !row.isLeftOut
-    return isCutOff ? { ...row, isCutOff, advice: cutOff } : withLivenessChecks(row, tally)
+    return withLivenessChecks(isCutOff ? { ...row, isCutOff, advice: cutOff } : row, tally)
   })
   // The rest is about the built-in fault `hold`.
   if (items.some(({ isOwn, name }) => isOwn && nameIn(name) === 'hold')) return rows

@@ -81,6 +81,9 @@ export function comparedCampaigns(summary: CampaignSummary): Compared[] {
 
 type Amount = 'operations' | 'faults'
 
+/** The overview beside the comparison counts all operations and all faults. */
+const amountNames = { operations: 'successful operations', faults: 'faults outside of liveness checks' }
+
 function thinAmount(own: BriefCampaign, earlier: readonly BriefCampaign[]): Amount | undefined {
   return (['operations', 'faults'] as const).find((amount) => 2 * (own[amount] ?? Infinity) < usual(amount, earlier))
 }
@@ -92,7 +95,7 @@ function usual(amount: Amount, earlier: readonly BriefCampaign[]): number {
   return all.length < 2 ? 0 : Math.round((below + above) / 2)
 }
 
-/** `3,999 operations (usually 3,764). 11 of the 13 campaigns before passed. The last one failed.` Empty for a first one. */
+/** `3,999 successful operations (usually 3,764). 11 of the 13 campaigns before passed. The last one failed.` Empty for a first one. */
 export function comparisonText(summary: CampaignSummary, { isOver = true } = {}): string {
   const { earlier = [] } = summary
   const last = earlier.at(-1)
@@ -109,5 +112,5 @@ export function comparisonText(summary: CampaignSummary, { isOver = true } = {})
   const amount = thin ?? 'operations'
   const usually = usual(amount, earlier)
   if (!isOver || own[amount] === undefined || usually === 0) return results
-  return `${thin ? 'Tested much less than usual: ' : ''}${count(own[amount])} ${amount} (usually ${count(usually)}). ${results}`
+  return `${thin ? 'Tested much less than usual: ' : ''}${count(own[amount])} ${amountNames[amount]} (usually ${count(usually)}). ${results}`
 }

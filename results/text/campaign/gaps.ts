@@ -72,9 +72,9 @@ function noRuleChecked(summary: CampaignSummary): Gap | undefined {
 }
 
 function rulesUnchecked(summary: CampaignSummary, isMeant: (checkedShare: number) => boolean): Gap | undefined {
-  const { length = 0 } = summary.coverage?.checkedRules ?? {}
-  const isPartial = length > 0 && length < messageRules.length && isMeant(length / messageRules.length)
-  return isPartial ? auditGap(summary, `only ${length} of its ${messageRules.length} rules of Raft`) : undefined
+  const { checkedRules: { length } = [], ruleCount = messageRules.length } = summary.coverage ?? {}
+  const isPartial = length > 0 && length < ruleCount && isMeant(length / ruleCount)
+  return isPartial ? auditGap(summary, `only ${length} of its ${ruleCount} rules of Raft`) : undefined
 }
 
 /** The most frequent blind spot that lasted for whole runs has the reason and the remedy. */
@@ -100,9 +100,15 @@ function missedFaults(summary: CampaignSummary, isMeant: (row: CoverageRow) => b
   const rows = neverEffective(summary).filter(isMeant)
   if (rows.length === 0 || noFaults(summary)) return undefined
   const command = runLine(summary, `--faults ${rows.map(({ name }) => name).join(',')} --for 10m`)
-  const where = rows.some((each) => each.isInExaminations) ? ' outside of liveness checks' : ''
-  const effect = rows.some(({ isCutOff }) => isCutOff) ? 'full effect' : 'effect'
-  return { text: `No ${titlesOf(rows)} took ${effect}${where}.`, fix: fixOr(summary, command) }
+  return { text: `No ${titlesOf(rows)} took effect${scopeOf(rows, summary)}.`, fix: fixOr(summary, command) }
+}
+
+/** The list of faults beside the gaps also counts those of liveness checks. */
+function scopeOf(rows: readonly CoverageRow[], { coverage }: CampaignSummary): string {
+  const isInChecks = rows.some(
+    (row) => row.isInExaminations || Object.hasOwn(coverage?.checkFaults ?? {}, nameIn(row.name)),
+  )
+  return isInChecks ? ' outside of liveness checks' : ''
 }
 
 function unavailableFault(summary: CampaignSummary, isMeant: (row: CoverageRow) => boolean): Gap | undefined {
@@ -114,7 +120,7 @@ function unavailableFault(summary: CampaignSummary, isMeant: (row: CoverageRow) 
   const fix = same.some(isExcluded)
     ? `The definition excludes them. ${runLine(summary, `--faults ${names} --for 10m`)}`
     : advice
-  return { text: `No ${titlesOf(same)} were tried.`, fix }
+  return { text: `No ${titlesOf(same)} were tried${scopeOf(same, summary)}.`, fix }
 }
 
 function lackingFields(summary: CampaignSummary): Gap | undefined {

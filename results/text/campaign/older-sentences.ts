@@ -13,6 +13,9 @@ interface Worded {
   readonly situations?: readonly CoveragePointRow[]
 }
 
+/** Release 0.7.0 listed the rules that it had checked, but not how many it had. */
+const formerRuleCount = 14
+
 export function withFieldsOfSentences<Summary extends Worded>(summary: Summary): Summary {
   const { blindSpots, coverage, finished, situations: coveragePoints } = summary
   const isBlind = blindSpots?.some(({ note, runs }) => runs >= finished && note.includes('did not check any rule'))
@@ -21,7 +24,12 @@ export function withFieldsOfSentences<Summary extends Worded>(summary: Summary):
     runs: summary.runs.map(translatedRun),
     ...(blindSpots && { blindSpots: blindSpots.map((row) => (row.why ? row : { ...row, ...limitIn(row.note) })) }),
     ...(coverage && {
-      coverage: { ...(isBlind && { checkedRules: [] }), ...coverage, rows: coverage.rows.map(translatedRow) },
+      coverage: {
+        ...(isBlind && { checkedRules: [] }),
+        ...(coverage.checkedRules && { ruleCount: formerRuleCount }),
+        ...coverage,
+        rows: coverage.rows.map(translatedRow),
+      },
     }),
     ...(coveragePoints && { situations: coveragePoints.map(translatedMiss) }),
   }

@@ -79,8 +79,8 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
   [
     'a pause that was cut short',
     {},
-    { rows: basic.with(2, fault('pause', 0, { isCutOff: true })) },
-    'No process pauses took full effect',
+    { rows: basic.with(2, fault('pause', 0, { isCutOff: true })), checkFaults: { pause: 3 } },
+    'No process pauses took effect outside of liveness checks',
     '--faults pause',
   ],
   [
@@ -214,4 +214,13 @@ test('`summary.md` has the four answers in order, and describes each scenario th
   expect(campaignMarkdown(summaryOf({ earlier: [night(1)] }, { rows }))).toMatch(
     /Tested:.*Survived:.*Not covered:.*1 of 1 scripted fault scenario.*Earlier:.*\| lagging-majority \| followers miss writes/s,
   )
+})
+
+test.each([
+  [{}, false],
+  [{ ruleCount: 15 }, true],
+])('14 checked rules are compared with those of the release that checked them: %j', (stored, isGap) => {
+  const checkedRules = Array.from({ length: 14 }, (_none, at) => `rule-${at}`)
+  const summary = summaryOf({ coverage: { operations: 9, rows: basic, checkedRules, ...stored } })
+  expect(overviewOf(withFieldsOfSentences(summary)).gaps.some(({ text }) => text.includes('only 14'))).toBe(isGap)
 })
