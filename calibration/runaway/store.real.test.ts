@@ -48,7 +48,12 @@ describe('a store that runs wild', () => {
     ['timers', 'callback-storm', `kept scheduling callbacks at poll \\(.*:${lineOf("isWild('timers')")}\\)`, undefined],
     ['resend', 'message-flood', 'n1 kept sending `POST /append` to n\\d\\.', 'slow'],
     ['flood', 'message-flood', 'n1 kept sending `POST /append` to n\\d\\.', 'long'],
-    ['forward', 'message-loop', 'kept sending `POST /\\w+` to n\\d\\. n\\d sent `POST /\\w+` on to n\\d\\.', 'slow'],
+    [
+      'forward',
+      'message-loop',
+      'kept sending `POST /\\w+` to n\\d\\. n\\d kept sending `POST /\\w+` to n\\d\\.',
+      'slow',
+    ],
     ['spin', 'endless-loop-in-compact', `from compact \\(.*store.mjs:${lineOf("isWild('spin')")}\\)`, 'slow'],
     ['promise-spin', 'endless-loop-in-awaitquiet', `store.mjs:${lineOf("isWild('promise-spin')")}\\)`, 'long'],
     ['spin-and-allocate', 'endless-loop-in-compact', `store.mjs:${lineOf("isWild('spin-and-allocate')")}\\)`, 'long'],
@@ -68,6 +73,10 @@ describe('a store that runs wild', () => {
         tag ? {} : { repeats: 'never' },
       )
       expect(failuresOf(system, outcome).map(({ signature }) => signature)).toEqual([`store/runaway/${name}`])
+      if (name.startsWith('message')) {
+        expect(outcome.clues?.trail?.at(-1)?.type).toBe('storm')
+        expect(outcome.clues?.trail?.at(-1)?.rows.some(({ stack, type }) => type === 'sent' && stack)).toBe(true)
+      }
       expect(outcome.cause).toMatch(new RegExp(cause))
       expect(outcome.cause).toContain('No fault was active')
     })

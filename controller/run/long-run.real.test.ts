@@ -16,7 +16,9 @@ test('a run whose history reaches its limit stops early, reads all keys, and is 
   const limits = { ...historyLimits, bytes: 50_000 }
   const { outcome, dir, text } = await runReal(plan, { root, limits, signal: new AbortController().signal })
   expect(outcome).toMatchObject({ outcome: 'valid', recovery: { servedMs: expect.any(Number) } })
-  expect(text).toMatch(/note: the clients stopped after \d+ of 3600 s, because the history had reached its limit of/)
+  expect(text).toMatch(
+    /note: the clients stopped at .+, after \d+ % of their planned work, because the history had reached its limit of/,
+  )
   const { history, operations } = readRun(dir)
   expect(operations).toHaveLength(outcome.counts.ok + outcome.counts.fail + outcome.counts.info)
   expect(history.at(-1)?.f).toBe('read')

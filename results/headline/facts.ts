@@ -34,7 +34,7 @@ export function sentencesOf(fact: Fact, trail?: Trail): string[] {
     case 'outdated':
       return outdatedSentences(fact)
     case 'loss':
-      return [lossSentence(fact)]
+      return [lossSentence(fact), ...deathSentences(fact)]
     case 'returned':
       return [`The newer value was seen again via ${fact.shown.node} at ${moment(fact.shown.timeUs)}`]
     case 'stopped':
@@ -133,6 +133,15 @@ function lossSentence({ had, isLater, lacked }: Loss): string {
   if (isLater) return `The value was seen again ${at(had)}, but went missing ${at(lacked)}`
   const last = had.isRead ? 'last read' : had.f === 'cas' || had.transaction ? 'last seen' : 'acknowledged'
   return `The value was ${last} ${at(had)}, and first missing ${at(lacked)}`
+}
+
+/** The deaths in the period of a loss, one sentence for all. A list of findings shows it without the trail. */
+function deathSentences({ had, isLater, outages }: Loss): string[] {
+  if (isLater || outages.length === 0) return []
+  const nodes = [...new Set(outages.flatMap((each) => each.nodes))].sort()
+  const ways = [...new Set(outages.map(({ how }) => how))]
+  const when = outages.every(({ timeUs }) => timeUs >= had.timeUs) ? 'In between' : 'During or between these operations'
+  return [`${when}, ${list.format(nodes)} died (${ways.slice(0, 2).join('; ')}${ways.length > 2 ? '; …' : ''})`]
 }
 
 export function operationName(f: string): string {

@@ -1,6 +1,7 @@
 /** Writes the trail of a failure, line by line, for the terminal and the pages. */
 
 import type { Stack } from '../../cluster/interfaces/stacks.ts'
+import { ruleNamed } from '../../cluster/messages/audit/rules/rules.ts'
 import { count, duration, plural, inSeconds as time } from '../format/figures.ts'
 import type {
   CallRow,
@@ -65,9 +66,16 @@ function headingOf(view: View): string {
       return valueHeading(view)
     case 'request':
       return requestHeading(view)
-    case 'rule':
-      return `The broken rule, with the last inputs of ${view.node}:`
+    case 'rule': {
+      const rule = ruleNamed(view.rule)
+      return rule
+        ? `The broken rule: ${rule.demand}. Its messages, and the last work of ${view.node}:`
+        : `The broken rule, with the last inputs of ${view.node}:`
+    }
+    case 'storm':
+      return `The most frequent of the last messages from and to ${view.node}, and their last rounds:`
     case 'crash':
+      if (view.isRunaway) return `The last work of ${view.node} before it was stopped:`
       return view.isAtStart
         ? `${view.node} crashed during its start:`
         : `The last work of ${view.node} before its crash:`
@@ -119,13 +127,26 @@ function tableOf({ copies, leader, write }: ValueSubject): TrailPart[][] {
     [{ text: '' }, ...shown.map(([, text]) => ({ text }))],
     ...copies.map((copy) => [
       { text: copy.node === leader ? `${copy.node} (leader)` : copy.node },
-      ...shown.map(([field]) => (field === 'synced' ? syncedCell(copy, write) : cellOf(copy[field]))),
+      ...shown.map(([field]) =>
+        field === 'synced' ? syncedCell(copy, write) : cellOf(shownCell(copy, field, copy.node === leader)),
+      ),
     ]),
   ]
 }
 
-function cellOf(cell: Copy['received' | 'files'] = 'unknown'): TrailPart {
-  if (typeof cell === 'string') return { text: { client: 'client', never: '-', unknown: '?' }[cell] }
+type ShownCell = Copy['received' | 'files'] | 'inapplicable' | 'no'
+
+/** A dash marks a missing step. A leader confirms to no other node, and commits before any message shows it. */
+function shownCell(copy: Copy, field: (typeof columns)[number][0], isLeader: boolean): ShownCell {
+  if (copy[field] !== 'never') return copy[field]
+  if (field === 'died') return copy.received === 'never' ? 'inapplicable' : 'no'
+  if (isLeader && field === 'confirmed') return 'inapplicable'
+  return isLeader && field === 'sawCommit' ? 'unknown' : 'never'
+}
+
+function cellOf(cell: ShownCell = 'unknown'): TrailPart {
+  if (typeof cell === 'string')
+    return { text: { client: 'client', never: '-', unknown: '?', inapplicable: 'n/a', no: 'no' }[cell] }
   if ('timeUs' in cell) return { text: time(cell.timeUs), messageId: cell.messageId }
   return { text: lastFew(cell.map(({ path, times }) => (times > 1 ? `${path} (${times}×)` : path))) || '-' }
 }
@@ -243,6 +264,7 @@ function eventText(event: NodeEvent): string {
   const signed = (us: number): string => `${duration(Math.abs(us))} ${us < 0 ? 'back' : 'forward'}`
   switch (event.type) {
     case 'node-dead':
+      if (event.cause === 'runaway') return `is ${event.how}`
       return event.wanted
         ? `dies (${event.how})${event.lostBytes ? `, and loses ${plural(event.lostBytes, 'unsynced byte')}` : ''}`
         : 'crashes'

@@ -300,7 +300,8 @@ export const noticeableLagMs = 250
 
 /** Whether the setup failed or a node crashed before the first operation. Figures about the history then say nothing. */
 export function hasNotBegun(outcome: Pick<Outcome, 'outcome' | 'counts'> | undefined): boolean {
-  if (outcome === undefined || (outcome.outcome !== 'harness' && !isDeathOutcome(outcome.outcome))) return false
+  if (outcome === undefined || (!['harness', 'stuck'].includes(outcome.outcome) && !isDeathOutcome(outcome.outcome)))
+    return false
   return invokedCount(outcome.counts) === 0
 }
 

@@ -34,6 +34,10 @@ export function isAboutLiveness(kind: string | undefined): boolean {
   return ['unavailable', 'no progress', 'needless election', 'idle lag'].includes(kind ?? '')
 }
 
+export function isMessageStorm(kind: string | undefined): boolean {
+  return kind === 'message flood' || kind === 'message loop'
+}
+
 /** The count and the sampled times of a problem, from the times of all its occurrences. */
 export function occurrences(all: readonly number[]): Pick<Problem, 'count' | 'timesUs'> {
   const sorted = all.toSorted((a, b) => a - b)

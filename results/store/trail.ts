@@ -17,8 +17,9 @@ export type View = Subject & { readonly rows: readonly Row[] }
 export type Subject =
   | ValueSubject
   | RequestSubject
-  | { readonly type: 'rule'; readonly node: string }
-  | { readonly type: 'crash'; readonly node: string; readonly isAtStart: boolean }
+  | { readonly type: 'rule'; readonly node: string; readonly rule?: string }
+  | { readonly type: 'crash'; readonly node: string; readonly isAtStart: boolean; readonly isRunaway?: true }
+  | { readonly type: 'storm'; readonly node: string }
   | { readonly type: 'stall'; readonly toUs: number }
   /** The run has no messages, so the rows are operations and the errors of nodes. */
   | { readonly type: 'unrecorded'; readonly hasPeers: boolean }
@@ -142,7 +143,7 @@ export interface CallRow {
 }
 
 export type NodeEvent =
-  | Pick<Extract<SystemEvent, { type: 'node-dead' }>, 'type' | 'how' | 'wanted' | 'lostBytes'>
+  | Pick<Extract<SystemEvent, { type: 'node-dead' }>, 'type' | 'cause' | 'how' | 'wanted' | 'lostBytes'>
   | Extract<
       SystemEvent,
       {

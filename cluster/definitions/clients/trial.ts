@@ -127,7 +127,15 @@ async function awaitVoters(
 }
 
 /** The nodes have started, but their operations fail. */
-export class TrialError extends Error {}
+export class TrialError extends Error {
+  /** Present if no node has served within this time. */
+  readonly limitMs: number | undefined
+
+  constructor(message: string, limitMs?: number) {
+    super(message)
+    this.limitMs = limitMs
+  }
+}
 
 /** An operation of the trial had no response in time. */
 export class TrialTimeout extends TrialError {}
@@ -180,6 +188,7 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
     : ''
   throw new (calls.some(isTimeout) ? TrialTimeout : TrialError)(
     `no node completed each operation once. The last errors were:${errorsOf(failures)}${remedy}${slowAdvice}`,
+    performance.now() >= endMs ? withinMs : undefined,
   )
 }
 

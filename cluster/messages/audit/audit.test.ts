@@ -565,3 +565,19 @@ test('a violation that a delayed message reveals is dated by the message that wa
   const [broken] = s.audit.result().broken
   expect([broken?.rule, broken?.timeUs]).toEqual(['leader-contradicts-itself', wrong.sentUs])
 })
+
+test('a leader that leaves an entry of an older term uncommitted gets no hint', () => {
+  const s = new Script().begin()
+  for (const node of ['n2', 'n3']) s.answer(s.append('n1', node, entry13))
+  elect(s, 'n2', 'n3', 2, '13/1')
+  for (let count = 0; count < 40; count++, s.nowUs += 100_000)
+    for (const node of ['n1', 'n3']) s.answer(s.append('n2', node, { term: 2, prev: '13/1', commit: 12 }))
+  expect(s.audit.result().readings).toEqual([])
+})
+
+test('an accepted heartbeat is not said to have entries', () => {
+  const s = new Script(false).begin()
+  s.append('n1', 'n3', entry13)
+  s.answer(s.append('n1', 'n2', { term: 1, prev: '13/1', commit: 12 }))
+  expect(s.audit.result().broken[0]?.sentence).toContain('n2 accepted a heartbeat that follows entry 13 of term 1')
+})

@@ -54,6 +54,8 @@ export interface MessageAuditResult {
   readonly reached?: ReachedCounts
   /** Absent like `reached`, and if messages are missing. */
   readonly situations?: readonly SeenSituation[]
+  /** For how long the nodes granted or refused votes. Present only if it is certain that they sent nothing else. */
+  readonly leaderlessVotingMs?: number
 }
 
 /** Is called at once. A later message may still show that an assumption was wrong. */
@@ -84,6 +86,8 @@ export class MessageAudit implements WireListener {
   #explainedGap: Gap | undefined
   /** The highest index of an entry that changes the members. */
   #configurationIndex = none
+  /** When the first and the last vote was granted or refused. */
+  #voting: { readonly fromUs: number; readonly toUs: number } | undefined
 
   constructor(settings: AuditSettings = {}) {
     this.#settings = settings
@@ -136,7 +140,11 @@ export class MessageAudit implements WireListener {
     if (kind === 'vote') this.#mayEnter(wire.from, message)
     const asked = kind.endsWith('-reply') ? this.#openRequests.replied(message) : undefined
     if (asked) checkRequestTerm(cluster, message, asked)
-    if (kind === 'vote-reply' || kind === 'pre-vote-reply') return voteReplied(cluster, message, asked)
+    if (kind === 'vote-reply' || kind === 'pre-vote-reply') {
+      if (message.isYes !== undefined && (wire.status ?? 0) < 400)
+        this.#voting = { fromUs: this.#voting?.fromUs ?? wire.sentUs, toUs: wire.sentUs }
+      return voteReplied(cluster, message, asked)
+    }
     if (kind === 'append-reply') return this.#followers.replied(message, asked)
     if (kind === 'snapshot-reply') this.#snapshots.replied(message)
     const term = cluster.term(fields.term)
@@ -223,6 +231,7 @@ export class MessageAudit implements WireListener {
     const isComplete = assumptions.failedAt(Number.POSITIVE_INFINITY, ['capture']) === undefined
     const isCounted =
       assumptions.failedAt(startUs, ['one-group', 'terms', 'positions', 'acknowledgements']) === undefined
+    const voting = isComplete && kinds.every(({ kind }) => kind.includes('vote')) && this.#voting
     return {
       broken,
       readings,
@@ -231,6 +240,7 @@ export class MessageAudit implements WireListener {
       understood,
       mapping,
       unseenRoles,
+      ...(voting && { leaderlessVotingMs: (voting.toUs - voting.fromUs) / 1000 }),
       ...(isCounted && { reached: { ...this.#reached.counts } }),
       ...(isCounted && isComplete && { situations: this.#situations.seen(startUs) }),
     }

@@ -170,7 +170,8 @@ export class Followers {
     this.#reached.holds(from, request)
     if (!mayHold(cluster, from, previous)) {
       // `accepted-without-previous-entry`. Whichever request it accepted, it vouches for the leader's log up to there.
-      const sentence = `${from} accepted entries that follow ${entryText(previous)}, which it never received at that index`
+      const what = count > 0 ? 'entries that follow' : 'a heartbeat that follows'
+      const sentence = `${from} accepted ${what} ${entryText(previous)}, which it never received at that index`
       const broken = {
         rule: 'accepted-without-previous-entry',
         term: leader.term,

@@ -3,28 +3,17 @@ import type { NodeId, QuotedLine, Reading } from '../../interfaces/system.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import { Backtracking } from './rules/backtracking.ts'
 
-/** Where to look for each hint. */
-const advice = {
-  'commit-lags':
-    'where the leader advances commitIndex. It should move to the highest index of its term that a majority has, and not by one entry at a time.',
-  'never-campaigns':
-    "where the election timer is reset. Only a granted vote and a leader's request should reset it. Otherwise a candidate that cannot win keeps this node from campaigning.",
-  'refused-old-position':
-    'where a follower truncates its log, unless it had compacted this position. A late or repeated AppendEntries must not remove entries that match.',
-  'refused-after-snapshot':
-    'where a follower installs a snapshot, unless it does so in the background. Its log must then continue at the last entry of the snapshot.',
-  'reply-fits-no-request':
-    'how the leader uses this index. matchIndex may rise only to prevLogIndex plus the number of entries in the request.',
-  'reply-term-behind':
-    'where the reply gets its term. A node adopts the term of a request, and stores it, before it responds.',
-  'candidate-voted-for-another':
-    'the start of an election. A candidate votes for itself and stores that, so it has no vote left in this term.',
-  'two-entries-at-one-index':
-    "where the leader changes its log, and where it fills a batch. It must never replace or skip an entry, and an entry's fields should not change after it was sent.",
-  'http-error': 'the log of the node at this time. The sender must treat the error as no reply, and not as a success.',
-  'request-too-large':
-    'the limit of the server for a request, and where the leader fills a batch or sends a snapshot. It must split what exceeds that limit.',
-} as const
+type HintName =
+  | 'commit-lags'
+  | 'never-campaigns'
+  | 'refused-old-position'
+  | 'refused-after-snapshot'
+  | 'reply-fits-no-request'
+  | 'reply-term-behind'
+  | 'candidate-voted-for-another'
+  | 'two-entries-at-one-index'
+  | 'http-error'
+  | 'request-too-large'
 
 /** Messages do not show the follower's terms, and a correct leader steps back by one through terms of one entry. */
 const manySteps = 20
@@ -41,12 +30,11 @@ interface Hint {
 interface Committing {
   readonly term: number
   readonly committable: number
-  readonly isExact: boolean
 }
 
 export class Hints {
   /** The first of each kind. */
-  readonly #hints = new Map<keyof typeof advice, Hint>()
+  readonly #hints = new Map<HintName, Hint>()
   readonly #backtracking = new Backtracking<RaftMessage>()
   /** By follower: the previous index that it refused last. */
   readonly #refused = new Map<NodeId, number>()
@@ -54,12 +42,7 @@ export class Hints {
   readonly #passive = new Map<NodeId, { readonly first: RaftMessage; terms: number; term: number | undefined }>()
   #lagging: { readonly term: number; readonly first: RaftMessage; messages: number } | undefined
 
-  add(
-    name: keyof typeof advice,
-    sentence: () => string,
-    quoted: readonly RaftMessage[],
-    indexes: readonly number[] = [],
-  ): void {
+  add(name: HintName, sentence: () => string, quoted: readonly RaftMessage[], indexes: readonly number[] = []): void {
     if (!this.#hints.has(name)) this.#hints.set(name, { sentence: sentence(), quoted, indexes })
   }
 
@@ -69,7 +52,7 @@ export class Hints {
       ...[...this.#hints].map(([name, { sentence, quoted, indexes }]) => ({
         name,
         sentence,
-        lookAt: advice[name],
+        lookAt: `${name} in docs/audit.md#hints.`,
         lines: quoted.map((message) => quote(message, indexes)),
       })),
     ]
@@ -125,8 +108,9 @@ export class Hints {
     this.add('candidate-voted-for-another', sentence, [candidacy, reply])
   }
 
-  commitAnnounced({ term, committable, isExact }: Committing, append: RaftMessage, commit: number): void {
-    if (commit >= committable || !isExact) {
+  /** `isDue`: the leader surely knew that it could commit more. */
+  commitAnnounced({ term, committable }: Committing, append: RaftMessage, isDue: boolean): void {
+    if (!isDue) {
       if (this.#lagging?.term === term) this.#lagging = undefined
       return
     }
@@ -134,7 +118,7 @@ export class Hints {
     const { first } = this.#lagging
     if (++this.#lagging.messages < lag.messages || append.wire.sentUs - first.wire.sentUs < lag.us) return
     const sentence = () =>
-      `${append.wire.from} sent the commit index ${commit} when a majority had acknowledged entry ${committable}, and had been behind for ${lag.us / 1e6} s`
+      `${append.wire.from} sent the commit index ${append.fields.commit} when a majority had acknowledged entry ${committable}, and had been behind for ${lag.us / 1e6} s`
     this.add('commit-lags', sentence, [first, append])
   }
 

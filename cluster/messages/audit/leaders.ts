@@ -190,7 +190,10 @@ function holdersOf({ acknowledged, node }: Leader, index: number): NodeId[] {
  * of other nodes: their commit indexes, and the acknowledgements that have reached it.
  */
 function checkCommit(cluster: Cluster, leader: Leader, message: RaftMessage, announced: number): void {
-  cluster.hints.commitAnnounced(leader, message, announced)
+  // A leader need not commit an entry of an older term, even if all nodes have it. Raft 5.4.2.
+  const isDue =
+    leader.isExact && announced < leader.committable && cluster.termAt(leader.term, leader.committable) === leader.term
+  cluster.hints.commitAnnounced(leader, message, isDue)
   if (announced <= leader.announced) return
   const { habits } = cluster
   const node = cluster.node(leader.node)

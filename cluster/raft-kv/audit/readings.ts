@@ -5,7 +5,6 @@
 
 import type { QuotedLine, Reading } from '../../interfaces/system.ts'
 import { Backtracking } from '../../messages/audit/rules/backtracking.ts'
-import { rules } from '../../messages/audit/rules/rules.ts'
 import type { NodeId } from '../raft/message.ts'
 import type { AuditedCluster, AuditedNode, Election } from './cluster.ts'
 import type { TracedEvent } from './events.ts'
@@ -174,7 +173,7 @@ function votesNotGiven({ node, term }: Election, ofTerm: readonly TracedEvent[])
   return {
     name: 'votes-not-given',
     sentence: `${node} won the election of term ${term} with votes that no node gave`,
-    lookAt: rules['leader-without-majority'].lookAt,
+    lookAt: 'leader-without-majority in docs/audit.md#usual-mistakes.',
     lines: quoted(ofTerm),
   }
 }
@@ -183,7 +182,7 @@ function termLost(start: TracedEvent, term: number, savedTerm: number, saved: Tr
   return {
     name: 'term-lost',
     sentence: `${start.node} restarted in term ${term}, although it had been in term ${savedTerm}: it can vote again in a term in which it has voted`,
-    lookAt: rules['term-went-back'].lookAt,
+    lookAt: 'term-went-back in docs/audit.md#usual-mistakes.',
     lines: quoted(saved ? [saved, start] : [start]),
   }
 }

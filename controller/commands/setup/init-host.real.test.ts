@@ -3,18 +3,19 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { projectWith } from '../../../cluster/definitions/project/project.fixture.ts'
+import { trailLines } from '../../../results/headline/trail.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
 
 const example = (name: string) => readFileSync(join(import.meta.dirname, '../../../docs/example/host', name), 'utf8')
 
-async function simulate(program: string, options: Partial<PlanOptions> = {}) {
+async function simulate(program: string, options: Partial<PlanOptions> = {}, takesStacks = false) {
   const files = Object.fromEntries(['core.mts', 'raft-host.mts', 'my-raft.yaml'].map((name) => [name, example(name)]))
   const system = join(projectWith({ ...files, 'my-raft.mts': program }), 'my-raft.yaml')
   const short = { seed: 'v5-plain-1', clients: 3, durationMs: 8000, faultLengthMs: 1500, calmMs: 1500 }
   const plan = planOf({ ...short, system, isSimulated: true, workloadOptions: { rate: 15 }, ...options })
-  return (await runSimulated(plan, { repeats: 'never' })).outcome
+  return (await runSimulated(plan, { repeats: 'never', takesStacks })).outcome
 }
 
 /** `options` and `node` replace fields of the usual program. */
@@ -83,4 +84,14 @@ test.for([
   const { cause = '', outcome } = await simulate(program)
   expect(outcome).toBe('harness')
   expect(/opened no port at all.*docs\/raft-library\.md/.test(cause), cause).toBe(isAdvised)
+})
+
+test.for([
+  ['refuses each vote', `m.type === 'RequestVoteReply' ? { ...m, voteGranted: false } : m`, 'stuck', 'vote refused'],
+  ['never responds to a vote', `m.type === 'RequestVoteReply' ? undefined : m`, 'harness', 'type:RequestVote,'],
+] as const)('a core that %s gets a trail of its elections', { tags: ['slow'] }, async ([, sent, expected, row]) => {
+  const options = `send(to, m) { const sent = ${sent}; if (sent) host.send(to, sent) }`
+  const { clues, outcome, title } = await simulate(hosted({ options }), { faults: [] }, true)
+  expect([outcome, title]).toEqual([expected, expected === 'stuck' ? 'No election succeeded in 120 s' : undefined])
+  expect(trailLines(clues?.trail ?? []).join()).toContain(row)
 })

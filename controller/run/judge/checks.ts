@@ -2,6 +2,7 @@
 import { anomalyProblem, type Reason, ruleProblem } from '../../../results/store/problems.ts'
 import { crashProblems, runawayProblems } from './crashes.ts'
 import type { Facts } from './facts.ts'
+import { withFailedElections } from './first-election.ts'
 import { malformedProblem } from './malformed.ts'
 import { misreadReason } from './misread-reason.ts'
 import {
@@ -43,7 +44,7 @@ const checks: readonly Check[] = [
 ]
 
 export function reasonsOf(facts: Facts): Reason[] {
-  return checks.flatMap((check) => check(facts))
+  return checks.flatMap((check) => check(facts)).map((reason) => withFailedElections(reason, facts))
 }
 
 /** The part of the judge that `check-system` shares with runs. */

@@ -113,6 +113,7 @@ function observedOf(
     faults: result.evidence,
     statuses: result.nodes,
     recovery: result.recovery,
+    hasNeverServed: result.startError !== undefined,
     livenessResults: result.livenessResults,
     reads: Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly),
     isolation: 'isolation' in plan.workload.options ? plan.system.options.isolation?.toString() : undefined,

@@ -13,6 +13,7 @@ import type { Workload } from '../../../workloads/definition/workload.ts'
 import { reasonsOf } from './checks.ts'
 import { expectedCrashes } from './crashes.ts'
 import { type Conditions, type Facts, factsOf } from './facts.ts'
+import { explainFailedTrial } from './first-election.ts'
 import type { Verdict } from './key-value.ts'
 import { failoverOf } from './liveness/failover.ts'
 import { maelstromNotes } from './maelstrom-notes.ts'
@@ -75,6 +76,7 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
     ...(tolerated.length > 0 && { expectedCrashes: tolerated }),
     traits: [],
     ...(headline && explain(headline)),
+    ...(worst?.setupError?.kind === 'trial' && explainFailedTrial(facts)),
     ...(worst?.setupError && { setupError: worst.setupError }),
     ...(facts.misread && { misreadResponses: suspectsIn(facts.misread.splits).length }),
     ...(isInterrupted && { isInterrupted }),
@@ -118,7 +120,7 @@ function allNotes(facts: Facts, reasons: readonly Reason[], problems: readonly P
     ...payloadNotes(plan, problems, result.payloads),
     ...progressNotes(result),
     ...shortenedNotes(result, plan),
-    ...(problems.length > 0 ? [...undoneNameNotes(problems, result.events), ...segmentNotes(plan)] : []),
+    ...(problems.length > 0 ? [...undoneNameNotes(problems, result.events), ...segmentNotes(plan, problems)] : []),
     ...reasons
       .slice(1)
       .filter((each) => !isProblem(each))

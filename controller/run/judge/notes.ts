@@ -1,4 +1,5 @@
 /** The notes of a run: what it did not test, and what may point to a mistake in its setup. They change no outcome. */
+
 import { crashText, failedExitsIn, joinNotes } from '../../../cluster/interfaces/crashes.ts'
 import { lacksResponse, type Refusal } from '../../../cluster/interfaces/operation.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
@@ -12,6 +13,7 @@ import { moment, plural } from '../../../results/format/figures.ts'
 import { quoted } from '../../../results/format/shell.ts'
 import { noticeableLagMs } from '../../../results/store/outcome.ts'
 import type { Problem } from '../../../results/store/problems.ts'
+import { isAboutLiveness } from '../../../results/store/problems.ts'
 import { contactIn } from '../../../workloads/clients/responses.ts'
 import { expectedCrashNotes } from './crashes.ts'
 import { electionsIn } from './liveness/failover.ts'
@@ -19,7 +21,11 @@ import { hungNotes, needlessFaults } from './reasons.ts'
 import type { SessionResult } from './session-result.ts'
 
 /** Loopback rarely splits or merges segments, so such a failure may look impossible. */
-export function segmentNotes({ world }: Plan): string[] {
+export function segmentNotes({ world }: Plan, problems: readonly Problem[]): string[] {
+  // A broken rule, a storm and a wrong result have their own evidence.
+  const isUnexplained = ({ name, outcome }: Problem): boolean =>
+    outcome === 'node-crash' || outcome === 'stuck' || name === 'damaged value' || isAboutLiveness(name)
+  if (!problems.some(isUnexplained) || problems.some(({ type }) => type === 'rule')) return []
   const how = [...(world?.splitsSegments ? ['split'] : []), ...(world?.mergesSegments ? ['merged'] : [])]
   if (how.length === 0) return []
   return [
@@ -149,7 +155,9 @@ function removedExitNotes({ crashes, events }: SessionResult): string[] {
 
 export function shortenedNotes({ livenessResults, shortened }: SessionResult, { durationMs }: Plan): string[] {
   if (shortened === undefined) return []
-  const when = `after ${Math.round(planTimeUs(shortened.timeUs, livenessResults) / 1e6)} of ${durationMs / 1000} s`
+  // The plan's clock stands still during liveness checks, and all other times of a report are on the history's clock.
+  const percent = Math.floor(planTimeUs(shortened.timeUs, livenessResults) / (10 * durationMs))
+  const when = `at ${moment(shortened.timeUs)}, after ${percent} % of their planned work`
   const advice = shortened.isPlanned ? '' : '. To test for longer, use a campaign of several runs'
   return [`the clients stopped ${when}, because ${shortened.reason}${advice}`]
 }

@@ -258,7 +258,10 @@ export function vacuousReasons(
   if (total === 0 && result.harness.length + result.crashes.length > 0) return [] // The clients never began.
   if (counts.ok < fewOks || counts.ok < (total - refusedByDeadNodes(result)) * fewOksShare) {
     // Few answers can still prove that a history is illegal.
-    const meaning = verdict === 'illegal' || result.livenessResults?.at(-1)?.isLast ? '' : ', too few to prove anything'
+    const meaning =
+      verdict === 'illegal' || result.crashes.length > 0 || result.livenessResults?.at(-1)?.isLast
+        ? ''
+        : ', too few to prove anything'
     return [
       reasonFor(
         'vacuous',

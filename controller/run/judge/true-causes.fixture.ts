@@ -20,6 +20,7 @@ export function falseSentences(why: string, { anomaly, timesUs }: Problem, run: 
     responses,
     failedUs,
     subjects: responses,
+    fromUs: 0,
     toUs: 0,
   }
   // The sentence of an invariant is quoted, and may have several parts.
@@ -45,7 +46,8 @@ interface Reader {
   readonly failedUs: number
   /** The responses that the previous sentence may be about. */
   subjects: readonly Moment[]
-  /** When the value of the last loss was first missing. */
+  /** When the value of the last loss was last asked for or written, and when it was first missing. */
+  fromUs: number
   toUs: number
 }
 
@@ -128,6 +130,17 @@ const forms: readonly (readonly [string, Check])[] = [
       ),
   ],
   ['The value was (?:acknowledged|last read|last seen) via NODE at TIME, and first missing via NODE at TIME', isLoss],
+  [
+    '(?:In between|During or between these operations), (.+?) died \\(.+\\)',
+    ([nodes = ''], { run, fromUs, toUs }) =>
+      nodes
+        .split(/, | and /)
+        .every((node) =>
+          run.events.some(
+            (each) => each.type === 'node-dead' && each.node === node && fromUs <= each.timeUs && each.timeUs <= toUs,
+          ),
+        ),
+  ],
   ['The newer value was seen again via NODE at TIME', isSeenAgain],
   [
     'The value was seen again via NODE at TIME, but went missing via NODE at TIME',
@@ -201,6 +214,7 @@ function isLoss([hadNode, hadTime, node, time]: readonly string[], reader: Reade
         !shown(lacked).includes(word) &&
         (later.every((each) => !shown(each).includes(word)) ||
           sentAgain.some(({ value }) => wordsIn(value).includes(word)))
+      reader.fromUs = had.invocation.timeUs
       reader.toUs = endOf(lacked)
       const hadWords = had.invocation.f === 'delete' ? ['null'] : [...shown(had), ...wordsIn(had.invocation.value)]
       return later.includes(lacked) && reader.toUs <= reader.failedUs && hadWords.some(isGone)

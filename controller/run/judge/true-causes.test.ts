@@ -103,9 +103,12 @@ function withoutClues({ origin }: Problem): Pick<Problem, 'origin'> {
 test('the check refuses a cause with another node or time, or with a guess', { tags: ['slow'] }, async () => {
   const run = await runSimulated(planFor('unconditional-truncate', 'plan'))
   const { why = '', problems: [problem] = [] } = run.outcome
-  expect(why).toMatch(/^The value was last read via n1 at \S+ s, and first missing via n3 at \S+ s\.$/)
+  expect(why).toMatch(
+    /^The value was last read via n1 at \S+ s, and first missing via n3 at \S+ s\. In between, n1 died \(SIGKILL\)\.$/,
+  )
   expect(falseSentences(why, problem!, run)).toEqual([])
   for (const [fact, lie] of [
+    ['n1 died', 'n2 died'],
     ['last read via n1', 'last read via n2'],
     ['missing via n3 at 2', 'missing via n3 at 3'],
     [/$/, ' In that time, n1 died (SIGKILL).'],

@@ -41,7 +41,9 @@ test('a shortened run heals its faults, recovers, reads all keys and is valid', 
   expect(run.clock.monotonicUs()).toBeLessThan(15_000_000)
   const { outcome, notes } = judge(run.plan, workloads.register, result)
   expect(outcome).toBe('valid')
-  expect(notes[0]).toMatch(/^the clients stopped after 4 of 60 s, because the history was full/)
+  expect(notes[0]).toMatch(
+    /^the clients stopped at 3\.989 s, after 6 % of their planned work, because the history was full/,
+  )
 })
 
 test.each([

@@ -1,7 +1,7 @@
 /**
  * Simulates plans in child processes. A program can leave state behind in one, or read something that the simulation does
- * not control. So a failure is repeated in a new process before it is returned, unless it is a costly storm. That repetition
- * also takes the stacks and the tape for the report.
+ * not control. So a failure is repeated in a new process before it is returned, unless it is a costly storm that is not
+ * stored. That repetition also takes the stacks and the tape for the report.
  */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
@@ -27,8 +27,9 @@ type PlainJob = Omit<Job, 'knownLoops'>
 
 /** The hashes of the runs that a new process has repeated. */
 const repeated = new Set<string>()
-/** A storm that took more processor time is reported after one play. Its counts prove it, and its report needs no stacks. */
+/** A storm that took more processor time is repeated only for its trail. Its counts prove it. */
 const repeatedStormS = 8
+const storms = ['message loop', 'message flood', 'callback storm']
 
 const stopped = 'the run was stopped before its failure could be repeated in a new process'
 const costly = 'the run took too long to be repeated in a new process'
@@ -84,7 +85,11 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
         : error
     }
   }
-  const whyUnrepeated = isCutShort ? stopped : repeats !== 'never' && isCostlyStorm(first.run) ? costly : undefined
+  const whyUnrepeated = isCutShort
+    ? stopped
+    : repeats !== 'never' && !lacksStacks && isCostlyStorm(first.run)
+      ? costly
+      : undefined
   const { run, observed } = whyUnrepeated ? unrepeated(first, whyUnrepeated) : isRepeated ? await repetition() : first
   if (inspect) simulator.close()
   else simulator.release()
@@ -120,14 +125,18 @@ export async function trySamplesIsolated(
   return response.tried
 }
 
-/** The report of a runaway node has its lines already, and its storm would take millions of stacks. */
-export function needsStacks({ outcome }: Pick<Outcome, 'outcome'>): boolean {
-  return outcomes[outcome].exitCode === 1 && outcome !== 'runaway'
+/** Endless loops and leaks are measured, and a tape would change their measurements. Their reports have their lines already. */
+export function needsStacks({
+  outcome,
+  problems,
+  setupError,
+}: Pick<Outcome, 'outcome' | 'problems' | 'setupError'>): boolean {
+  if (outcome === 'runaway') return problems.some(({ name }) => storms.includes(name))
+  return outcomes[outcome].exitCode === 1 || setupError?.kind === 'trial'
 }
 
 /** Endless loops and leaks are measured, not counted, so they need their repetition. */
 export function isCostlyStorm({ cpuSeconds = 0, events, outcome }: SimulatedRun): boolean {
-  const storms = ['message loop', 'message flood', 'callback storm']
   const isStorm = events.some(
     (event) => event.type === 'node-dead' && event.cause === 'runaway' && storms.includes(event.error ?? ''),
   )

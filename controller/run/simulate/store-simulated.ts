@@ -71,7 +71,7 @@ export async function storeSimulated(
   for (const event of run.events) events.add(event)
   events.close()
   stored.writeEvidence(run.evidence)
-  const lacksTrail = run.isUnrepeated && needsStacks(run.outcome)
+  const lacksTrail = run.isUnrepeated && needsStacks(run.outcome) && !run.outcome.clues?.trail
   stored.writeOutcome({ ...run.outcome, ...(lacksTrail && { lacksTrail }) })
   if (lacksTrail) allowLateTrail(stored.dir)
   const { messages = [], outcome } = run.messages ? run : await recordedAgain(plan, run, options)

@@ -35,7 +35,7 @@ test('a loss is explained between the last read with the value and the first one
 })
 
 test.each([lost, 'non-monotonic read'])(
-  'a power cut that removed data is not blamed, but names the kind of a %s',
+  'a power cut that removed data is mentioned, and names the kind of a %s',
   (kind) => {
     const cut = { type: 'node-dead', timeUs: 5e6, wanted: true, how: 'power cut', cause: 'power-cut' } as const
     const kill: SystemEvent = { ...cut, node: 'n2', timeUs: 3.5e6, how: 'SIGKILL', cause: 'kill' }
@@ -47,7 +47,7 @@ test.each([lost, 'non-monotonic read'])(
     ]
     expect(explained(kind, register, [3, 5], { events })).toMatchObject({
       kind: 'power-cut',
-      why: period,
+      why: `${period} In between, n1, n2 and n3 died (power cut; SIGKILL).`,
     })
   },
 )

@@ -90,12 +90,13 @@ function factsOf(records: Records): Facts {
   const [timeUs] = timesUs
   if (kind === 'no progress' && timeUs !== undefined) return [stalledSince(records)]
   if (type === 'anomaly') return anomalyFacts(records)
-  if (type === 'recovery') return recoveryFacts(records)
+  if (type === 'recovery') return records.hasNeverServed ? [] : recoveryFacts(records)
   if (timeUs === undefined) return []
   const upgrade = upgradeOf(events, timeUs)
   return [
     memberChange({ node: crashed ?? invariant?.node ?? '', timeUs }, records),
     upgrade && crashed !== undefined ? { type: 'versions', upgrade, atUs: timeUs, crashed } : undefined,
+    type === 'crash' && invariant && hasBroken(records) ? { type: 'invariant', invariant } : undefined,
     withoutFaults(records),
   ]
 }

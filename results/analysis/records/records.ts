@@ -42,6 +42,8 @@ export interface RunRecords extends Inside {
   /** The status of the nodes at the end of the run. */
   readonly statuses?: readonly NodeStatus[]
   readonly recovery?: Recovery | undefined
+  /** The run ended before its clients began. Time 0 is then the start of the nodes. */
+  readonly hasNeverServed?: boolean
   readonly livenessResults?: readonly LivenessResult[] | undefined
   /** The names of the operations that change nothing. Default: `read`. */
   readonly reads?: readonly string[]
@@ -103,6 +105,11 @@ export function recordsOf({ type, timesUs, anomaly }: Symptom, observed: RunReco
 export function brokenBefore({ invariant, invariants = [], lastUs, type }: Records): BrokenInvariant | undefined {
   if (type === 'rule') return [invariant ?? [], invariants].flat().find(({ timeUs }) => timeUs === lastUs)
   return invariant !== undefined && invariant.timeUs <= lastUs ? invariant : undefined
+}
+
+/** The limit that the node of the failure has exceeded, such as `message flood`. */
+export function runawayKind({ crashed, dead, lastUs }: Records): string | undefined {
+  return dead.find(({ cause, node, timeUs }) => cause === 'runaway' && node === crashed && timeUs === lastUs)?.error
 }
 
 export function responsesOf(operations: readonly ShownOperation[], reads: readonly string[] = ['read']): Response[] {

@@ -30,12 +30,14 @@ export function stallOf(records: Records): Stall | undefined {
       }
     )
   }
-  if (type !== 'recovery' || recovery === undefined) return undefined
+  if (type !== 'recovery') return undefined
   const nodes = runningAt(lastUs, records)
   const healedUs = Math.max(0, ...faults.map(({ endedUs = 0 }) => endedUs))
   // The wait for the recovery leaves no operation and no event. Without final reads, only the messages show its end.
   const flows = records.traffic?.flows() ?? []
   const sentUs = Math.max(...flows.map(({ seconds }) => seconds.at(-1)?.lastUs ?? 0))
+  if (records.hasNeverServed) return { fromUs: 0, toUs: Math.max(sentUs, lastUs), nodes, lagging: [] }
+  if (recovery === undefined) return undefined
   const toUs = sentUs - lastUs > (recovery.boundMs * 1000) / 2 ? sentUs : lastUs
   const period = { fromUs: Math.max(healedUs, toUs - recovery.boundMs * 1000), toUs }
   if (recovery.servedMs === undefined) return { ...period, nodes, lagging: [] }

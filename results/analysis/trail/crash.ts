@@ -1,14 +1,18 @@
 /** The view of a crash. At a start, it follows the file that the node read last. Later, it shows the node's last inputs. */
 import type { Instant } from '../../../cluster/interfaces/tape.ts'
+import { runawayKind } from '../records/records.ts'
 import { changeRow, changesOf, changesOfFile, lastStartOf, startRow, stepsOf } from './evidence/files.ts'
-import { after, before, compare, isWithin, lastOfEach, sortOf, type Window } from './evidence/messages.ts'
+import { after, before, compare, isReceipt, isWithin, lastOfEach, sortOf, type Window } from './evidence/messages.ts'
 import { quoteBodies } from './evidence/quote.ts'
 import { callRow, type Draft, type Evidence, eventRows, isDeath, receivedRow, sentRow } from './evidence/rows.ts'
 
 export function crashView(node: string, evidence: Evidence): Draft {
   const { lastUs, messages, stacks, starting } = evidence
-  const start = starting.findLast((each) => each.node === node && each.timeUs <= lastUs)
-  const life = { from: before(start?.timeUs ?? -Infinity), to: after(lastUs) }
+  // In a simulation, the next process may start in the microsecond of the crash.
+  const start = starting.findLast((each) => each.node === node && each.timeUs < lastUs)
+  const next = lastStartOf(evidence, node, after(lastUs))?.at
+  const to = start && next?.timeUs === lastUs ? { ...next, order: next.order - 1 } : after(lastUs)
+  const life = { from: before(start?.timeUs ?? -Infinity), to }
   const isAtStart =
     start?.end?.type !== 'node-ready' && (!messages.tape.disk || messages.inputsOf(node, life).length === 0)
   const death = eventRows(evidence, node, life).find(isDeath)
@@ -17,7 +21,7 @@ export function crashView(node: string, evidence: Evidence): Draft {
     death && { ...death, row: { ...death.row, ...(stack && { stack }) } },
     ...(isAtStart ? startRows(node, life, evidence) : inputRows(node, life, evidence)),
   ]
-  return { subject: { type: 'crash', node, isAtStart }, rows }
+  return { subject: { type: 'crash', node, isAtStart, ...(runawayKind(evidence) && { isRunaway: true }) }, rows }
 }
 
 function startRows(node: string, life: { from: Instant; to: Instant }, evidence: Evidence): Draft['rows'] {
@@ -81,7 +85,9 @@ function inputRows(node: string, life: Window, evidence: Evidence): Draft['rows'
     ...messageRows(node, life, evidence),
     ...changes.slice(-3).map((each) => changeRow(each)),
     start?.read[0] && startRow(start),
-    ...eventRows(evidence, node, life).slice(1, 2),
+    ...eventRows(evidence, node, life)
+      .filter(({ at }) => at.timeUs < life.to.timeUs)
+      .slice(0, 1),
     ...inherited.map((each) => changeRow(each)),
     start && inherited[0] && eventRows(evidence, node, { to: start.at }).find(isDeath),
   ]
@@ -90,13 +96,16 @@ function inputRows(node: string, life: Window, evidence: Evidence): Draft['rows'
 /** The last input with its body, the earlier ones of its sort, and the last of the other sorts in both directions. */
 function messageRows(node: string, window: Window, evidence: Evidence): Draft['rows'] {
   const { messages } = evidence
-  const inputs = messages.inputsOf(node, window)
+  const inputs = messages.inputsOf(node, window).filter((each) => !isReceipt(each))
   const last = inputs.at(-1)
   const alike = inputs.filter((each) => last && sortOf(each) === sortOf(last))
   return [
     last && receivedRow(evidence, last, { text: quoteBodies([last]) }),
     ...[...alike.slice(-3), ...lastOfEach(inputs, sortOf).slice(-4)].map((each) => receivedRow(evidence, each)),
-    ...lastOfEach(messages.sentBy(node, window), ({ type }) => type)
+    ...lastOfEach(
+      messages.sentBy(node, window).filter((each) => !isReceipt(each)),
+      ({ type }) => type,
+    )
       .slice(-3)
       .map((each) => sentRow(evidence, each)),
   ]

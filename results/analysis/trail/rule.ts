@@ -3,7 +3,7 @@ import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
 import type { Instant, TapedMessage } from '../../../cluster/interfaces/tape.ts'
 import { kindOfFile } from '../../store/trail.ts'
 import { changeRow, changesOf, changesOfFile, lastStartOf, startRow } from './evidence/files.ts'
-import { after, compare, isGrant, isKind, isReply, isWithin, lastOfEach } from './evidence/messages.ts'
+import { after, compare, isGrant, isKind, isReceipt, isReply, isWithin, lastOfEach } from './evidence/messages.ts'
 import {
   type Draft,
   type Evidence,
@@ -15,18 +15,24 @@ import {
   sentRow,
 } from './evidence/rows.ts'
 
-export function ruleView({ node, lines = [], term, timeUs }: BrokenInvariant, evidence: Evidence): Draft {
+export function ruleView({ node, lines = [], name, rule, term, timeUs }: BrokenInvariant, evidence: Evidence): Draft {
   const { messages } = evidence
   const quoted = lines
     .flatMap(({ messageId }) => messages.withId(messageId) ?? [])
     .sort((a, b) => compare(b.sent, a.sent))
   const last = quoted.find(({ from }) => from === node)
-  const to = quoted[0] && quoted[0].sent.timeUs >= timeUs ? quoted[0].sent : after(timeUs)
-  const inputs = messages.inputsOf(node, { to })
+  const proven = quoted[0] && quoted[0].sent.timeUs >= timeUs ? quoted[0].sent : after(timeUs)
+  // A request for votes may show the log that lacks a committed entry. The election follows it.
+  const reign =
+    rule === 'committed-entry-replaced' &&
+    messages.firstsOfLeaders(after(Infinity)).find((each) => each.from === node && each.term === term)
+  const to = reign && compare(proven, reign.sent) < 0 ? reign.sent : proven
+  const inputs = messages.inputsOf(node, { to }).filter((each) => !isReceipt(each))
   const leaders = messages.firstsOfLeaders(to).filter((each) => each.term === term)
   const own = leaders.find(({ from }) => from === node)
   // The votes matter if the rule broke with the election, or if the term had two leaders.
-  const elected = leaders.length > 1 ? leaders : leaders.filter((each) => each === own && each.sent.timeUs >= timeUs)
+  const elected =
+    leaders.length > 1 ? leaders : leaders.filter((each) => each === own && (reign || each.sent.timeUs >= timeUs))
   const votes = elected.flatMap(({ from, sent }) => {
     const candidacy = messages.sentBy(from, { to: sent }).find((each) => isKind(each, 'vote') && each.term === term)
     return messages.inputsOf(from, { from: candidacy?.sent ?? sent, to: sent }).filter(isGrant)
@@ -35,12 +41,18 @@ export function ruleView({ node, lines = [], term, timeUs }: BrokenInvariant, ev
     (each) =>
       own && isReply(each) && each.raft?.isYes && (each.term ?? term) < term && compare(own.sent, each.received) < 0,
   )
-  const from = quoted.at(-1)?.sent ?? to
+  // The proof that a node lacks an entry does not show which entries it has.
+  const known = name === 'log-matching' ? lastSignOfLog(node, quoted.at(-1)?.sent ?? to, evidence) : undefined
+  // A node may have made up an entry at any time since then, also while it loaded its log.
+  const isInvented = rule === 'invented-entry'
+  const from = ((isInvented && known) || quoted.at(-1))?.sent ?? to
+  const start = isInvented ? lastStartOf(evidence, node, to) : undefined
   const rows = [
     ...quoted
       .slice(0, 4)
       .map((each) => (each.to === node && isWithin(each.received, { to }) ? receivedRow : sentRow)(evidence, each)),
-    ...votes.map((each) => receivedRow(evidence, each)),
+    ...votes.map((each) => (reign ? sentRow : receivedRow)(evidence, each)),
+    sentRow(evidence, known),
     ...restartRows(node, { from, to }, evidence),
     ...logRows(
       quoted.findLast((each) => each.from === node),
@@ -57,8 +69,26 @@ export function ruleView({ node, lines = [], term, timeUs }: BrokenInvariant, ev
       inputs.findLast((each) => isKind(each, 'snapshot') && compare(from, each.received) < 0),
     ),
     ...leaders.map((each) => leaderRow(evidence, each)),
+    ...changesOf(evidence, node, to)
+      .filter(({ at, type }) => type === 'write' && isWithin(at, { from, to }))
+      .slice(-3)
+      .map((each) => changeRow(each)),
+    start?.read[0] && startRow(start),
   ]
-  return { subject: { type: 'rule', node }, rows }
+  return { subject: { type: 'rule', node, ...(rule && { rule }) }, rows }
+}
+
+/** The last earlier message in which the node sent or accepted entries. */
+function lastSignOfLog(node: string, to: Instant, { messages }: Evidence): TapedMessage | undefined {
+  return messages
+    .sentBy(node, { to })
+    .findLast(
+      (each) =>
+        compare(each.sent, to) < 0 &&
+        !each.isHeartbeat &&
+        isKind(each, 'append', 'append-reply') &&
+        each.raft?.isYes !== false,
+    )
 }
 
 /** What may shorten a log, between the node's first message of the proof and the end: lower appends, cuts and its own reigns. */

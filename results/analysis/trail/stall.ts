@@ -3,7 +3,17 @@ import type { Instant, TapedMessage } from '../../../cluster/interfaces/tape.ts'
 import { kindOfFile } from '../../store/trail.ts'
 import type { Stall } from '../records/stalls.ts'
 import { changeRow, changesOf, lastStartOf, startRow } from './evidence/files.ts'
-import { after, compare, isKind, isReply, lastOfEach, type Messages, sortOf } from './evidence/messages.ts'
+import {
+  after,
+  compare,
+  isKind,
+  isReceipt,
+  isReply,
+  isWithin,
+  lastOfEach,
+  type Messages,
+  sortOf,
+} from './evidence/messages.ts'
 import { quoteBodies } from './evidence/quote.ts'
 import { type Draft, type Evidence, eventRows, isDeath, leaderRow, sentRow } from './evidence/rows.ts'
 
@@ -26,7 +36,7 @@ export function stallView(stall: Stall, evidence: Evidence): Draft {
     )
   // A request that a node passes on for a client belongs to the stall only if it gets no reply or an error.
   const usesRaft = between.some(({ raft }) => raft)
-  const own = between.filter((each) => !usesRaft || each.raft || !hasSucceeded(each, messages))
+  const own = between.filter((each) => !usesRaft || (!isReceipt(each) && (each.raft || !hasSucceeded(each, messages))))
   const all = repetitionsOf(own, stall)
   const working = all.filter(([first]) => isWork(first, messages))
   const main = (working.find(([first]) => !isReply(first)) ?? working[0] ?? all.find(([first]) => !isReply(first)))?.[0]
@@ -44,6 +54,7 @@ export function stallView(stall: Stall, evidence: Evidence): Draft {
   const involved = lagging.length > 0 ? lagging : main ? [main.to, main.from] : nodes
   const rows = [
     ...shown.slice(0, 4).map((each) => repetitionRow(each, evidence)),
+    ...(main && isKind(main, 'vote', 'pre-vote') ? lastElection(own, evidence) : []),
     ...lasts.slice(0, 4).map((each) => sentRow(evidence, each)),
     leaderRow(evidence, reign),
     ...involved.slice(0, 2).flatMap((node) => stateRows(node, { onset, end }, evidence)),
@@ -70,6 +81,28 @@ function repetitionsOf(own: readonly TapedMessage[], { fromUs, toUs }: Stall): R
     .sort((a, b) => b.length - a.length)
 }
 
+/** The requests of the candidate with the highest term that got a reply, and those replies. Their terms can be compared. */
+function lastElection(own: readonly TapedMessage[], evidence: Evidence): Draft['rows'] {
+  const ballots = own.filter(({ raft }) => raft?.kind.includes('vote')).slice(-100)
+  const exchanges = ballots.filter(isReply).flatMap((reply) => {
+    const request =
+      evidence.messages.requestOf(reply) ??
+      ballots.findLast(
+        (each) =>
+          !isReply(each) &&
+          each.from === reply.to &&
+          each.to === reply.from &&
+          isWithin(each.received, { to: reply.sent }),
+      )
+    return request ? { request, reply } : []
+  })
+  const last = exchanges.toSorted((a, b) => (a.request.term ?? 0) - (b.request.term ?? 0)).at(-1)?.request
+  const ofLast = exchanges.filter(({ request }) => request.from === last?.from && request.term === last.term)
+  return lastOfEach(ofLast, ({ reply }) => reply.from)
+    .slice(0, 3)
+    .flatMap(({ request, reply }) => [sentRow(evidence, request), sentRow(evidence, reply)])
+}
+
 function hasSucceeded(message: TapedMessage, messages: Messages): boolean {
   const reply = isReply(message) ? message : messages.replyTo(message)
   return reply !== undefined && (reply.status ?? 0) < 400 && messages.requestOf(reply)?.raft === undefined
@@ -80,7 +113,7 @@ function isWork(message: TapedMessage, messages: Messages): boolean {
   return message.raft !== undefined && (!message.isHeartbeat || messages.replyTo(message)?.raft?.isYes === false)
 }
 
-function repetitionRow(repetition: Repetition, evidence: Evidence): Draft['rows'][number] {
+export function repetitionRow(repetition: Repetition, evidence: Evidence): Draft['rows'][number] {
   const [first] = repetition
   const untilUs = (repetition.at(-1) ?? first).sent.timeUs
   return sentRow(

@@ -82,3 +82,17 @@ test('repeated messages are quoted with the first and the last value of a number
   const [first, ...others] = [9, 8, 7].map((hint) => message(hint, 'n2', { term: 2, hint, id: `r${hint}` }))
   expect(quoteBodies([first!, ...others])).toBe('{term:2,hint:9…7,id:…}')
 })
+
+test('a dash marks neither a step that a leader does not take, nor its unannounced commit', () => {
+  const cells = { received: { timeUs: 0 }, confirmed: 'never', sawCommit: 'never', died: 'never' } as const
+  const copies = ['n1', 'n2'].map((node) => ({ node, ...cells }))
+  const write = { node: 'n1', result: 'ok', timeUs: 0 } as const
+  const lines = trailLines([{ type: 'value', value: '1', write, entries: [], leader: 'n1', toUs: 9, copies, rows: [] }])
+  expect(lines.slice(2).map((line) => line.split(/ +/).slice(-3).join(' '))).toEqual(['n/a ? no', '- - no'])
+})
+
+test('a crash shows the work of the process that died, although the next one starts at once', () => {
+  const starting = [0, 5900].map((timeUs) => ({ node: 'n2', timeUs, end: { type: 'node-ready' } }))
+  const [view] = trailWith({}, { type: 'crash', crashed: 'n2', starting })
+  expect(view?.rows.map(({ timeUs }) => timeUs)).toEqual([1200, 2200, 3200])
+})

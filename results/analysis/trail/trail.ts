@@ -4,8 +4,9 @@
  */
 
 import type { Matched } from 'porcupine-ts/formats'
+import { isMessageStorm } from '../../store/problems.ts'
 import { type Row, type Subject, type Trail, trailLinesAtMost, type ValueSubject } from '../../store/trail.ts'
-import { brokenBefore, type Records } from '../records/records.ts'
+import { brokenBefore, type Records, runawayKind } from '../records/records.ts'
 import { stallOf } from '../records/stalls.ts'
 import { recordedOf } from '../records/values.ts'
 import { crashView } from './crash.ts'
@@ -18,6 +19,7 @@ import { type Service, serviceOf } from './evidence/service.ts'
 import { requestView } from './request.ts'
 import { ruleView } from './rule.ts'
 import { stallView } from './stall.ts'
+import { stormView } from './storm.ts'
 import { timeOf, valueView } from './value/value.ts'
 
 /** Empty for a run that will not be stored, which has no tape. */
@@ -42,7 +44,7 @@ function viewsOf(evidence: Evidence): Draft[] {
   const [broken, stall] = [brokenBefore(evidence), stallOf(evidence)]
   const own =
     crashed !== undefined
-      ? [crashView(crashed, evidence)]
+      ? [(isMessageStorm(runawayKind(evidence)) ? stormView : crashView)(crashed, evidence)]
       : stall
         ? [stallView(stall, evidence)]
         : anomalyViews(evidence)

@@ -5,7 +5,7 @@ import { ruleNamed } from '../../../cluster/messages/audit/rules/rules.ts'
 import { moment, plural, timestamp } from '../../format/figures.ts'
 import type { LogError, Outcome } from '../../store/outcome.ts'
 
-export type Audited = AuditResult & Partial<Pick<Outcome, 'cause' | 'logErrors'>>
+export type Audited = AuditResult & Partial<Pick<Outcome, 'cause' | 'clues' | 'logErrors'>>
 
 const inMemory =
   'If the store is meant to keep its state only in memory, add `audit: { durable: false }` to its definition, or `durable: false` to the `audit` that it has.'
@@ -27,6 +27,18 @@ export function hintLines(audited: Audited): string[] {
   return hints(audited).flatMap(linesOf)
 }
 
+/** Separates the hints whose messages belong to the failure: those of its trail, and those of its stall. */
+export function splitHints({ clues, logErrors = [], readings = [] }: Audited): Record<'own' | 'others', Audited> {
+  const { standstill, trail = [] } = clues ?? {}
+  const shown = trail.flatMap(({ rows }) => rows.flatMap((row) => ('messageId' in row ? row.messageId : [])))
+  const stalled = standstill ? [...standstill.senders, ...standstill.receivers] : []
+  const isOwn = ({ messageId = -1, node, timeUs, to = node }: QuotedLine): boolean =>
+    shown.includes(messageId) || (timeUs >= (standstill?.fromUs ?? 0) && stalled.includes(node) && stalled.includes(to))
+  // The last message of a hint is the suspicious one.
+  const own = readings.filter(({ lines }) => lines.slice(-1).some(isOwn))
+  return { own: { readings: own }, others: { logErrors, readings: readings.filter((each) => !own.includes(each)) } }
+}
+
 /** `n2 at 3.120 s, 4 times in all: TypeError: …` */
 export function logErrorText({ count, node, text, timeUs }: LogError): string {
   return `${node} at ${moment(timeUs)}${count > 1 ? `, ${plural(count, 'time')} in all` : ''}: ${text}`
@@ -41,7 +53,6 @@ export function violations({ cause, invariant, invariants = invariant ? [invaria
       lines,
       advice: [
         `${rule.demand} (Raft, section ${rule.section}; rule ${name}).`,
-        `Look at ${rule.lookAt}`,
         ...(name === 'term-went-back' ? [inMemory] : []),
         ...guessText(guessed),
       ],
@@ -58,11 +69,11 @@ function guessText(guessed: Readonly<Record<string, string>>): string[] {
 }
 
 export function hints({ logErrors = [], readings = [] }: Audited): Entry[] {
-  const patterns = readings.map(({ sentence, lookAt, lines }) => ({
-    sentence: `${lines.some(({ to }) => to !== undefined) ? 'Hint: ' : ''}${sentence}.`,
-    lines,
-    advice: [`Look at ${lookAt}`],
-  }))
+  const patterns = readings.map(({ name, sentence, lookAt, lines }) =>
+    lines.some(({ to }) => to !== undefined)
+      ? { sentence: `Hint: ${sentence}.`, lines, advice: [`This can be harmless (${name} in docs/audit.md#hints).`] }
+      : { sentence: `${sentence}.`, lines, advice: [`Look at ${lookAt}`] },
+  )
   if (logErrors.length === 0) return patterns
   const lines = logErrors.map((error) => ({ ...error, text: logErrorText(error) }))
   return [...patterns, { sentence: 'Hint: no node logged these errors before the first fault.', lines, advice: [] }]

@@ -122,7 +122,7 @@ test('a request that the nodes pass on in a circle is a loop, also during a faul
   })
   expect(hops).toBeLessThan(1500)
   expect(runaways).toMatchObject([
-    { kind: 'message loop', what: expect.stringMatching(/sent `POST \/append` on to n\d/) },
+    { kind: 'message loop', what: expect.stringMatching(/\. n\d kept sending `POST \/append` to n\d/) },
   ])
 })
 

@@ -86,7 +86,7 @@ export class Storm {
     const seconds = ((this.#untilUs - this.#sinceUs) / 1e6).toFixed(3)
     const sentences = [
       `${sending(top)}.`,
-      isLoop && next ? `${next.link.from} sent ${next.text} on to ${next.link.to}.` : [],
+      isLoop && next ? `${next.link.from} ${sending(next)}.` : [],
       `The nodes sent ${figure(all)} messages beyond their usual traffic within ${seconds} s.`,
       this.reason === 'frequent' ? [] : 'Each one triggered the next, without a timer or a client in between.',
       more ?? [],

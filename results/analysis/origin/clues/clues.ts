@@ -4,7 +4,8 @@ import type { NodeMessage, QuotedLine } from '../../../../cluster/interfaces/sys
 import { quoteOf } from '../../../../cluster/messages/audit/quote.ts'
 import type { Clues, Loop } from '../../../store/clues.ts'
 import type { Fact } from '../../../store/origin.ts'
-import { brokenBefore, nearUs, type Records } from '../../records/records.ts'
+import { isMessageStorm } from '../../../store/problems.ts'
+import { brokenBefore, nearUs, type Records, runawayKind } from '../../records/records.ts'
 import { type Stall, stallOf } from '../../records/stalls.ts'
 import type { Period } from '../../timeline/timeline.ts'
 import { commonError, repeatedLine } from './log-lines.ts'
@@ -71,10 +72,10 @@ function silentWinnersOf({ isRaft, name, terms }: Loop, { fromUs, toUs, nodes }:
   return nodes.filter((node) => late.some((reign) => reign.node === node))
 }
 
-function flooded({ crashed, dead, lastUs, traffic }: Records): Seen | undefined {
-  const death = dead.find(({ node, timeUs }) => node === crashed && timeUs === lastUs)
-  if (traffic === undefined || death?.cause !== 'runaway' || death.error !== 'message flood') return undefined
-  const shown = floodOf(traffic.flows(), death.node, lastUs)
+function flooded(records: Records): Seen | undefined {
+  const { crashed, lastUs, traffic } = records
+  if (traffic === undefined || crashed === undefined || !isMessageStorm(runawayKind(records))) return undefined
+  const shown = floodOf(traffic.flows(), crashed, lastUs)
   return shown && { standstill: shown.standstill, messages: shown.exchange }
 }
 

@@ -7,7 +7,7 @@ import { MessageRecorder } from '../../../../cluster/messages/record/recorder.ts
 import { clueLines } from '../../../headline/clues.ts'
 import { explain } from '../../../headline/why.ts'
 import { originOf } from '../origin.ts'
-import { standstillOf } from './standstill.ts'
+import { floodOf, standstillOf } from './standstill.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 
@@ -324,4 +324,11 @@ test.each<[Partial<Rejection>, string]>([
     t.recorder.rejected({ from: 'n1', to: 'n3', timeUs: t.nowUs, bytes: 100_000 + round, requestId, ...rejection })
   })
   expect(why).toContain(expected)
+})
+
+test.each(['n1', 'n2'])('a flood before the clients begin has its period and its requests if %s is stopped', (node) => {
+  const traffic = new Traffic()
+  traffic.rounds(0, 1, (round) => onlyToN2(traffic, round))
+  const { standstill } = floodOf(traffic.recorder.traffic(500_000).flows(), node, 400_000) ?? {}
+  expect(standstill).toMatchObject({ senders: ['n1'], name: 'append', count: 10, fromUs: -500_000, toUs: 400_000 })
 })

@@ -62,11 +62,14 @@ export function standstillOf(flows: readonly RecordedFlow[], stall: Stall, calm:
   return electionLoop(scene) ?? noElection(scene)
 }
 
-/** The most frequent request of a node whose messages have run away, in the last seconds of the run. */
-export function floodOf(flows: readonly RecordedFlow[], node: string, toUs: number): Shown | undefined {
-  const tail = { fromUs: toUs - 2e6, toUs }
-  const scene = { flows, tail, healthy: tail, fromUs: 0, toUs, nodes: [node], lagging: [] }
-  const own = flows.filter(({ from }) => from === node).sort((a, b) => busiestFirst(a, b, scene))
+/** The most frequent request in the last seconds of the run, from or to the node that was stopped. It may only have replied. */
+export function floodOf(all: readonly RecordedFlow[], node: string, stoppedUs: number): Shown | undefined {
+  const tail = { fromUs: stoppedUs - 2e6, toUs: Infinity }
+  const flows = all
+    .filter(({ from, to }) => from === node || to === node)
+    .map((flow) => ({ ...flow, seconds: secondsIn(flow, tail) }))
+  const scene = { ...tail, flows, tail, healthy: tail, nodes: [node], lagging: [] }
+  const own = flows.toSorted((a, b) => busiestFirst(a, b, scene))
   const most = requestsIn(inTail(scene, own.slice(0, 1)))
   // A leader may alternate between a heartbeat and the request that fails.
   const flow = own.find((each) => each.name !== 'heartbeat' && 3 * requestsIn(inTail(scene, [each])) > most) ?? own[0]
@@ -239,7 +242,10 @@ function loopOf(flows: readonly RecordedFlow[], scene: Scene): Shown & { standst
     (name !== 'append' || answer !== 'yes' || second.ranges.index?.[1] === least)
   const seconds = flows
     .flatMap((flow) => {
-      const all = secondsIn(flow, { fromUs: ofLeaders.includes(name) ? 0 : scene.fromUs, toUs: scene.toUs })
+      const all = secondsIn(flow, {
+        fromUs: ofLeaders.includes(name) ? Math.min(0, scene.fromUs) : scene.fromUs,
+        toUs: scene.toUs,
+      })
       const isBefore = (second: RecordedSecond, at: number): boolean =>
         second.firstUs < scene.tail.fromUs &&
         (!isSame(second) || (second.firstUs < scene.fromUs && (all[at + 1]?.firstUs ?? 0) - second.lastUs > 2e6))

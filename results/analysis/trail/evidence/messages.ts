@@ -100,6 +100,11 @@ export function isReply({ raft, requestId, status }: TapedMessage): boolean {
   return raft ? raft.kind.endsWith('-reply') : (requestId ?? status) !== undefined
 }
 
+/** An empty response, with which a transport only confirms that a message has arrived. */
+export function isReceipt({ json, raft, status }: TapedMessage): boolean {
+  return raft?.isYes === undefined && status !== undefined && status < 300 && (json === undefined || json === '""')
+}
+
 export function isGrant(message: TapedMessage): boolean {
   return isKind(message, 'vote-reply') && message.raft?.isYes === true
 }

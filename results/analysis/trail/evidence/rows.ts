@@ -122,8 +122,14 @@ function detailsOf(call: FileCall): Pick<CallRow, 'offset' | 'size' | 'text'> {
 function nodeEventOf(event: SystemEvent): NodeEvent | undefined {
   switch (event.type) {
     case 'node-dead': {
-      const { type, how, wanted, lostBytes } = event
-      return { type, how: printable(how, 80), wanted, ...(lostBytes !== undefined && { lostBytes }) }
+      const { type, cause, how, wanted, lostBytes } = event
+      return {
+        type,
+        how: printable(how, 80),
+        wanted,
+        ...(cause === 'runaway' && { cause }),
+        ...(lostBytes !== undefined && { lostBytes }),
+      }
     }
     case 'member':
       return { ...event, why: '' }

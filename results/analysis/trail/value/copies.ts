@@ -45,7 +45,11 @@ export function travelOf(sought: Sought, evidence: Evidence): Travel {
   const entries = lastOfEach(found.reverse(), ({ index, term }) => `${index}/${term}`).reverse()
   const [entry] = entries
   const rivals = sent.filter((each) => entry && (termAt(each, entry.index) ?? entry.term) !== entry.term)
-  const disks = (messages.tape.disk ? nodes : []).map(
+  // A store without files misses no step while its nodes live.
+  const needsDisk =
+    messages.tape.disk?.some(({ type }) => type === 'write') ||
+    evidence.dead.some(({ timeUs }) => timeUs <= window.to.timeUs)
+  const disks = (messages.tape.disk && needsDisk ? nodes : []).map(
     (node) => [node, onDisk(stepsOf(evidence, node, window.to), window.from, finder)] as const,
   )
   return { ...sought, carriers: new Set(carriers), entries, rivals: new Set(rivals), disks: new Map(disks) }
@@ -166,12 +170,20 @@ function logCells(node: string, travel: Travel, evidence: Evidence): Partial<Cop
   const committing = [...sent, ...inputs]
     .filter((each) => isKind(each, 'append', 'heartbeat') && (each.raft?.commit ?? -1) >= entry.index)
     .sort((a, b) => compare(atNode(a), atNode(b)))
+  // A snapshot has only committed entries, and a later leader may have committed without a message yet.
+  const unannounced = [
+    ...inputs.filter((each) => isKind(each, 'snapshot') && (each.raft?.index ?? Infinity) >= entry.index),
+    ...sent.filter((each) => node !== entry.first.from && isKind(each, 'append') && reigns.has(reignOf(each))),
+  ]
+  const announced = new Set(committing)
   return {
     confirmed: cell(
       accepting,
       (each) => isKind(each, 'append-reply') && each.raft?.isYes === true && messages.reachOf(each) !== undefined,
     ),
-    ...(entry.first.raft?.commit !== undefined && { sawCommit: cell(committing, () => true) }),
+    ...(entry.first.raft?.commit !== undefined && {
+      sawCommit: cell([...committing, ...unannounced], (each) => announced.has(each)),
+    }),
   }
 }
 

@@ -17,7 +17,7 @@ export function trailPanel(trail: Trail, report: string | undefined): Html | und
 
 type Linked = (part: TrailPart) => Html | string
 
-const legend = html`<p class="note"><code>-</code> certainly did not happen<br><code>?</code> unknown<span class="narrow-only"><br>A wide table scrolls sideways.</span></p>`
+const legend = html`<p class="note"><code>-</code> had not happened by then<br><code>?</code> not visible<br><code>n/a</code> does not apply<span class="narrow-only"><br>A wide table scrolls sideways.</span></p>`
 
 function tableOf({ table: [names, ...copies] }: ShownView, linked: Linked): Html | undefined {
   if (names === undefined) return undefined

@@ -1,0 +1,32 @@
+/** The view of a storm of messages: the most frequent ones, and their last rounds at the node that sent the requests. */
+import { after, compare, isReceipt, isReply, sortOf } from './evidence/messages.ts'
+import { type Draft, type Evidence, eventRows, receivedRow, sentRow } from './evidence/rows.ts'
+import { repetitionRow } from './stall.ts'
+
+/** A storm has ended the run, so it makes up most of the last messages. */
+const sampleSize = 200
+const lastRows = 8
+
+export function stormView(stopped: string, evidence: Evidence): Draft {
+  const { lastUs, messages } = evidence
+  const to = after(lastUs)
+  const own = messages.sent({ to }).filter((each) => !isReceipt(each) && [each.from, each.to].includes(stopped))
+  const frequent = [...Map.groupBy(own.slice(-sampleSize), sortOf).values()]
+    .filter(({ length }) => length >= sampleSize / 10)
+    .sort((a, b) => b.length - a.length)
+  const main = frequent.flat().find((each) => !isReply(each)) ?? frequent[0]?.[0]
+  const ends = main ? [main.from, main.to] : [stopped]
+  const rounds = own
+    .filter((each) => ends.includes(each.from) && ends.includes(each.to))
+    .slice(-sampleSize)
+    .flatMap((each) => (each.from === main?.from ? sentRow : receivedRow)(evidence, each) ?? [])
+    .sort((a, b) => compare(b.at, a.at))
+  // The end of the run cuts off the last messages, which would look lost.
+  const delivered = rounds.slice(rounds.findLastIndex(({ row }) => !('peerUs' in row)) + 1)
+  const rows = [
+    ...frequent.slice(0, 4).map(([first, ...others]) => first && repetitionRow([first, ...others], evidence)),
+    ...(delivered.length >= lastRows ? delivered : rounds).slice(0, lastRows),
+    ...ends.flatMap((node) => eventRows(evidence, node, { from: after(0), to }).slice(0, 3)),
+  ]
+  return { subject: { type: 'storm', node: stopped }, rows }
+}
