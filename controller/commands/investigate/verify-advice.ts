@@ -15,7 +15,7 @@ import { hidingFields } from '../../investigate/verify/changes.ts'
 import { refutingTry } from '../../investigate/verify/next.ts'
 import { campaignOptions } from '../../investigate/verify/options.ts'
 import type { Reproducer } from '../../investigate/verify/reproducer.ts'
-import { isUntested, setFlags } from '../../investigate/verify/text.ts'
+import { blockingForm, isUntested, setFlags } from '../../investigate/verify/text.ts'
 import type { Verification } from '../../investigate/verify/verify.ts'
 import { withChanges } from '../../planning/inputs/read-plan.ts'
 
@@ -58,7 +58,7 @@ export function stepAfter(verification: Verification, { reproducer, given, root,
         purpose: 'If the old definition was wrong, and the store was right, forget the finding',
         command: `${commandOn('issue', named, root)} --delete`,
       }
-    return other && (newer.length > 0 || isUntested(verification))
+    return other && (newer.length > 0 || isUntested(verification) || blockingForm(verification))
       ? fix(other)
       : { purpose: 'Then run', command: again }
   }

@@ -12,7 +12,9 @@
  * 3. Each count is another chance of a lucky streak. The nth one gets the risk 5 % / (n (n + 1)), and these sum to 5 %.
  * 4. A call, search or campaign that saw the failure ran unfixed code. It ends the count, and its tries belong to the rate.
  * 5. The rate includes the other forms of the bug, until one of them occurs again. From then on it has only the named
- *    failure. That is a second test of the same passes, so it gets the risk of the next count.
+ *    failure. That is a second test of the same passes, so it gets the risk of the next count. If that leaves no hit,
+ *    no number of passes is a proof: a plan that was shrunk to a broken rule may be too short for the named stale read.
+ *    If all rates have only other forms, the call also ends the count, so that they can prove a later fix of those forms.
  * 6. A failure that is new since the edit may be the same bug in another form, such as a failed assertion. Leaving out
  *    its tries would leave only the passes, so it prevents the answer, and its call ends the count. `newerIn` has the
  *    exceptions, in which a failure of another bug accounts for it.
@@ -87,6 +89,8 @@ export interface Standing {
   /** The tries in a row that have passed, also in earlier calls, and how many must. */
   readonly passes: number
   readonly needed: number
+  /** The current code has another form of the bug, and the named failure has no rate. Passes then prove nothing, see 5. */
+  readonly hasOnlyOtherForms: boolean
   /** The tries of a partial fix, if they have raised `needed`. The old code says nothing about their rate. */
   readonly partialFix: Rate | undefined
 }
@@ -109,7 +113,12 @@ export function compare(question: Question): Comparison {
   for (const own of calls.filter(([first]) => first?.call !== call).map((each) => each.reverse())) {
     const [hasFailed, isCounted] = [own.some(hadBug), own[0]?.purpose === 'test' || count.length > 0]
     count.push(...own)
-    if (hasFailed || own.some(isUnfinished) || newerIn(own, before, question).length > 0) {
+    if (
+      hasFailed ||
+      own.some(isUnfinished) ||
+      failsAsBefore(own, before) ||
+      newerIn(own, before, question).length > 0
+    ) {
       attempt += isCounted ? 1 + Number(count.some(({ isRelated }) => isRelated)) : 0
       if (hasFailed) before.push(...count)
       count = []
@@ -122,6 +131,13 @@ export function compare(question: Question): Comparison {
   const now =
     own.some(isFailed) || own.some(isUnfinished) || newer.length > 0 ? own : all.slice(Math.max(start, count.length))
   return { ...question, before, now, count: all.slice(start), outdated: all.slice(0, start), attempt, newer }
+}
+
+/** Whether these tries have another form of the bug, and the earlier rates consist of such forms. */
+function failsAsBefore(tries: readonly Try[], before: readonly Try[]): boolean {
+  if (!tries.some(({ isRelated }) => isRelated)) return false
+  const drawn = before.filter(({ isExact }) => !isExact)
+  return drawn.some(({ isRelated }) => isRelated) && !drawn.some(isFailed)
 }
 
 function hasSameCode(tried: Try, { call, codeFingerprint }: Question): boolean {
@@ -168,6 +184,7 @@ export function standingOf(comparison: Comparison, reproducer: string): Standing
         ? 0
         : drawnFrom(count, reproducer).filter(({ result }) => result === 'passed').length,
     needed: isFromFile ? savedPassesNeeded(earlier, mode) : inCount,
+    hasOnlyOtherForms: rate.hits === 0 && count.some(({ isRelated }) => isRelated),
   }
 }
 

@@ -111,8 +111,8 @@ const fewTries = { real: 5, sim: 10 }
 const mostUseless = { real: 5, sim: 20 }
 /** The most tries that search the old code for a new failure. One bug hides another, so it may have been much rarer there. */
 const mostLooks = { real: 15, sim: 30 }
-/** The most tries of the current code beside a new failure. */
-const mostBesideNew = 30
+/** The most tries of the current code beside another failure that prevents a proof. */
+const mostBesideOther = 30
 /** A count in the table needs so many tries. */
 export const fewestInTable = 3
 /** A search pays if the proof needs more passes and more time than this. It gets this share of the remaining time. */
@@ -138,6 +138,7 @@ const steps: readonly Step[] = [
   rateOfOldCode,
   newFailures,
   searchOfCurrentCode,
+  onlyOtherForms,
   passes,
   remainingFailures,
   refutation,
@@ -173,16 +174,16 @@ export function stateOf(evidence: Evidence, leftMs = 0): State {
   const [best, ...others] = evidence.candidates
     .map((plan) => ({ ...evidence, ...comparison, ...standingOf(comparison, plan.id), plan, leftMs }))
     .filter(({ plan, rate }) => !plan.isSpare || rate.hits > 0)
-    .sort((a, b) => Number(a.plan.isBranch ?? false) - Number(b.plan.isBranch ?? false) || missing(a) - missing(b))
+    .sort((a, b) => Number(a.plan.isBranch ?? false) - Number(b.plan.isBranch ?? false) || closerToProof(a, b))
   if (best === undefined) throw new Error('there is a candidate')
-  const branch = others.find((each) => each.plan.isBranch && missing(each) < missing(best))
+  const branch = others.find((each) => each.plan.isBranch && closerToProof(each, best) < 0)
   return branch && best.needed > mostPassesWithoutBranch ? branch : best
 }
 
 /** Whether the count is complete. It needs a pass of this call, because a fingerprint can miss an edit. */
 export function isGone(state: State): boolean {
   const hasPassed = drawnFrom(state.now, state.plan.id).some(({ result }) => result === 'passed')
-  return missing(state) <= 0 && hasPassed && !state.isHidden
+  return missing(state) <= 0 && hasPassed && !state.isHidden && !state.hasOnlyOtherForms
 }
 
 /** The nearby tries that a fix still has to pass. */
@@ -203,6 +204,10 @@ export function refutingTry<Tried extends Try>(now: readonly Tried[]): Tried | u
 
 function missing({ needed, passes }: Standing): number {
   return needed - passes
+}
+
+function closerToProof(a: Standing, b: Standing): number {
+  return Number(a.hasOnlyOtherForms) - Number(b.hasOnlyOtherForms) || missing(a) - missing(b)
 }
 
 /** A simulation repeats its failure for certain while the code behaves as before, however rare the failure is. */
@@ -355,7 +360,7 @@ function newFailures(state: State): Runs | 'answer' | undefined {
   const showing = now.filter((each) => hasKind(each, signature))
   const looks = looksSince(state, showing[0])
   if (old === undefined || looks >= mostLooks[mode])
-    return drawn >= Math.min(needed, mostBesideNew) ? 'answer' : undefined
+    return drawn >= Math.min(needed, mostBesideOther) ? 'answer' : undefined
   const runs = { ...onOldCode(state), reason: 'other failure', isExact: true, other: { signature } } as const
   const same = looks < 3 ? showing[looks] : undefined
   if (same && mode === 'sim') return { ...runs, reproducer: same.reproducer, seed: same.seed }
@@ -368,6 +373,11 @@ function looksSince({ candidates: [given], tries }: State, first: Try | undefine
   const later = first === undefined ? [] : tries.slice(tries.indexOf(first))
   const looks = later.filter(({ code }) => code === 'old')
   return looks.length - Number(looks.length > 0 && looks[0]?.seed === given.storedSeed)
+}
+
+/** No measurement or search has given the named failure a rate. Further tries can only show that it still occurs. */
+function onlyOtherForms({ hasOnlyOtherForms, now, plan }: State): 'answer' | undefined {
+  return hasOnlyOtherForms && drawnFrom(now, plan.id).length >= mostBesideOther ? 'answer' : undefined
 }
 
 /**

@@ -5,6 +5,7 @@ import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { illegalRun } from '../../../results/store/examples.fixture.ts'
 import type { Problem } from '../../../results/store/problems.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { hitsOf } from '../ledger/totals.ts'
 import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
 import type { Reproducer } from './reproducer.ts'
 import { verificationText } from './text.ts'
@@ -154,6 +155,29 @@ test('the named failure also counts as a symptom, and the answer points to the f
   expect(await verified([both], { finding })).toMatch(
     /^still failing: .*only after another failure, which may cause it/s,
   )
+})
+
+/** A lost write, whose plan was shrunk until it only broke the rule. */
+const shrunkToRule = { finding: ofWrite, older: [signature], failedTries: hitsOf({ hits: 4, tries: 5 }, signature) }
+
+test.each<[string, Partial<Reproducer>]>([
+  ['has only that form', {}],
+  ['has no hit', { rate: { hits: 0, tries: 5 }, failedTries: [] }],
+  ['was not measured', { rate: { hits: 0, tries: 0 }, failedTries: [] }],
+])('beside another form of the bug, no time is enough for a proof if the rate %s', async (_title, changed) => {
+  expect(await verified([rule('election-safety'), {}], { ...shrunkToRule, ...changed }, Infinity)).toMatch(
+    /^undecided: \S+\n {2}Fix the other failure below.* 15 of 30 .*its absence proves nothing/s,
+  )
+})
+
+test('a rate of another form proves the later edit that removes this form, with the risk of a later count', async () => {
+  expect(await verified([{ ...rule('election-safety'), codeFingerprint: 'a' }], shrunkToRule)).toMatch(/^undecided: /)
+  expect(await verified([{ codeFingerprint: 'b' }], shrunkToRule)).toMatch(/^fixed: .*10 in a row; 10 are needed/s)
+})
+
+test('a failure with its own rate is fixed although another form remains', async () => {
+  const failedTries = [signature, missingWrite].flatMap((name) => hitsOf({ hits: 2, tries: 5 }, name))
+  expect(await verified([rule('election-safety')], { ...shrunkToRule, failedTries }, Infinity)).toMatch(/^fixed: /)
 })
 
 test('the answer describes the named failure, although its run has a worse one', async () => {

@@ -349,6 +349,13 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
       ...(outcome.outcome === 'valid' ? [] : [`The last one: ${explanationOf(outcome)}`]),
     ]
   }
+  const remaining = blockingForm(verification)
+  if (remaining)
+    return [
+      fixOther,
+      'The reproducer still has a failure that may be the same bug in another form. The named one has no failure rate, so its absence proves nothing.',
+      otherText(remaining),
+    ]
   if (verification.isGone)
     return [again, `The reproducer passes, but ${plural(missingNearby(verification), 'nearby plan')} must pass too.`]
   const way = old ? `allow more time to measure the old code, or ${wayToRate}` : wayToRate
@@ -363,6 +370,18 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
     ...(searches.some(({ code }) => code === 'current') ? ['A search found no plan that fails with this code.'] : []),
     ...(rate.hits < 2 ? [`The reproducer ${known}. To measure it, ${way}.`] : []),
   ]
+}
+
+/** The other form of the bug that prevents a proof, unless more time with the old code may still give a rate. */
+export function blockingForm({
+  hasOnlyOtherForms,
+  lacksTime,
+  now,
+  old,
+  others,
+}: Verification): OtherFailure | undefined {
+  if (!hasOnlyOtherForms || (lacksTime && old !== undefined)) return undefined
+  return others.find(({ failure }) => now.some(({ form }) => form === failure.signature))
 }
 
 /** Whether there were tries, and none of them could have shown the failure. */
