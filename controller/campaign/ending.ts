@@ -1,4 +1,5 @@
 /** The last lines that a campaign prints. Apart from one trail, they fit on one screen, and the page has everything that they leave out. */
+
 import { join } from 'node:path'
 import pc from 'picocolors'
 import { findingTitle, type NextStep, nextSteps } from '../../results/findings/advice.ts'
@@ -32,6 +33,7 @@ import { unstoredText } from '../../results/text/campaign/notable-runs.ts'
 import { type CampaignSummary, isStillOpen, noFailoverText } from '../../results/text/campaign/of-campaign.ts'
 import { gapsAtMost, overviewOf } from '../../results/text/campaign/overview.ts'
 import { summaryFiles } from '../../results/text/run/of-run.ts'
+import { printedCode } from '../run/simulate/kept-code/excerpts.ts'
 import { wrapped } from '../terminal/display.ts'
 
 export interface Ending {
@@ -127,7 +129,8 @@ function linesWithFindings(ending: Ending, layout: Layout): Line[] {
   // Naming each finding matters more than describing one.
   const listed = mostThatFit(shown.length, (each) => layout.heightOf(bodyWith(each, 0)) <= room)
   const detailed = mostThatFit(open.length, (each) => layout.heightOf(bodyWith(listed, each)) <= room)
-  const trail = trailLines((first && cluesOf(first)?.trail) ?? [])
+  const clues = first && cluesOf(first)
+  const trail = [...trailLines(clues?.trail ?? []), ...printedCode(first?.dir, clues)]
   return [...head, ...bodyWith(listed, detailed, trail), ...foot]
 }
 

@@ -15,6 +15,11 @@ export function inSeconds(us: number): string {
   return (us / 1e6).toFixed(3)
 }
 
+/** An exact time in the address of a report. */
+export function timeFragment(us: number): string {
+  return `#t=${Math.round(us) / 1e6}`
+}
+
 /** A length of time with three digits: `850 µs`, `1.25 ms`, `340 ms`, `12.5 s`, `3 min 20 s`. */
 export function duration(us: number): string {
   if (us < 999.5) return `${Math.round(us)} µs`

@@ -17,6 +17,7 @@ import type {
   View,
 } from '../store/trail.ts'
 import { kindOfFile } from '../store/trail.ts'
+import { callerOf } from './code.ts'
 
 /** A piece of a line. The page links it to its message. */
 export interface TrailPart {
@@ -299,9 +300,9 @@ function positionText({ index, term }: Position): string {
  * The innermost frame, which is often a helper, and its first caller in another file: `write http.js:8 … onRead store.js:40`.
  * An arrow joins them if no frame lies between.
  */
-function sourceOf([inner, ...callers]: Stack = []): string {
-  const caller = callers.find(({ file }) => file !== inner?.file) ?? callers[0]
-  return [inner, caller]
+function sourceOf(stack: Stack = []): string {
+  const caller = callerOf(stack)
+  return [stack[0], caller]
     .flatMap((frame) => (frame ? `${frame.name ?? ''} ${frame.file.split('/').at(-1)}:${frame.line}`.trim() : []))
-    .join(caller === callers[0] ? ' ← ' : ' … ')
+    .join(caller === stack[1] ? ' ← ' : ' … ')
 }

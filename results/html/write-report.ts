@@ -27,7 +27,7 @@ export function writeReport(dir: string, run = readRun(dir), finding?: FindingNa
   writeAtomically(
     dir,
     files.page,
-    withLinksKept({ report: reportHtml(shown, undefined, otherFailuresOf(shown)), replaced }),
+    withLinksKept({ report: reportHtml(shown, undefined, { others: otherFailuresOf(shown) }), replaced }),
   )
   return { text, paragraphs }
 }

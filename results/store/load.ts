@@ -1,5 +1,5 @@
 /** Finds and reads stored runs. Accepts files that a killed controller left incomplete, but no damaged history. */
-import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { type DecodedHistory, decode, FormatError } from 'porcupine-ts/formats'
 import { fileLines, filePieces } from '../../cluster/base/file-pieces.ts'
@@ -289,7 +289,8 @@ function rawFiles(dir: string): string[] {
   const { page: _page, text: _text, ...raw } = files
   const known = Object.values(raw)
   const logs = join(dir, 'logs')
-  const logFiles = existsSync(logs) && statSync(logs).isDirectory() ? readdirSync(logs).sort() : []
+  // A link in a received run could lead to any folder.
+  const logFiles = lstatSync(logs, { throwIfNoEntry: false })?.isDirectory() ? readdirSync(logs).sort() : []
   return [...known.filter((file) => existsSync(join(dir, file))), ...logFiles.map((file) => `logs/${file}`)]
 }
 

@@ -48,6 +48,8 @@ export interface Picture {
   readonly from?: number | undefined
   /** Explains the rows, below them. */
   readonly caption?: string
+  /** Follows the picture directly, before a proof. */
+  readonly below?: Html | undefined
   /** Formats a time for the axis. */
   at(time: number): string
 }
@@ -55,13 +57,13 @@ export interface Picture {
 /** Labels of the axis are at least this far apart, in percent. */
 const labelDistance = 17
 
-export function picture({ label, rows, from, caption, at }: Picture): Html {
+export function picture({ label, rows, from, caption, below, at }: Picture): Html {
   const own = timesOf(rows.filter(({ kind }) => kind === 'operation' || kind === 'core' || kind === 'event'))
   const axis = axisOf({ own: from === undefined ? own : [from, ...own], others: timesOf(rows) })
   return html`<figure class="picture" aria-label="${label}" style="--behind:${backgroundOf(rows, axis)}">
 <div class="row axis"><div class="what">${scaleText(axis)}</div><div class="track" aria-hidden="true">${labelsOf(axis, at)}</div></div>
 ${rows.map((row) => drawRow(row, axis))}
-${caption === undefined ? undefined : html`<figcaption class="note">${caption}</figcaption>`}</figure>`
+${caption === undefined ? undefined : html`<figcaption class="note">${caption}</figcaption>`}</figure>${below}`
 }
 
 function timesOf(rows: readonly Row[]): number[] {

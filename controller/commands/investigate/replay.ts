@@ -53,6 +53,7 @@ import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import { doRuns } from '../../run/parallel/do-runs.ts'
 import { freezingIf } from '../../run/session/end-policy.ts'
 import { differences, differenceText } from '../../run/simulate/differences.ts'
+import { printedCode, withCode } from '../../run/simulate/kept-code/excerpts.ts'
 import { addTrail } from '../../run/simulate/late-trail.ts'
 import { checkNodeSupport, runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated, writeLogs } from '../../run/simulate/store-simulated.ts'
@@ -214,7 +215,11 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
   // A replay records no tape, so the trail is that of the stored run.
   const whole = run.outcome?.clues?.trail && run.outcome.cause === again.outcome.cause ? run.outcome : again.outcome
   const shown = named ? withProblemNamed(labelOf(run.plan), whole, named) : whole
-  const lines = [...explanationOf(shown).split('\n'), ...trailLines(shown.clues?.trail ?? [])]
+  const lines = [
+    ...explanationOf(shown).split('\n'),
+    ...trailLines(shown.clues?.trail ?? []),
+    ...printedCode(run.dir, shown.clues),
+  ]
   console.log(`${outcome}: ${lines.map(visible).join('\n')}`)
   return outcomes[outcome].exitCode
 }
@@ -249,7 +254,8 @@ async function simulateChanged({ run, changes }: Replayed, { root }: ReplayOptio
   const plan = runnablePlan(run.plan, 'sim', changes)
   const simulated = await runSimulated(plan)
   const { outcome } = simulated.outcome
-  console.log(endOfRunText((await storeSimulated(plan, simulated, { root })).paragraphs, outcome))
+  const stored = await storeSimulated(plan, simulated, { root })
+  console.log(endOfRunText(withCode(stored, simulated.outcome.clues), outcome))
   if (outcome === 'valid' && run.outcome && isFailure(run.outcome.outcome)) printVerifyHint(run, changes, root)
   return outcomes[outcome].exitCode
 }

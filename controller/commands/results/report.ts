@@ -6,6 +6,7 @@ import { writeReport } from '../../../results/html/write-report.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
 import { readJudged } from '../../run/judge/judge-interrupted.ts'
+import { withCode } from '../../run/simulate/kept-code/excerpts.ts'
 import { mayAddTrail } from '../../run/simulate/late-trail.ts'
 import { coloured } from '../../terminal/display.ts'
 import { replayForTrail } from '../investigate/replay.ts'
@@ -23,7 +24,11 @@ export function reportCommand(): Command {
       const run = owner ? withRates(stored, owner.example) : stored
       const { text, paragraphs } = writeReport(dir, run, named)
       const shown = named ? headedBy(named, run) : run
-      console.log(shown.outcome === undefined ? text : coloured(paragraphs, shown.outcome.outcome))
+      console.log(
+        shown.outcome === undefined
+          ? text
+          : coloured(withCode({ dir, paragraphs }, shown.outcome.clues), shown.outcome.outcome),
+      )
       process.exitCode = run.outcome ? outcomes[run.outcome.outcome].exitCode : outcomes.unknown.exitCode
     })
 }

@@ -6,6 +6,7 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import { isLoopback, type Serving, serve } from '../../../results/html/server/server.ts'
 import { campaignsRootOf, defaultRoot } from '../../../results/store/run.ts'
 import { judgeInterrupted } from '../../run/judge/judge-interrupted.ts'
+import { keptCodeOf } from '../../run/simulate/kept-code/excerpts.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { whole } from '../options.ts'
 
@@ -42,7 +43,7 @@ export function serveCommand(): Command {
 function started({ port, host, root, campaigns = campaignsRootOf(root) }: ServeCommandOptions): Promise<Serving> {
   return new Promise((resolve, reject) => {
     const onProblem = (text: string): void => console.error(pc.red(text))
-    serve({ root, campaigns, host, port, judgeInterrupted, onProblem }, (error, serving) => {
+    serve({ root, campaigns, host, port, judgeInterrupted, codeOf: keptCodeOf, onProblem }, (error, serving) => {
       if (serving !== undefined) return resolve(serving)
       const usage = {
         given: `${host} port ${port}${error === undefined ? '' : ` (${error.message})`}`,

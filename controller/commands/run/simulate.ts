@@ -1,4 +1,5 @@
 /** `faultline simulate`: runs the same nodes, workloads and faults on virtual time, on all cores. */
+
 import { Command, Option } from 'commander'
 import pc from 'picocolors'
 import { UsageError } from '../../../cluster/base/usage.ts'
@@ -17,6 +18,7 @@ import { seedAfter, withVariation } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { switchesFor } from '../../planning/planner/v1/planner.ts'
 import { freezingIf } from '../../run/session/end-policy.ts'
+import { withCode } from '../../run/simulate/kept-code/excerpts.ts'
 import {
   checkSimulable,
   Interrupted,
@@ -195,7 +197,7 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
       `${run.seconds.toFixed(1)} simulated seconds, ${run.steps.toLocaleString('en-US')} events, fingerprint ${run.digest}\n`,
     ),
   )
-  console.log(endOfRunText(paragraphs, outcome))
+  console.log(endOfRunText(withCode({ dir, paragraphs }, run.outcome.clues), outcome))
   annotateRun(run.outcome)
   return outcomes[outcome].exitCode
 }

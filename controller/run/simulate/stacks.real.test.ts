@@ -10,7 +10,9 @@ import { trailLines } from '../../../results/headline/trail.ts'
 import { readRun } from '../../../results/store/load.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { printedCode } from './kept-code/excerpts.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
+import { storeSimulated } from './store-simulated.ts'
 
 const repository = join(import.meta.dirname, '../../..')
 const root = mkdtempSync(join(tmpdir(), 'faultline-stacks-'))
@@ -128,6 +130,8 @@ test.each(['tsx', 'a built bundle'])(
     const run = await withStacks(system)
     expect(clues(run)[0]).toMatch(/ was sent from reply \(src\/store.mts:14\) ← serve \(src\/store.mts:(19|22)\)$/)
     expect(run.messages?.[0]?.stack?.[0]).toMatchObject({ name: 'onWrite', line: 15 })
+    const stored = await storeSimulated(planFor(system), run, { root: join(dir, 'runs') })
+    expect(printedCode(stored.dir, run.outcome.clues, true)[1]).toMatch(/> 14 │ function reply/)
   },
 )
 

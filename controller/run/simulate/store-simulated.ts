@@ -6,6 +6,7 @@ import { masked } from '../../../cluster/base/secrets.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { FindingName } from '../../../results/findings/finding.ts'
+import { stacksOf } from '../../../results/headline/code.ts'
 import { writeReport } from '../../../results/html/write-report.ts'
 import { failureTimes } from '../../../results/store/messages.ts'
 import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
@@ -84,11 +85,14 @@ export async function storeSimulated(
 /** Puts the code of a failed run into the cache. */
 function keptCode(
   { system }: Plan,
-  { openedFiles, outcome }: SimulatedRun,
+  run: SimulatedRun,
   oldCode: OldCode | undefined,
 ): Pick<Environment, 'codeHash' | 'keepsCode'> {
+  const { openedFiles, outcome } = run
+  // The stacks of compiled code name its sources, which no node has opened.
+  const sources = new Set(stacksOf(run).flatMap((stack) => stack.map(({ file }) => file)))
   const isKept = openedFiles !== undefined && isDefinitionFile(system.name) && isFailure(outcome.outcome)
-  const archive = oldCode?.archive ?? (isKept ? archiveOfLoaded(system, openedFiles) : undefined)
+  const archive = oldCode?.archive ?? (isKept ? archiveOfLoaded(system, [...openedFiles, ...sources]) : undefined)
   const codeHash = archive && keep(archive)
   if (archive === undefined || codeHash === undefined) return {}
   return { codeHash, ...((oldCode !== undefined || isMovable(archive, system)) && { keepsCode: true }) }

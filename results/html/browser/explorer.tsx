@@ -1,9 +1,9 @@
 /** The whole history: the chart of all ops, and the ops of a chosen time as bars, with the faults and the nodes. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { count, duration } from '../../format/figures.ts'
+import { count, duration, timeFragment, timestamp } from '../../format/figures.ts'
 import { actorOf } from '../../store/operations.ts'
 import type { Op, PageData } from '../run/data.ts'
-import { type Moment, timeFragment } from '../run/moments.ts'
+import type { Moment } from '../run/moments.ts'
 import { Chart } from './chart.tsx'
 import type { PanelProps } from './cursor.ts'
 
@@ -224,8 +224,9 @@ function Lanes({ data, ops, view, anomalous, moment }: LanesProps) {
   return (
     <div class="lanes" style={{ '--moment': `${((moment.timeUs - view.fromUs) / (view.toUs - view.fromUs)) * 100}%` }}>
       <div class="ends">
-        <span>{exact(view.fromUs)}</span>
-        <span>{exact(view.toUs)}</span>
+        <span>{timestamp(view.fromUs)}</span>
+        <span>{duration(view.toUs - view.fromUs)}</span>
+        <span>{timestamp(view.toUs)}</span>
       </div>
       <Group name="faults" bars={faults} view={view} />
       <Group name="nodes" bars={states} view={view} />
@@ -303,13 +304,8 @@ function Details({ op }: { op: Op }) {
       </b>
       <br />
       {key === undefined ? '' : `key ${key}, `}
-      {node === undefined ? '' : `on ${node}, `}invoked at {exact(callUs)}, {ended} {duration(endUs - callUs)}; process{' '}
-      {process}, event {id} of the history
+      {node === undefined ? '' : `on ${node}, `}invoked at {timestamp(callUs)}, {ended} {duration(endUs - callUs)}.
+      Process {process}, event {id} of the history
     </p>
   )
-}
-
-/** A moment in microseconds. */
-export function exact(us: number): string {
-  return `${(us / 1e6).toFixed(6)} s`
 }

@@ -1,7 +1,7 @@
 /** The logs of all nodes as one list in order of time, with the faults and the chosen moment between their lines. */
-import { useMemo, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { LogLine } from '../../analysis/logs/logs.ts'
-import { count, plural } from '../../format/figures.ts'
+import { count, plural, timestamp } from '../../format/figures.ts'
 import type { PanelProps } from './cursor.ts'
 
 /** The lines that are shown at first, and those that a button adds. */
@@ -40,14 +40,13 @@ export function Logs({ data, moment }: PanelProps) {
   ])
   const toggle = (node: string) =>
     setNodes(nodes.includes(node) ? nodes.filter((each) => each !== node) : [...nodes, node])
-  const tintOf = (node: string) => `node${files.findIndex((file) => file.node === node) % 5}`
   // Another filter, or a moment from another panel, starts with the first number of lines again.
   const centreUs = useRef(timeUs)
   if (moment.panel !== 'logs') centreUs.current = timeUs
   const view = JSON.stringify([centreUs.current, nodes, search])
   const drawLine = (line: LogLine) => {
     const id = lines.indexOf(line)
-    return <Line key={id} id={id} line={line} tint={tintOf(line.node)} isChosen={line === moment.line} />
+    return <Line key={id} id={id} line={line} tint={tintOf(line.node, files)} isChosen={line === moment.line} />
   }
   return (
     <>
@@ -59,7 +58,7 @@ export function Logs({ data, moment }: PanelProps) {
           <button
             key={node}
             type="button"
-            class={tintOf(node)}
+            class={tintOf(node, files)}
             aria-pressed={nodes.includes(node)}
             onClick={() => toggle(node)}
           >
@@ -97,6 +96,40 @@ export function Logs({ data, moment }: PanelProps) {
       ))}
     </>
   )
+}
+
+/** The lines around the moment, for the inspector. It scrolls to the last ones before it. */
+export function NearLines({ data, moment }: PanelProps) {
+  const { files, lines } = data.logs
+  const timed = useMemo(() => lines.filter(({ timeUs }) => timeUs !== undefined), [lines])
+  const split = timed.findLastIndex(({ timeUs = 0 }) => timeUs <= moment.timeUs) + 1
+  const mark = useRef<HTMLDivElement>(null)
+  useLayoutEffect(() => {
+    const body = mark.current?.offsetParent
+    if (body && mark.current) body.scrollTop = mark.current.offsetTop - body.clientHeight * 0.75
+  })
+  if (timed.length === 0)
+    return (
+      <p class="note">{lines.length === 0 ? 'The run has no log lines.' : 'The times of the log lines are unknown.'}</p>
+    )
+  const drawLine = (line: LogLine) => {
+    const id = lines.indexOf(line)
+    return <Line key={id} id={id} line={line} tint={tintOf(line.node, files)} isChosen={line === moment.line} />
+  }
+  return (
+    <div class="log">
+      {timed.slice(Math.max(0, split - linesBefore), split).map(drawLine)}
+      <div class="mark moment" ref={mark}>
+        <time>{timestamp(moment.timeUs)}</time>
+        <span>this moment</span>
+      </div>
+      {timed.slice(split, split + linesAfter).map(drawLine)}
+    </div>
+  )
+}
+
+function tintOf(node: string, files: readonly { readonly node: string }[]): string {
+  return `node${files.findIndex((file) => file.node === node) % 5}`
 }
 
 /** The lines of these nodes, or of all if none is chosen, that contain all words of the search. */
@@ -137,7 +170,7 @@ function List({ lines, split, marks, moment, drawLine }: ListProps) {
       {rows.map((row, at) =>
         'kind' in row ? (
           <div key={`mark ${at}`} class={`mark ${row.kind}`}>
-            <time>{(row.timeUs / 1e6).toFixed(3)} s</time>
+            <time>{timestamp(row.timeUs)}</time>
             <span>{row.text}</span>
           </div>
         ) : (
@@ -163,20 +196,21 @@ interface LineProps {
 
 /** The line's own timestamp is dimmed, as the first column repeats it. In JSON, it is one field among others. */
 function Line({ id, line: { node, text, timeUs, stamp, more = [] }, tint, isChosen }: LineProps) {
-  const end = stamp === undefined || text.startsWith('{') || stamp.end > prefixAtMost ? 0 : stamp.end
+  const stampEnd = stamp === undefined || text.startsWith('{') || stamp.end > prefixAtMost ? 0 : stamp.end
+  const end = stampEnd && stampEnd + (/^(Z|[+-]\d\d:?\d\d)?\]?\s/.exec(text.slice(stampEnd))?.[0].length ?? 0)
+  // The simulation puts its own time before each line.
+  const isSeconds = /^ *-?\d{1,6}\.\d{6} ?$/.test(text.slice(0, end))
   return (
     // biome-ignore lint/a11y: the link in the line takes the keys
     <div class={isChosen ? 'line is-chosen' : 'line'} onClick={followLink}>
       <time title={stamp?.isCoarse ? 'The log has whole seconds. The line may be up to 1 s later.' : undefined}>
         {timeUs !== undefined && (
-          <a href={`#log=${id}`}>
-            {stamp ? (stamp.isCoarse ? `≈ ${(timeUs / 1e6).toFixed(1)} s` : `${(timeUs / 1e6).toFixed(3)} s`) : '·'}
-          </a>
+          <a href={`#log=${id}`}>{stamp ? `${stamp.isCoarse ? '≈ ' : ''}${timestamp(timeUs)}` : '·'}</a>
         )}
       </time>
       <b class={tint}>{node}</b>
       <span>
-        <span class="quiet">{text.slice(0, end)}</span>
+        {!isSeconds && <span class="quiet">{text.slice(0, end)}</span>}
         {[text.slice(end), ...more.slice(0, moreUnfolded)].join('\n')}
         {more.length > moreUnfolded && (
           <details>

@@ -1,17 +1,22 @@
-/** The program of a report page: unpacks the run's data, and draws the messages, the nodes, the logs and the explorer into the page. */
+/** The program of a report page: unpacks the run's data, and draws the panels and the inspector into the page. */
 import { render } from 'preact'
 import type { PageData } from '../run/data.ts'
 import { followMoments } from './cursor.ts'
 import { Explorer } from './explorer.tsx'
+import { Inspector } from './inspector.tsx'
 import { Logs } from './logs.tsx'
 import { Messages } from './messages.tsx'
-import { ChosenTime, Nodes } from './nodes.tsx'
+import { Nodes } from './nodes.tsx'
+import { fitPicture } from './tabs.ts'
 import './page.css'
 import './messages.css'
 import './raft-logs.css'
+import './viewer.css'
 
+document.documentElement.classList.add('has-program')
 copyButtons()
 start().catch((error: unknown) => {
+  document.documentElement.classList.remove('has-program')
   const place = document.getElementById('explorer')
   if (place !== null) place.textContent = `The explorer could not start: ${String(error)}`
   throw error
@@ -21,9 +26,10 @@ async function start(): Promise<void> {
   const text = document.getElementById('run')?.textContent
   if (!text) return
   const data = await unpackData(text)
-  followMoments(data, (props) => {
+  addEventListener('resize', fitPicture)
+  followMoments(data, (props, inspected) => {
     if (data.diagram) draw('diagram', <Messages {...props} diagram={data.diagram} />)
-    draw('chosen-time', <ChosenTime {...props} />)
+    draw('inspector', <Inspector {...props} moment={inspected} />)
     draw('moment', <Nodes {...props} />)
     draw('logs', <Logs {...props} />)
     draw('explorer', <Explorer {...props} />)

@@ -1,9 +1,7 @@
-/** The chosen row of the message diagram in full: a message with its body, and its request or its replies. */
+/** The chosen message in full: its body, and its request or its replies. */
 
-import { stackText } from '../../../cluster/interfaces/stacks.ts'
-import { duration } from '../../format/figures.ts'
-import { type Diagram, type Message, messageOf, messageWithId, type Row } from '../run/messages/message-rows.ts'
-import { exact } from './explorer.tsx'
+import { duration, timestamp } from '../../format/figures.ts'
+import { type Diagram, type Message, messageWithId } from '../run/messages/message-rows.ts'
 
 const repliesAtMost = 3
 const lineLength = 44
@@ -36,35 +34,25 @@ function relationOf(partner: Message, message: Message): string {
 }
 
 interface DetailsProps {
-  readonly selected: Row | undefined
-  readonly partners: readonly Message[]
+  readonly diagram: Diagram
+  readonly message: Message
   onOpen(message: Message): void
 }
 
-export function MessageDetails({ selected, partners, onOpen }: DetailsProps) {
-  const message = messageOf(selected)
+export function MessageDetails({ diagram, message, onOpen }: DetailsProps) {
+  const partners = partnersOf(diagram, message)
   return (
-    <aside class="message-details" aria-live="polite">
-      {message && <MessageCard message={message} />}
-      {selected && 'text' in selected && (
-        <section>
-          <h3>{`${('node' in selected && selected.node) || ''} ${selected.text}`}</h3>
-          <p>At {exact(selected.timeUs)}. Choose a message to see its body.</p>
-        </section>
-      )}
+    <div class="message-details">
+      <MessageCard message={message} />
       {partners.map((partner) => (
         <MessageCard key={partner.id} message={partner}>
-          <button type="button" title="Go there (r)" onClick={() => onOpen(partner)}>
-            {message && relationOf(partner, message)}
+          <button type="button" onClick={() => onOpen(partner)}>
+            {relationOf(partner, message)}
           </button>
         </MessageCard>
       ))}
-      {message?.requestId !== undefined && partners.length === 0 && <p>Its request was not stored.</p>}
-      <p class="keys">
-        <kbd>↑</kbd> <kbd>↓</kbd> choose · <kbd>e</kbd> next election · <kbd>f</kbd> next fault · with <kbd>Shift</kbd>{' '}
-        back · <kbd>r</kbd> reply · <kbd>h</kbd> heartbeats · <kbd>0</kbd> the failure
-      </p>
-    </aside>
+      {message.requestId !== undefined && partners.length === 0 && <p>Its request was not stored.</p>}
+    </div>
   )
 }
 
@@ -79,28 +67,30 @@ function MessageCard({ message, children }: { message: Message; children?: preac
         {from} → {to} <span>{type}</span>
       </h3>
       <p>
-        Sent at {exact(sentUs)}, {fate}
+        Sent at {timestamp(sentUs)}, {fate}
         {duplicatesUs?.map((timeUs) => `, and again after ${duration(timeUs - sentUs)}`)}.
       </p>
-      {message.stack && <p class="stack">Sent from {stackText(message.stack)}.</p>}
       <pre>
-        {path !== undefined && <b>{`${path}\n`}</b>}
-        {status !== undefined && <b>{`HTTP ${status}\n`}</b>}
-        {body !== undefined ? indented(body) : (path ?? status) === undefined && text}
+        {path !== undefined && <b>{`${path} `}</b>}
+        {status !== undefined && <b>{`HTTP ${status} `}</b>}
+        {body !== undefined ? <Json value={body} /> : (path ?? status) === undefined && text}
       </pre>
       {isAbridged && <p>Long lists and strings were cut.</p>}
     </section>
   )
 }
 
-/** JSON in which short objects stay on one line, so that a list of entries reads like a table. */
-function indented(value: unknown, indent = ''): string {
+/** JSON that wraps between its fields. Each item of a long list has its own line, so that entries read like a table. */
+function Json({ value }: { value: unknown }) {
   const line = JSON.stringify(value)
-  if (typeof value !== 'object' || value === null || indent.length + line.length <= lineLength) return line
-  const inner = `${indent}  `
+  if (typeof value !== 'object' || value === null || line.length <= lineLength) return <>{line}</>
   const isList = Array.isArray(value)
-  const items = Object.entries(value).map(
-    ([name, item]) => `${inner}${isList ? '' : `${JSON.stringify(name)}: `}${indented(item, inner)}`,
-  )
-  return `${isList ? '[' : '{'}\n${items.join(',\n')}\n${indent}${isList ? ']' : '}'}`
+  const items = Object.entries(value).map(([name, item], at, { length }) => (
+    <span key={name} class={isList ? 'item' : 'field'}>
+      {!isList && <i>{`${at === 0 ? '{' : ''}${JSON.stringify(name)}: `}</i>}
+      <Json value={item} />
+      {at < length - 1 ? ', ' : !isList && '}'}
+    </span>
+  ))
+  return isList ? <>[{items}]</> : items
 }

@@ -18,10 +18,9 @@ import {
 } from '../run/messages/message-rows.ts'
 import { type Moment, rowFragment } from '../run/moments.ts'
 import type { PanelProps } from './cursor.ts'
-import { MessageDetails, partnersOf } from './message-details.tsx'
+import { partnersOf } from './message-details.tsx'
 import { electionsOf, Timeline } from './message-timeline.tsx'
 
-const rowsInView = 24
 /** Rows that are drawn above and below the view, so that scrolling shows no gap. */
 const margin = 24
 
@@ -54,6 +53,7 @@ export function Messages({ data, diagram, moment: chosen, onChoose }: PanelProps
 
   const scroller = useRef<HTMLDivElement>(null)
   const [top, setTop] = useState(0)
+  const rowsInView = rowsIn(scroller.current)
   useLayoutEffect(() => {
     if (scroller.current) setTop(scrollToRow(scroller.current, at, choice.place))
   }, [rows, choice])
@@ -150,36 +150,36 @@ export function Messages({ data, diagram, moment: chosen, onChoose }: PanelProps
         />
       </div>
       <Timeline {...{ data, diagram, elections, fromUs, toUs }} onPick={(timeUs) => jump({ timeUs })} />
-      <div class="flow-and-details">
-        <div class="flow">
-          <div class="flow-head" dangerouslySetInnerHTML={{ __html: drawHead(diagram, fromUs).markup }} />
-          {/* biome-ignore lint/a11y/useKeyWithClickEvents: the keys are handled above */}
-          <div
-            class="flow-scroller"
-            role="application"
-            aria-label="Messages; the arrow keys choose one"
-            // biome-ignore lint/a11y/noNoninteractiveTabindex: it takes the keys
-            tabIndex={0}
-            ref={scroller}
-            style={{ height: `${rowsInView * rowHeight}px` }}
-            onScroll={({ currentTarget }) => setTop(Math.round(currentTarget.scrollTop / rowHeight))}
-            onClick={onClick}
-          >
-            <div style={{ height: `${rows.length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}>
-              <div
-                class="flow-rows"
-                dangerouslySetInnerHTML={{ __html: drawRows(diagram, { rows, first, end, selected, related }).markup }}
-              />
-            </div>
+      <div class="flow">
+        <div class="flow-head" dangerouslySetInnerHTML={{ __html: drawHead(diagram, fromUs).markup }} />
+        {/* biome-ignore lint/a11y/useKeyWithClickEvents: the keys are handled above */}
+        <div
+          class="flow-scroller"
+          role="application"
+          aria-label="Messages; the arrow keys choose one"
+          // biome-ignore lint/a11y/noNoninteractiveTabindex: it takes the keys
+          tabIndex={0}
+          ref={scroller}
+          onScroll={({ currentTarget }) => setTop(Math.round(currentTarget.scrollTop / rowHeight))}
+          onClick={onClick}
+        >
+          <div style={{ height: `${rows.length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}>
+            <div
+              class="flow-rows"
+              dangerouslySetInnerHTML={{ __html: drawRows(diagram, { rows, first, end, selected, related }).markup }}
+            />
           </div>
-          <p class="flow-status">
-            {timestamp(fromUs)} to {timestamp(toUs)}
-            {missing > 0 && ` · up to ${plural(missing, 'message')} not stored`}
-            {active.map(({ fault, target }) => ` · ${fault}: ${target}`)}
-          </p>
         </div>
-        <MessageDetails {...{ selected, partners }} onOpen={open} />
+        <p class="flow-status" title={active.map(({ fault, target }) => `${fault}: ${target}`).join('\n')}>
+          {timestamp(fromUs)} to {timestamp(toUs)}
+          {missing > 0 && ` · up to ${plural(missing, 'message')} not stored`}
+          {active.map(({ fault, target }) => ` · ${fault}: ${target}`)}
+        </p>
       </div>
+      <p class="flow-keys">
+        <kbd>↑</kbd> <kbd>↓</kbd> choose · <kbd>e</kbd> next election · <kbd>f</kbd> next fault · with <kbd>Shift</kbd>{' '}
+        back · <kbd>r</kbd> reply · <kbd>h</kbd> heartbeats · <kbd>0</kbd> the failure
+      </p>
     </div>
   )
 }
@@ -193,10 +193,11 @@ function choiceOfMessage(message: Message): Choice {
 }
 
 /** For a broken rule, it is the last message of the proof. What led to the moment is above. */
-function choiceAt(diagram: Diagram, { timeUs, message, rule, isOpening }: Moment): Choice {
-  if (message) return { timeUs, message, place: 0.5 }
+function choiceAt(diagram: Diagram, { timeUs, message, rule, row, isOpening }: Moment): Choice {
+  // A row of the trail has the time at its node, which the diagram does not know.
+  if (message) return { ...(row ? choiceOfMessage(message) : { timeUs, message }), place: 0.5 }
   const proof = messageWithId(diagram, rule?.messageIds.at(-1))
-  const mark = isOpening ? openingOf(diagram) : diagram.marks.findLast((each) => each.timeUs === timeUs)
+  const mark = isOpening && !row ? openingOf(diagram) : diagram.marks.findLast((each) => each.timeUs === timeUs)
   return { ...(proof ? choiceOfMessage(proof) : mark ? choiceOf(mark) : { timeUs }), place: 0.75 }
 }
 
@@ -213,8 +214,13 @@ function placeOf(rows: readonly Row[], { timeUs, row, message }: Choice): number
   return Math.min(rows.length - 1, offset >= 0 ? from + offset : rows[from]?.kind === 'pause' ? from + 1 : from)
 }
 
+function rowsIn(scroller: HTMLElement | null): number {
+  return Math.floor((scroller?.clientHeight ?? innerHeight) / rowHeight)
+}
+
 /** Returns the first row in view. */
 function scrollToRow(scroller: HTMLElement, at: number, place: number | undefined): number {
+  const rowsInView = rowsIn(scroller)
   const top = Math.round(scroller.scrollTop / rowHeight)
   const isInView = at >= top && at < top + rowsInView
   const isNext = at === top - 1 || at === top + rowsInView

@@ -37,7 +37,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
   })
   afterEach(() => expect(complaints.splice(0)).toEqual([]))
 
-  async function open(file: string, hash = ''): Promise<void> {
+  async function open(file: string, hash = '#explorer-panel'): Promise<void> {
     await page.goto('about:blank') // Otherwise the browser would not load the same file again.
     await page.goto(pathToFileURL(file).href + hash)
     await reportReady(page)
@@ -58,6 +58,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
     return file
   }
 
+  const tab = (name: string): Promise<void> => page.locator('.contents').getByText(name).click()
   const detail = (): Promise<string> => page.locator('.details').innerText()
   const shown = (): Promise<string> => page.locator('.tools output').innerText()
   const times = (): Promise<string> => page.locator('.ends').innerText()
@@ -69,7 +70,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
     })
 
     test('the message diagram opens at the failure, moves in time, and shows the body of a message', async () => {
-      await open(file)
+      await open(file, '#messages')
       const [selected, details] = [page.locator('.flow-row.is-selected'), page.locator('.message-details')]
       const heartbeats = page.locator('.flow-row', { hasText: 'heartbeat prev' })
       const opening = await selected.innerText()
@@ -89,9 +90,9 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
     })
 
     test('a message or an op moves all panels, and the URL keeps the moment', async () => {
-      await open(file)
+      await open(file, '#messages')
       const panels = () =>
-        Promise.all(['.flow-row.is-selected', '.raft', '.ends'].map((part) => page.locator(part).innerText()))
+        Promise.all(['.flow-row.is-selected', '#moment .raft', '.ends'].map((part) => page.locator(part).textContent()))
       const opening = await panels()
       await page.locator('.flow-scroller').press('Home')
       await page.keyboard.press('e')
@@ -102,9 +103,10 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
       await page.getByRole('link', { name: 'Faults' }).click()
       await open(file, new URL(page.url()).hash)
       expect((await panels()).slice(0, 2)).toEqual(election)
+      await tab('History')
       await page.locator('.tools .op-number').last().click()
       await expect.poll(async () => (await panels())[0]).toMatch(/anomaly|op \d|served/)
-      expect(await page.locator('.raft .is-leader').count()).toBe(2)
+      expect(await page.locator('#moment .raft .is-leader').count()).toBe(2)
       await page.goBack()
       await expect.poll(async () => (await panels()).slice(0, 2)).toEqual(election)
       await page.getByRole('button', { name: 'Reset' }).click()
@@ -114,17 +116,18 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
     test('a broken rule opens with its entry marked in each log', async () => {
       const run = readRun(dirname(file))
       const invariant = { name: 'log-matching', node: 'n2', timeUs: 500_000, term: 1, index: 1, sentence: 'it broke' }
-      await open(written('rule.html', reportHtml({ ...run, outcome: { ...run.outcome!, invariant } })))
-      expect(await page.locator('.rule.is-chosen').innerText()).toBe('At 0.500000 s, it broke.')
-      expect(await page.locator('.index.is-marked').innerText()).toBe('1')
-      expect(await page.locator('.raft .is-held.is-marked').count()).toBe(run.plan.system.nodes)
+      await open(written('rule.html', reportHtml({ ...run, outcome: { ...run.outcome!, invariant } })), '#moment-panel')
+      expect(await page.locator('.rule.is-chosen').innerText()).toBe('At 0.500 s, it broke.')
+      expect(await page.locator('#moment .index.is-marked').innerText()).toBe('1')
+      expect(await page.locator('#moment .raft .is-held.is-marked').count()).toBe(run.plan.system.nodes)
     })
 
     test('shows outcome, core and proof, and links to the ops of the anomaly', async () => {
-      await open(file)
+      await open(file, '')
       expect(await page.locator('#outcome').innerText()).toContain('ILLEGAL')
       expect(await page.locator('.proof').innerText()).toMatch(/step by step[\s\S]*expected .*, got /)
       const core = await page.locator('.picture .core .says').allInnerTexts()
+      await tab('History')
       const links = page.locator('.tools .op-number')
       expect(await links.allInnerTexts()).toEqual(core.map((_, at) => String(at + 1)))
       for (const [at, text] of core.entries()) {
@@ -137,6 +140,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
       await expect.poll(times).not.toBe(around)
       await links.last().click()
       await expect.poll(times).toBe(around)
+      await tab('Nodes')
       expect(await page.locator('#moment').innerText()).toMatch(/when operation #\d+ ended/)
       const [row = ''] = await page.locator('#moment tbody tr', { hasText: 'leader' }).allInnerTexts()
       expect(row).toMatch(/^n\d\tleader of term \d+\nisolated\n/)
@@ -179,7 +183,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
   })
 
   test('of a valid run shows the whole run and no anomaly', async () => {
-    await open(written('valid.html', reportHtml(bigRun(1_200, { keys: 5 }))))
+    await open(written('valid.html', reportHtml(bigRun(1_200, { keys: 5 }))), '')
     expect(await page.locator('#outcome').innerText()).toContain('VALID')
     expect(await page.locator('.tools .op-number').count()).toBe(0)
     expect(await page.locator('.op[href]').count()).toBe(1_200)
@@ -189,7 +193,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
 
   test('shows a node that is still down when the run ends as down', async () => {
     const death = { timeUs: 1, type: 'node-dead', node: 'n1', wanted: true, how: 'SIGKILL' } as const
-    await open(written('down.html', reportHtml({ ...bigRun(10), events: [death] })))
+    await open(written('down.html', reportHtml({ ...bigRun(10), events: [death] })), '#moment-panel')
     expect(await page.locator('#moment tbody td').first().innerText()).toBe('down (SIGKILL)')
   })
 
@@ -291,14 +295,17 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
     writeFileSync(join(dir, 'logs/n1.log'), `${early}09:59:59.1 one\n09:59:59.3 three ${'x'.repeat(300)}\n`)
     writeFileSync(join(dir, 'logs/n2.log'), '09:59:59.2 two <img src=x>\n')
     const outcome = { ...run.outcome!, clientsBeganAt: '2026-12-23T10:00:00.000Z' }
-    await open(written('logs.html', reportHtml({ ...run, dir, outcome, files: ['logs/n1.log', 'logs/n2.log'] })))
-    const nodes = () => page.locator('.log .line b').allInnerTexts()
+    await open(
+      written('logs.html', reportHtml({ ...run, dir, outcome, files: ['logs/n1.log', 'logs/n2.log'] })),
+      '#logs-panel',
+    )
+    const nodes = () => page.locator('#logs .line b').allInnerTexts()
     expect((await nodes()).slice(-3)).toEqual(['n1', 'n2', 'n1'])
     await page.getByText('Show 13 earlier lines').click()
     await expect.poll(nodes).toHaveLength(33)
-    await page.locator('.log .line', { hasText: 'two' }).click()
+    await page.locator('#logs .line', { hasText: 'two' }).click()
     await page.waitForURL(/#log=31$/)
-    expect(await page.locator('#moment').innerText()).toContain('At -0.800000 s, when n2 logged')
+    expect(await page.locator('#moment').textContent()).toContain('At -0.800 s, when n2 logged')
     expect(await nodes()).toHaveLength(33)
     await page.setViewportSize({ width: 390, height: 800 })
     await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(390)

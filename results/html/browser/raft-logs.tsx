@@ -1,5 +1,5 @@
 /** The state of Raft on each node, with its log as a row of entries that are coloured by term. */
-import { useEffect, useMemo, useState } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type Column, columnsOf } from '../../analysis/raft/columns.ts'
 import { runAt } from '../../analysis/raft/shown-log.ts'
 import type { RaftData } from '../../analysis/raft/sources.ts'
@@ -11,8 +11,15 @@ import type { PanelProps } from './cursor.ts'
 /** Hues without red, which is left for the marks. */
 const palette = [240, 90, 305, 150, 55, 195, 340]
 const columnWidth = 34
-/** The width of the page that the entries cannot use. On a narrow page, the other values are above them. */
-const [wideMargin, narrowMargin, narrowWidth, pageWidth] = [450, 50, 700, 1216]
+/** The width of the other values beside the entries. On a narrow page, they are above them. */
+const [valuesWidth, briefWidth, narrowWidth] = [350, 255, 700]
+
+interface RaftLogsProps extends PanelProps {
+  readonly raft: RaftData
+  readonly diagram: Diagram
+  /** Leaves out the legend, and says beside each node whether it is down, paused or cut off. */
+  readonly brief?: { troubleOf(node: string): string } | undefined
+}
 
 interface NodeView {
   readonly node: string
@@ -23,7 +30,8 @@ interface NodeView {
   hasDiedSince(timeUs: number): boolean
 }
 
-export function RaftLogs({ data, moment, raft, diagram }: PanelProps & { raft: RaftData; diagram: Diagram }) {
+export function RaftLogs({ data, moment, raft, diagram, brief }: RaftLogsProps) {
+  const place = useRef<HTMLDivElement>(null)
   const { timeUs, rule } = moment
   const states = useMemo(() => raftStates(diagram.messages, raft), [])
   const hues = useMemo(() => huesOf(diagram), [])
@@ -45,7 +53,7 @@ export function RaftLogs({ data, moment, raft, diagram }: PanelProps & { raft: R
     {
       marked,
       ends: views.flatMap(({ state, snapshot }) => [state?.commit?.value ?? [], snapshot?.index ?? []].flat()),
-      room: useRoom(),
+      room: useRoom(place, brief !== undefined),
     },
   )
   const isMarked = ({ from }: Column): boolean => marked.includes(from)
@@ -53,7 +61,7 @@ export function RaftLogs({ data, moment, raft, diagram }: PanelProps & { raft: R
   const { missing } = sentBetween(diagram, latestUs, timeUs)
   return (
     <>
-      <div class="raft" style={{ '--columns': Math.max(1, columns.length) }}>
+      <div class="raft" ref={place} style={{ '--columns': Math.max(1, columns.length) }}>
         <div class="raft-head">
           <div class="raft-values">
             {['node', 'acted as', 'term', 'vote', 'commit', 'snapshot'].map((name) => (
@@ -69,15 +77,15 @@ export function RaftLogs({ data, moment, raft, diagram }: PanelProps & { raft: R
         </div>
         {views.map((view) => (
           <div key={view.node} class={view.node === rule?.node ? 'raft-node is-blamed' : 'raft-node'}>
-            <Values view={view} timeUs={timeUs} />
+            <Values view={view} timeUs={timeUs} brief={brief} />
             {columns.map((column) => (
               <Cell key={column.from} view={view} column={column} isMarked={isMarked(column)} hues={hues} />
             ))}
           </div>
         ))}
       </div>
-      <Legend hasMarks={marked.length > 0} />
-      <p class="note">
+      {!brief && <Legend hasMarks={marked.length > 0} />}
+      <p class="note" hidden={brief !== undefined}>
         Each value is what the node last showed in a stored message, and links to that message. The node may have
         changed since.
         {missing > 0 && <b> Up to {plural(missing, 'message')} around this moment were not stored.</b>}
@@ -89,13 +97,24 @@ export function RaftLogs({ data, moment, raft, diagram }: PanelProps & { raft: R
 }
 
 /** The number of columns that fit. */
-function useRoom(): number {
-  const [width, setWidth] = useState(innerWidth)
-  useEffect(() => addEventListener('resize', () => setWidth(innerWidth)), [])
-  return Math.floor((Math.min(width, pageWidth) - (width > narrowWidth ? wideMargin : narrowMargin)) / columnWidth)
+function useRoom(place: { readonly current: HTMLElement | null }, isBrief: boolean): number {
+  const [width, setWidth] = useState(0)
+  useLayoutEffect(() => {
+    const measure = () => setWidth(place.current?.clientWidth ?? 0)
+    measure()
+    addEventListener('resize', measure)
+    return () => removeEventListener('resize', measure)
+  })
+  const taken = isBrief ? briefWidth : innerWidth > narrowWidth ? valuesWidth : 0
+  return Math.max(3, Math.floor((width - taken) / columnWidth))
 }
 
-function Values({ view: { node, state, snapshot, hasDiedSince }, timeUs }: { view: NodeView; timeUs: number }) {
+interface ValuesProps extends Pick<RaftLogsProps, 'brief'> {
+  readonly view: NodeView
+  readonly timeUs: number
+}
+
+function Values({ view: { node, state, snapshot, hasDiedSince }, timeUs, brief }: ValuesProps) {
   const { role, term, votes, commit, toldCommit, log } = state ?? {}
   const ago = (thenUs: number): string => (thenUs === timeUs ? 'now' : `${duration(timeUs - thenUs)} earlier`)
   const link = (shown: Shown<unknown> | undefined, label = String(shown?.value)) => {
@@ -121,9 +140,12 @@ function Values({ view: { node, state, snapshot, hasDiedSince }, timeUs }: { vie
         {snapshot?.index ?? '?'}
       </span>
       <small>
+        {brief && <span class="isolated">{brief.troubleOf(node)} </span>}
         {state ? `seen ${ago(state.timeUs)}` : 'no stored message yet'}
-        {role && role.message.sentUs !== state?.timeUs && <>, {link(role, `role ${ago(role.message.sentUs)}`)}</>}
-        {log && log.message.sentUs !== state?.timeUs && <>, {link(log, `log ${ago(log.message.sentUs)}`)}</>}
+        {!brief && role && role.message.sentUs !== state?.timeUs && (
+          <>, {link(role, `role ${ago(role.message.sentUs)}`)}</>
+        )}
+        {!brief && log && log.message.sentUs !== state?.timeUs && <>, {link(log, `log ${ago(log.message.sentUs)}`)}</>}
         {state && hasDiedSince(state.timeUs) && ', died since'}
       </small>
     </div>

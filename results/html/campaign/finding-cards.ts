@@ -65,7 +65,7 @@ export function briefCard(finding: ShownFinding, links: Links): Html {
 function card({ row, sightings }: ShownFinding, links: Links, content: Html): Html {
   const marks = sightings.slice(-sightingsAtMost).map(mark)
   return html`<article class="panel finding tone-${toneOf(row)}">
-<header>${statusBadge(row)}<h3><a href="${links.finding(row.signature)}">${findingTitle(row)}</a></h3>
+<header>${statusBadge(row)}<h2><a href="${links.finding(row.signature)}">${findingTitle(row)}</a></h2>
 ${marks.length < 2 ? undefined : html`<span class="nights"><small>history</small>${marks}</span>`}</header>
 ${content}
 </article>`

@@ -22,7 +22,7 @@ import { outcomes } from '../../store/outcome.ts'
 import { revisionText } from '../../store/run.ts'
 import { timeText } from '../../text/campaign/of-campaign.ts'
 import { experimentsHeading } from '../../text/run/experiments.ts'
-import { leadOf } from '../run/lead.ts'
+import { leadOf, quotesOf } from '../run/lead.ts'
 import {
   frequencyText,
   reportOfFinding,
@@ -57,6 +57,7 @@ ${story(row, excerpt, links.report(runName(row)))}
 ${facts(finding, links)}
 ${nextSteps(row, root).map(step)}
 </section>
+${excerpt?.code}
 ${excerpt && reproducerPanel(excerpt, reportOfFinding(row, links))}
 ${historyPanel(finding, links)}
 ${runsPanel(finding, links)}
@@ -67,7 +68,8 @@ ${commandsNote(root)}`
 
 function story(row: FindingRow, excerpt: Excerpt | undefined, report: string | undefined): Html {
   const [first = '', ...lines] = detailsOf(row).split('\n')
-  return leadOf(excerpt ?? { example: first, cause: '', clues: [], trail: [], output: lines }, report)
+  const headline = excerpt ?? { example: first, cause: '', clues: [], trail: [], output: lines }
+  return html`${leadOf(headline)}${quotesOf(headline, report)}`
 }
 
 function facts(finding: ShownFinding, links: Links): Html {

@@ -5,10 +5,13 @@ import { pathToFileURL } from 'node:url'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { freshRoot, makeRun } from '../../catalog/runs.fixture.ts'
+import { html } from '../../format/html.ts'
 import { illegalRun } from '../../store/examples.fixture.ts'
 import { type CampaignFacts, campaignSummary } from '../../text/campaign/of-campaign.ts'
-import { browserPath, launchBrowser, watchedPage } from '../browser/browser.fixture.ts'
+import { browserPath, launchBrowser, reportReady, watchedPage } from '../browser/browser.fixture.ts'
+import { trailPanel } from '../run/panels/trail.ts'
 import { writeReport } from '../write-report.ts'
+import { standalone } from './frame.ts'
 import { SiteWriter } from './write.ts'
 
 const missing = browserPath === undefined ? ' (skipped: no chromium on the PATH)' : ''
@@ -72,6 +75,15 @@ describe.skipIf(browserPath === undefined)(`the first screen${missing}`, { tags:
     },
   )
 
+  test('of a finding has the headings of its trail on a phone', async () => {
+    const write = { node: 'n1', result: 'ok', timeUs: 1 } as const
+    const copies = [{ node: 'n1', received: 'client', synced: { timeUs: 1 } }] as const
+    const trail = trailPanel([{ type: 'value', value: '1', write, entries: [], toUs: 2, copies, rows: [] }], undefined)
+    const { page } = await watchedPage(browser, { viewport: { width: 390, height: 844 } })
+    await page.setContent(standalone({ title: '', body: html`<section class="panel">${trail}</section>` }, ''))
+    expect(await page.locator('thead th:visible').allInnerTexts()).toEqual(['node', 'received', 'synced'])
+  })
+
   test('of a report shows the finding whose link was followed, and not a worse failure of its run', async () => {
     const illegal = illegalRun({ ops: 10 }).outcome!
     const crash = {
@@ -103,8 +115,9 @@ describe.skipIf(browserPath === undefined)(`the first screen${missing}`, { tags:
     expect(card!.y).toBeLessThan(coverage!.y)
     await page.click('.finding >> text=report')
     await page.waitForURL(/#failure-boom$/)
+    await reportReady(page)
     expect(await page.locator('h1:visible').allTextContents()).toEqual(['Node crash: n1'])
-    await page.click('.other-failure > .note:last-child a')
+    await page.click('.other-failure .evidence > .note:last-child a')
     await page.waitForSelector('#outcome h1:has-text("Stale read")')
   })
 })

@@ -91,12 +91,12 @@ export function commandsNote(root: string): Html {
   return html`<p class="note spaced">Run the commands in your project, with faultline installed. They need the stored runs in <code>${root}</code>.</p>`
 }
 
-/** On a narrow screen, each row becomes a list, in which a cell has the name of its column. */
-export function tableOf(heads: readonly Part[], rows: readonly (readonly Part[])[]): Html {
-  const names = heads.map((head, at) =>
+/** On a narrow screen, each row becomes a list, in which a cell has the name of its column in `plainHeads`. */
+export function tableOf(heads: readonly Part[], rows: readonly (readonly Part[])[], plainHeads = heads): Html {
+  const names = plainHeads.map((head, at) =>
     at > 0 && typeof head === 'string' && head !== '' ? html` data-name="${head}"` : undefined,
   )
-  return html`<div class="wide"><table><thead><tr>${heads.map((head) => html`<th scope="col">${head}</th>`)}</tr></thead>
+  return html`<div class="wide"><table><thead><tr>${heads.map((head) => (head === '' ? html`<td></td>` : html`<th scope="col">${head}</th>`))}</tr></thead>
 <tbody>${rows.map((cells) => html`<tr>${cells.map((cell, at) => html`<td${names[at]}>${cell}</td>`)}</tr>\n`)}</tbody></table></div>`
 }
 

@@ -6,13 +6,17 @@ import type { CampaignRun, Finding, FindingName, Sighting } from '../../findings
 import { isSame } from '../../findings/relation.ts'
 import { headedBy } from '../../findings/resolve.ts'
 import type { FindingRow } from '../../findings/rows.ts'
-import type { Html } from '../../format/html.ts'
+import { type Html, html } from '../../format/html.ts'
+import { sourceLine } from '../../headline/clues.ts'
+import { type Code, type CodeOf, excerptsOf } from '../../headline/code.ts'
 import { type Headline, headlineOf } from '../../headline/headline.ts'
+import type { Source } from '../../store/clues.ts'
 import { readRun } from '../../store/load.ts'
 import { endOfRun, files } from '../../store/run.ts'
 import type { CampaignSummary } from '../../text/campaign/of-campaign.ts'
 import { reproducerLines } from '../../text/run/experiments.ts'
 import { failurePicture } from '../run/panels/anomaly.ts'
+import { drawFrames } from '../run/panels/code.ts'
 
 export interface ShownFinding {
   readonly row: FindingRow
@@ -78,6 +82,8 @@ export function hasDirectory(parent: string, name: string): boolean {
 /** The top of the reproducer's report, with the failure of one finding as its headline. */
 export interface Excerpt extends Headline {
   readonly picture: Html | undefined
+  /** Only in `serve`. */
+  readonly code: Html | undefined
   readonly experiments: readonly string[]
 }
 
@@ -85,20 +91,31 @@ export interface Excerpt extends Headline {
 const maxFileBytes = 32e6
 
 /** Returns `undefined` if the reproducer is removed, damaged or very long. The page then has only its stored sentences. */
-export function readExcerpt({ row, name }: ShownFinding, root: string): Excerpt | undefined {
+export function readExcerpt({ row, name }: ShownFinding, root: string, codeOf?: CodeOf): Excerpt | undefined {
   if (!hasDirectory(root, runName(row))) return undefined
   const dir = join(root, runName(row))
   try {
-    const found = Object.values(files).flatMap((file) => lstatSync(join(dir, file), { throwIfNoEntry: false }) ?? [])
-    if (found.some((file) => !file.isFile() || file.size > maxFileBytes)) return undefined
+    if (!mayLoad(dir)) return undefined
     const run = headedBy(name, readRun(dir))
     if (run.outcome === undefined) return undefined
+    const [source, code] = [run.outcome.clues?.sources[0], codeOf?.(run)]
     return {
       ...headlineOf(run.outcome),
+      code: source && code && codePanel(source, code),
       picture: failurePicture(run, endOfRun(run)),
       experiments: reproducerLines(run.outcome.reproducer && { ...run.outcome.reproducer, ...row.rate }),
     }
   } catch {
     return undefined // Loading checks only the main fields, so damage can cause any error.
   }
+}
+
+/** Whether no file of a run is very large, or a link to another file. */
+export function mayLoad(dir: string): boolean {
+  const found = Object.values(files).flatMap((file) => lstatSync(join(dir, file), { throwIfNoEntry: false }) ?? [])
+  return found.every((file) => file.isFile() && file.size <= maxFileBytes)
+}
+
+function codePanel(source: Source, code: Code): Html {
+  return html`<section class="panel"><h2>Your code, as it was during the run</h2><p class="note">${sourceLine(source)}.</p>${drawFrames(source.stack, excerptsOf(source.stack, code))}</section>`
 }

@@ -21,14 +21,14 @@ button { cursor: pointer; white-space: nowrap } .compare { margin: 0 0 8px; text
 td:first-child { max-width: 340px } form td:first-child > a { font: 12.5px var(--mono); overflow-wrap: anywhere }
 td code { display: inline-block; font-size: 12.5px; overflow-wrap: anywhere }
 .tone-quiet { --tone: var(--soft); --tone-ground: var(--ground) }
-.verdict h1 { margin: 10px 0 6px } h1, h3, dd, .class { overflow-wrap: anywhere }
-.verdict .output { max-height: 260px }
+.verdict h1 { margin: 10px 0 6px } h1, h2, h3, dd, .class { overflow-wrap: anywhere }
+.frames { margin: 8px 0; border: 1px solid var(--line); border-radius: 9px; overflow: hidden; font-size: 12px; line-height: 18px }
 .repeat pre { user-select: all; min-width: 0 }
 .figures { display: flex; flex-wrap: wrap; gap: 2px 22px; margin: 6px 0 0; color: var(--soft) } .figures b { color: var(--ink) }
 .notice { margin: 10px 0 0; padding: 8px 14px; border-radius: 9px; background: var(--warn-ground); font-size: 14px; white-space: pre-wrap }
 .finding { border-left: 5px solid var(--tone); padding: 14px 20px; margin-top: 12px }
 .finding header { display: flex; flex-wrap: wrap; align-items: center; gap: 4px 12px }
-.finding h3 { flex: 1 1 260px; margin: 0; font-size: 17px } .finding h3 a:not(:hover) { text-decoration: none }
+.panel.finding header h2 { flex: 1 1 260px; margin: 0; font-size: 17px } .finding header h2 a:not(:hover) { text-decoration: none }
 .finding .badge { font-size: 12px; padding: 1px 10px } .badge.is-new { background: var(--tone); color: var(--card) }
 .finding .story { margin: 6px 0; display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 3; overflow: hidden }
 .finding dl { margin: 6px 0 0; gap: 2px 18px } .finding .repeat { margin-top: 3px } .finding .repeat pre { padding-block: 5px }
@@ -60,7 +60,7 @@ details.panel { padding-block: 12px; margin-top: 12px } details.panel > summary 
   #tested, .figures { font-size: 13.5px; line-height: 1.35 } .figures { gap: 0 14px } .verdict:has(#tested) { margin-top: 6px } .verdict:has(#tested) .class { display: inline; font-size: 12px } .verdict:has(#tested) .badge { font-size: 12px }
   .bars { grid-template-columns: 1fr 1fr; gap: 2px 12px } .bars li { position: relative; display: flex; justify-content: space-between; padding-bottom: 3px } .bars i { position: absolute; bottom: 0; height: 3px }
   .columns { --height: 28px }
-  .finding { padding: 12px } .finding h3 { order: 1; flex-basis: 100% } .finding .nights { margin-left: auto } .finding .story { -webkit-line-clamp: 6 }
+  .finding { padding: 12px } .panel.finding header h2 { order: 1; flex-basis: 100% } .finding .nights { margin-left: auto } .finding .story { -webkit-line-clamp: 6 }
   .finding dt:has(+ dd .repeat) { display: none } .finding dd:has(.repeat) { grid-column: 1 / -1 }
   .tested td { display: block !important } .tested td:first-child { font-weight: 600 }
   .compare { display: none } td { overflow-wrap: anywhere }
@@ -75,7 +75,7 @@ details.panel { padding-block: 12px; margin-top: 12px } details.panel > summary 
   }
   :is(#figures, #plan) table { table-layout: fixed; overflow-wrap: anywhere }
   :is(#figures, #plan) td .badge { padding: 0 6px; font-size: 10px; letter-spacing: 0 }
-  #figures th:last-child { width: 52px; padding-right: 0 }
+  #figures thead tr > :last-child { width: 52px; padding-right: 0 }
 }
 `
 

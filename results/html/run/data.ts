@@ -9,6 +9,7 @@ import { brokenRules, type RaftData, raftData } from '../../analysis/raft/source
 import { isolationsOf } from '../../analysis/timeline/isolations.ts'
 import { endedAt, type Timeline, timelineOf } from '../../analysis/timeline/timeline.ts'
 import { type VersionPeriod, versionPeriods } from '../../analysis/timeline/versions.ts'
+import { type Code, type Excerpts, excerptsOf, stacksOf } from '../../headline/code.ts'
 import { problemTitle } from '../../headline/problems.ts'
 import { nodeOf } from '../../store/describe-event.ts'
 import { brokeAt, type Failure } from '../../store/messages.ts'
@@ -21,6 +22,7 @@ import { diagramOf } from './messages/messages.ts'
 import { type Band, bandsOf } from './panels/bands.ts'
 import { type NodeEvent, nodeEvents, type State, statesOf, withKnownTerms } from './panels/lane-states.ts'
 import { type MemberHistory, memberHistory } from './panels/members.ts'
+import { type TrailRow, trailRows } from './trail-rows.ts'
 
 /** Times are µs on the history's clock. */
 export interface PageData {
@@ -47,6 +49,23 @@ export interface PageData {
   readonly rules: readonly BrokenRule[]
   /** Absent if the messages do not show the state of Raft. */
   readonly raft?: RaftData
+  readonly rows: readonly TrailRow[]
+  /** The machine that made the run has put its code into its cache. */
+  readonly hasKeptCode: boolean
+  /** Only in a page that `serve` has made. */
+  readonly code?: Excerpts
+}
+
+/** The run with another of its failures as the headline. */
+export interface OtherFailure {
+  readonly anchor: string
+  readonly run: LoadedRun
+}
+
+export interface Additions {
+  readonly others?: readonly OtherFailure[]
+  /** A page with code must not be stored. */
+  readonly code?: Code
 }
 
 export interface BrokenRule extends Pick<BrokenInvariant, 'name' | 'node' | 'timeUs' | 'index' | 'sentence'> {
@@ -82,7 +101,7 @@ const eventsAtMost = 20_000
 export const opsAtMost = 200_000
 
 /** The data before it is packed. Reads the nodes' logs from `run.dir`; everything else comes from `run`. */
-export function pageData(run: LoadedRun, endUs: number): PageData {
+export function pageData(run: LoadedRun, endUs: number, { others = [], code }: Additions = {}): PageData {
   const { outcome, operations } = run
   // The pauses of `--fail-fast` only preserve the state that the page is to show.
   const frozenAtUs = outcome?.frozenAtUs ?? Number.POSITIVE_INFINITY
@@ -117,6 +136,9 @@ export function pageData(run: LoadedRun, endUs: number): PageData {
     events: nodeEvents(events).slice(0, eventsAtMost),
     logs: readLogs(run, broke.timeUs, broke.period?.toUs),
     broke,
+    rows: [{ anchor: 'outcome', run }, ...others].flatMap((each) => trailRows(each.anchor, each.run.outcome?.clues)),
+    hasKeptCode: run.environment.codeHash !== undefined,
+    ...(code && { code: excerptsOf(stacksOf(run).flat(), code) }),
     rules: brokenRules(outcome).map(({ lines = [], ...rule }) => ({
       ...rule,
       messageIds: lines.flatMap(({ messageId }) => messageId ?? []),

@@ -16,8 +16,11 @@ const navigation = /<nav id="belongs-to".*?<\/nav>/s
 export function withLinks(report: string, links: readonly ReportLink[]): string {
   if (links.length === 0) return withNavigation(report, '')
   const anchors = links.map(({ href, text }) => html`<a href="${href}">${text}</a>`)
-  const style = 'display: flex; flex-wrap: wrap; gap: 4px 20px; margin-bottom: 6px'
-  return withNavigation(report, html`<nav id="belongs-to" style="${style}"><b>faultline</b>${anchors}</nav>`.markup)
+  const style = 'display: flex; flex-wrap: wrap; gap: 4px 20px'
+  return withNavigation(
+    report,
+    html`<nav id="belongs-to" aria-label="Related pages" style="${style}"><b>faultline</b>${anchors}</nav>`.markup,
+  )
 }
 
 /** Gives a regenerated report the links of the page that it replaces. */

@@ -1,8 +1,10 @@
 /** The moment that all panels of a report show, and the fragment of the URL that names it. It runs in the browser. */
 
 import type { LogLine } from '../../analysis/logs/logs.ts'
+import { timeFragment } from '../../format/figures.ts'
 import type { BrokenRule, Op, PageData } from './data.ts'
-import { firstIndex, type Message, messageOf, openingOf, type Row } from './messages/message-rows.ts'
+import { firstIndex, type Message, messageOf, messageWithId, openingOf, type Row } from './messages/message-rows.ts'
+import type { TrailRow } from './trail-rows.ts'
 
 export interface Moment {
   readonly timeUs: number
@@ -10,6 +12,7 @@ export interface Moment {
   readonly what?: string
   /** The moment at which the report opens. */
   readonly isOpening?: boolean
+  readonly row?: TrailRow
   readonly op?: Op
   readonly message?: Message
   readonly line?: LogLine
@@ -17,15 +20,19 @@ export interface Moment {
   readonly rule?: BrokenRule | undefined
 }
 
-type Data = Pick<PageData, 'broke' | 'diagram' | 'logs' | 'ops' | 'rules'>
+type Data = Pick<PageData, 'broke' | 'diagram' | 'logs' | 'ops' | 'rows' | 'rules'>
 
-/** Reads `#op=12`, `#message-7`, `#log=40`, `#rule=1` and `#t=3.25`. `undefined` if the run has no such moment. */
+/** Reads `#row=3`, `#op=12`, `#message-7`, `#log=40`, `#rule=1` and `#t=3.25`. `undefined` if the run has no such moment. */
 export function momentNamed(data: Data, fragment: string): Moment | undefined {
-  const [, kind, digits] = /^#(op=|message-|log=|rule=)(\d+)(?:&|$)/.exec(fragment) ?? []
+  const [, kind, digits] = /^#(row=|op=|message-|log=|rule=)(\d+)(?:&|$)/.exec(fragment) ?? []
   const [, seconds] = /[#&]t=(-?\d{1,9}(?:\.\d+)?)$/.exec(fragment) ?? []
   const timeUs = seconds === undefined ? undefined : Math.round(Number(seconds) * 1e6)
   const number = Number(digits)
   switch (kind) {
+    case 'row=': {
+      const row = data.rows[number - 1]
+      return row && rowMoment(data, row)
+    }
     case 'op=': {
       const op = data.ops.find(({ id }) => id === number)
       return op && { timeUs: op.endUs, what: `operation #${op.id} ended`, op }
@@ -53,8 +60,10 @@ export function openingMoment({ broke, diagram, rules }: Data): Moment {
   return { ...(rule ? ruleMoment(rule) : broke), isOpening: true }
 }
 
-export function timeFragment(timeUs: number): string {
-  return `#t=${Math.round(timeUs) / 1e6}`
+/** The row at which the trail of this section opens. */
+export function decisiveMoment(data: Data, section: string): Moment | undefined {
+  const row = data.rows.find((each) => each.section === section && each.isDecisive)
+  return row && { ...rowMoment(data, row), isOpening: true }
 }
 
 /** A message that was late or duplicated has several rows, which their times tell apart. */
@@ -63,6 +72,12 @@ export function rowFragment(row: Row): string {
   if (message === undefined) return timeFragment(row.timeUs)
   const isMain = row.timeUs === (message.receivedUs ?? message.sentUs)
   return `#message-${message.id}${isMain ? '' : timeFragment(row.timeUs).replace('#', '&')}`
+}
+
+function rowMoment({ diagram, rules }: Data, row: TrailRow): Moment {
+  const message = diagram && messageWithId(diagram, row.messageId)
+  const rule = message && rules.find(({ messageIds }) => messageIds.includes(message.id))
+  return { timeUs: row.timeUs, what: row.text, row, rule, ...(message && { message }) }
 }
 
 function ruleMoment(rule: BrokenRule): Moment {

@@ -1,6 +1,6 @@
 /**
  * The report as one HTML file that opens offline. Outcome, anomaly, proof, messages and tables are static markup and work
- * without JavaScript. The explorer and the charts are drawn by the page's program.
+ * without JavaScript. The page's program draws the explorer and the inspector, and arranges all panels on one screen.
  */
 
 import { systems } from '../../../cluster/systems/index.ts'
@@ -19,32 +19,22 @@ import { type FaultRecovery, recoveries } from '../../store/statistics.ts'
 import { experimentsHeading, reproducerLines } from '../../text/run/experiments.ts'
 import { notesOf } from '../../text/run/notes.ts'
 import { factsOf, hasFailed } from '../../text/run/text.ts'
-import { opsAtMost, type PageData, packData, pageData } from './data.ts'
-import { leadOf } from './lead.ts'
+import { type Additions, type OtherFailure, opsAtMost, type PageData, packData, pageData } from './data.ts'
+import { leadOf, quotesOf } from './lead.ts'
 import { messagesPanel } from './messages/messages.ts'
 import { failurePicture } from './panels/anomaly.ts'
 import { auditPanel } from './panels/audit.ts'
 import { pageProgram, policyFor } from './program.ts'
 import { style } from './style.ts'
 
-/** The run with another of its failures as the headline. */
-interface OtherFailure {
-  readonly anchor: string
-  readonly run: LoadedRun
-}
-
 /** The whole page. The same run and program always give the same bytes. */
-export function reportHtml(
-  run: LoadedRun,
-  program: string = pageProgram(),
-  others: readonly OtherFailure[] = [],
-): string {
+export function reportHtml(run: LoadedRun, program: string = pageProgram(), additions: Additions = {}): string {
   const { outcome, events } = run
   const endUs = endOfRun(run)
   const broke = brokeAt(outcome, events, endUs)
   // Only the built program may run, so no text of a run can be executed.
   const policy = `default-src 'none'; style-src 'unsafe-inline'; script-src ${policyFor(program)}`
-  const shown = pageData(run, endUs)
+  const shown = pageData(run, endUs, additions)
   const audit = auditPanel(outcome ?? {})
   const data = html`<script type="application/octet-stream" id="run">${program === '' ? '' : packData(shown)}</script>`
   return html`<!doctype html>
@@ -58,16 +48,17 @@ export function reportHtml(
 </head>
 <body>
 <main class="tone-${lookOf(outcome?.outcome).tone}">
-${contents(shown, audit !== undefined)}
-${verdictPanel(run, endUs)}
-${others.map((other) => otherFailurePanel(other, run, endUs))}
+${contents(shown, { hasAudit: audit !== undefined, hasFailed: hasFailed(run) })}
+${verdictPanel(run, endUs, hasFailed(run) ? undefined : runPanel(run))}
+${additions.others?.map((other) => otherFailurePanel(other, run, endUs))}
 ${audit}
 ${messagesPanel(shown.diagram)}
-${programPanel(program, 'moment', 'State of the nodes', 'Choose a message, a log line or an operation to move all panels to its moment.')}
+${programPanel(program, 'moment', 'State of the nodes', 'Choose a row of the trail, a message, a log line or an operation to move all panels to its moment.')}
 ${shown.logs.lines.length === 0 ? undefined : programPanel(program, 'logs', 'Logs', logsHint(shown))}
 ${programPanel(program, 'explorer', 'History', `Each dot is the latency of an operation. Small rings failed, large rings are indeterminate, and shaded areas are faults. The line counts successful operations per second. Failures are marked below the chart. Drag to choose a time range.${sampleHint(run)}`)}
 ${faultsPanel(run, broke.timeUs)}
-${runPanel(run)}
+${hasFailed(run) ? runPanel(run) : undefined}
+<section id="inspector" aria-label="The chosen moment"></section>
 </main>
 ${program === '' ? undefined : data}
 ${trusted(program)}
@@ -76,8 +67,11 @@ ${trusted(program)}
 `.markup
 }
 
-/** Links to the panels. The page's program adds the chosen moment. */
-function contents({ diagram, logs }: PageData, hasAudit: boolean): Html {
+/** Links to the panels. The page's program turns them into tabs. */
+function contents(
+  { diagram, logs }: PageData,
+  { hasAudit, hasFailed }: Record<'hasAudit' | 'hasFailed', boolean>,
+): Html {
   const panels = {
     outcome: 'Outcome',
     ...(hasAudit && { audit: 'Audit' }),
@@ -86,49 +80,72 @@ function contents({ diagram, logs }: PageData, hasAudit: boolean): Html {
     ...(logs.lines.length > 0 && { 'logs-panel': 'Logs' }),
     'explorer-panel': 'History',
     faults: 'Faults',
-    'run-facts': 'Run',
+    ...(hasFailed && { 'run-facts': 'Run' }),
   }
   const links = Object.entries(panels).map(([id, title]) => html`<a href="#${id}">${title}</a> `)
-  return html`<nav class="contents" aria-label="Contents"><div>${links}</div><span id="chosen-time"></span></nav>`
+  return html`<nav class="contents" aria-label="Contents"><div>${links}</div><span class="keys"><kbd>↑</kbd> <kbd>↓</kbd> choose a row</span></nav>`
 }
 
-function verdictPanel(run: LoadedRun, endUs: number): Html {
+/** `facts` fill the first screen of a run that has no failure to show. */
+function verdictPanel(run: LoadedRun, endUs: number, facts: Html | undefined): Html {
   const { outcome, environment } = run
-  const { sign, tone } = lookOf(outcome?.outcome)
-  const headline = headlineOf(outcome)
-  const notes = notesOf(run)
-  // Another outcome can outrank an anomaly, whose picture then needs its own sentence.
-  const further = outcome?.outcome === 'illegal' ? undefined : outcome?.anomaly
-  return html`<section class="panel verdict tone-${tone}" id="outcome">
-<p><span class="badge"><span aria-hidden="true">${sign}</span>${outcome?.outcome ?? 'no outcome'}</span> <span class="class">${settingsText(run)}</span></p>
-<h1>${headline.title}</h1>
-${leadOf(headline, '')}
+  return html`<section class="panel verdict is-shown tone-${lookOf(outcome?.outcome).tone}" id="outcome">
+${headlinePart(run)}
+<div class="evidence">
+${evidenceOf(run, endUs)}
 ${circumstanceList(run)}
-${further && html`<h2>${anomalyTitle(further)}</h2><p>${exampleOf(further)}</p>`}
-${failurePicture(run, endUs)}
 ${experimentList(run)}${problemList(run)}
 <h2>Repeat this run</h2>
 <div class="repeat"><pre id="repeat">${withWholeFlags(environment.repeat)}</pre><button type="button" data-copies="repeat" hidden>Copy</button></div>
 <p class="note">${installText(environment)}${hasFailed(run) && !run.plan.inline ? html` <code>npx faultline shrink ${run.name}</code> searches for a smaller reproducer.` : undefined}</p>
-${notes.length === 0 ? undefined : html`<ul class="notes">${notes.map((note) => html`<li>${outcome?.setupWarnings?.includes(note) ? html`<b>Warning:</b> ${note}` : asSentence(note)}</li>`)}</ul>`}
+${noteList(run)}
+${facts}</div>
 </section>`
 }
 
 /** It takes the place of the verdict if the address has its anchor, so that the link of a finding opens with that finding. */
 function otherFailurePanel({ anchor, run }: OtherFailure, whole: LoadedRun, endUs: number): Html {
-  const { sign, tone } = lookOf(run.outcome?.outcome)
-  const headline = headlineOf(run.outcome)
-  return html`<section class="panel verdict other-failure tone-${tone}" id="${anchor}">
-<p><span class="badge"><span aria-hidden="true">${sign}</span>${run.outcome?.outcome}</span> <span class="class">${settingsText(run)}</span></p>
-<h1>${headline.title}</h1>
-${leadOf(headline, '')}
-${failurePicture(run, endUs)}
-<p class="note">This run has a further failure, at which the panels below open: <a href="">${headlineOf(whole.outcome).title}</a>.</p>
+  return html`<section class="panel verdict other-failure tone-${lookOf(run.outcome?.outcome).tone}" id="${anchor}">
+${headlinePart(run)}
+<div class="evidence">
+${evidenceOf(run, endUs)}
+<p class="note">This run has a further failure, which the other panels mark: <a href="">${headlineOf(whole.outcome).title}</a>.</p>
+</div>
 </section>`
+}
+
+function headlinePart(run: LoadedRun): Html {
+  const { outcome } = run
+  const headline = headlineOf(outcome)
+  return html`<header class="headline" tabindex="0">
+<p><span class="badge"><span aria-hidden="true">${lookOf(outcome?.outcome).sign}</span>${outcome?.outcome ?? 'no outcome'}</span> <span class="class">${settingsText(run)}</span></p>
+<h1>${headline.title}</h1>
+${leadOf(headline)}
+</header>`
+}
+
+function evidenceOf(run: LoadedRun, endUs: number): Html {
+  const { outcome } = run
+  const quotes = quotesOf(headlineOf(outcome), '')
+  // Another outcome can outrank an anomaly, whose picture then needs its own sentence.
+  const further = outcome?.outcome === 'illegal' ? undefined : outcome?.anomaly
+  if (further)
+    return html`${quotes}<h2>${anomalyTitle(further)}</h2><p>${exampleOf(further)}</p>${failurePicture(run, endUs)}`
+  return failurePicture(run, endUs, quotes) ?? quotes
 }
 
 function settingsText({ plan: { seed, system, workload } }: LoadedRun): string {
   return `${system.name}${system.bug ? ` with the bug ${system.bug}` : ''} · workload ${workload.name} · seed ${seed}`
+}
+
+/** Notes limit a pass. Beside a failure, they are folded unless one is a warning. */
+function noteList(run: LoadedRun): Html | undefined {
+  const notes = notesOf(run)
+  if (notes.length === 0) return undefined
+  const isWarning = (note: string) => run.outcome?.setupWarnings?.includes(note)
+  const list = html`<ul class="notes">${notes.map((note) => html`<li>${isWarning(note) ? html`<b>Warning:</b> ${note}` : asSentence(note)}</li>`)}</ul>`
+  if (!hasFailed(run) || notes.some(isWarning)) return list
+  return html`<details id="notes"><summary>Notes on this run (${notes.length})</summary>${list}</details>`
 }
 
 function circumstanceList({ outcome }: LoadedRun): Html | undefined {
@@ -196,7 +213,7 @@ ${[...kinds].map(([kind, own]) => {
   const effects = effectsText(own, (proven) => `${proven} took effect`)
   const rows = own.map((one) => faultRow(one, served.get(one.planned.id)))
   const summary = html`<summary>${kind}: ${own.length}, of which ${effects}</summary>`
-  const table = html`<div class="wide"><table><thead><tr><th></th>${faultColumns.map((name) => html`<th>${name}</th>`)}</tr></thead><tbody>${rows}</tbody></table></div>`
+  const table = html`<div class="wide"><table><thead><tr><th>fault</th>${faultColumns.map((name) => html`<th>${name}</th>`)}</tr></thead><tbody>${rows}</tbody></table></div>`
   return evidence.length <= fewFaults
     ? html`<details open>${summary}${table}</details>`
     : html`<details>${summary}${table}</details>`

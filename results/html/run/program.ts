@@ -32,7 +32,7 @@ export function policyFor(program: string): string {
 function isCurrent(): boolean {
   if (!existsSync(builtProgram)) return false
   const builtMs = statSync(builtProgram).mtimeMs
-  const folders = ['html/browser', 'analysis/raft', 'html/run']
+  const folders = ['html/browser', 'analysis/raft', 'html/run', 'html/run/messages', 'html/run/panels']
     .map((name) => join(root, 'results', name))
     .filter((folder) => existsSync(folder))
   const sources = folders.flatMap((folder) => readdirSync(folder).map((file) => join(folder, file)))

@@ -48,7 +48,7 @@ export function currentFindingPage(served: Served, name: string): string | undef
 
 export function servedFindingPage(served: Served, finding: ShownFinding, back?: Part): string {
   const { root } = served
-  const page = findingPage(finding, readExcerpt(finding, root), { root, links: servedLinks(served) })
+  const page = findingPage(finding, readExcerpt(finding, root, served.codeOf), { root, links: servedLinks(served) })
   const runs = html`<a href="/?q=${encodeURIComponent(finding.row.signature)}">stored runs of this finding</a>`
   return standalone(page, [navigation, back, runs])
 }

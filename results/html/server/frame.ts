@@ -1,5 +1,6 @@
 /** The frame and the addresses of served pages. */
 import { type Html, html } from '../../format/html.ts'
+import type { CodeOf } from '../../headline/code.ts'
 import { linkTarget } from '../../text/formats/markdown.ts'
 import { documentOf, type Links } from '../campaign/frame.ts'
 import { hasDirectory } from '../campaign/shown.ts'
@@ -8,6 +9,8 @@ import { hasDirectory } from '../campaign/shown.ts'
 export interface Served {
   readonly root: string
   readonly campaigns: string
+  /** Default: the pages show no code. */
+  readonly codeOf?: CodeOf | undefined
 }
 
 export const navigation = html`<a href="/">findings and runs</a> <a href="/campaigns/">campaigns</a>`

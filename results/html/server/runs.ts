@@ -83,7 +83,7 @@ function table(root: string, rows: readonly RunRow[], query: URLSearchParams): H
       ? undefined
       : html`<input type="checkbox" name="run" value="${row.name}" aria-label="compare ${row.name}">`,
   ])
-  return html`<form action="/compare"><p class="compare"><button>Compare two</button></p>${tableOf([...heads, '', ''], lines)}</form>`
+  return html`<form action="/compare"><p class="compare"><button>Compare two</button></p>${tableOf([...heads, '', ''], lines, ['', '', ...Object.keys(columns)])}</form>`
 }
 
 function statusOf(root: string, { name, state, outcome }: RunRow): Status {

@@ -4,10 +4,10 @@
  * links, and these files cannot run scripts in the origin of the web interface.
  */
 import { spawn } from 'node:child_process'
-import { createReadStream, existsSync, readdirSync, readFileSync } from 'node:fs'
+import { createReadStream, existsSync, readdirSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { type AddressInfo, isIP } from 'node:net'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { pipeline, type Readable } from 'node:stream'
 import { listed, readRow, readRows, runsJson } from '../../catalog/run-list.ts'
 import { DamagedRunError, readRun } from '../../store/load.ts'
@@ -17,12 +17,12 @@ import { summaryFiles, summaryOf } from '../../text/run/of-run.ts'
 import { siteFiles } from '../campaign/files.ts'
 import { standalonePolicy } from '../campaign/frame.ts'
 import { icon, siteStyle } from '../campaign/style.ts'
-import { withLinks } from '../run/links.ts'
 import { campaignFindingPage, campaignsPage, servedCampaignPage } from './campaigns.ts'
 import { type Compared, comparePage } from './compare.ts'
-import { currentFindingPage, findingsPanel, reportLinks } from './findings.ts'
+import { currentFindingPage, findingsPanel } from './findings.ts'
 import { problemPage, type Served } from './frame.ts'
 import { sendLive } from './live.ts'
+import { servedReport } from './report.ts'
 import { filterOf, listPage } from './runs.ts'
 
 export interface ServeOptions extends Served {
@@ -45,9 +45,11 @@ export interface Serving {
 /** Starts the server. Calls `done` with an error if it cannot listen, for example because the port is in use. */
 export function serve(options: ServeOptions, done: (error: Error | undefined, serving?: Serving) => void): void {
   const { host, port, onProblem } = options
+  // The code stays on this machine.
+  const codeOf = isLoopback(host) ? options.codeOf : undefined
   const server = createServer((request, response) => {
     try {
-      answer(request, response, options)
+      answer(request, response, { ...options, codeOf })
     } catch (error) {
       if (error instanceof URIError) return sendProblem(response, 400, 'This address is malformed.')
       // An error in one page must not stop the server.
@@ -217,7 +219,7 @@ function sendFinding(response: ServerResponse, page: string | undefined): void {
 }
 
 function sendReport(response: ServerResponse, dir: string, served: Served): void {
-  const report = withLinks(readFileSync(join(dir, files.page), 'utf8'), reportLinks(served, basename(dir)))
+  const report = servedReport(served, dir)
   response.setHeader('content-security-policy', reportPolicy)
   send(response, 'text/html', report)
 }

@@ -1,7 +1,7 @@
 /** Starts the web interface on a free port, and sends requests that no browser would send. */
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { type Serving, serve } from './server.ts'
+import { type ServeOptions, type Serving, serve } from './server.ts'
 
 export interface Site {
   readonly serving: Serving
@@ -11,7 +11,11 @@ export interface Site {
 }
 
 /** Without `campaigns`, the server has none. */
-export function serving(root: string, campaigns = join(root, 'no campaigns')): Promise<Site> {
+export function serving(
+  root: string,
+  campaigns = join(root, 'no campaigns'),
+  more: Partial<ServeOptions> = {},
+): Promise<Site> {
   const problems: string[] = []
   return new Promise((resolve, reject) => {
     const options = {
@@ -20,6 +24,7 @@ export function serving(root: string, campaigns = join(root, 'no campaigns')): P
       host: '127.0.0.1',
       port: 0,
       onProblem: (text: string) => problems.push(text),
+      ...more,
     }
     serve(options, (error, found) => {
       if (found === undefined) reject(error ?? new Error('the server neither started nor failed'))

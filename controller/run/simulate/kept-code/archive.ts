@@ -108,6 +108,11 @@ export function mirrorOf({ files, links }: Archive, base: string): string {
   return placeOf('.')
 }
 
+/** The stacks of old code name the files of its mirror. */
+export function outsideMirror(path: string): string {
+  return path.replace(/^(.*\/)?faultline-old-code-\w{6}(?=\/)/, '')
+}
+
 const mirrors: string[] = []
 
 function removeMirrors(): void {

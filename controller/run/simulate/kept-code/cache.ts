@@ -46,7 +46,11 @@ export function isKept(hash: string | undefined): boolean {
 
 export function keptAs(hash: string | undefined): Archive | undefined {
   const bytes = bytesOf(hash)
-  return bytes && unpacked(bytes)
+  try {
+    return bytes && unpacked(bytes)
+  } catch {
+    return undefined // The hash is that of a note.
+  }
 }
 
 /** The hash comes from a run, which anyone may have written. */

@@ -4,7 +4,7 @@
  * message, and the text is beside the lanes. Horizontal positions are percentages, so the drawing fits any width.
  */
 
-import { duration } from '../../../format/figures.ts'
+import { duration, inSeconds } from '../../../format/figures.ts'
 import { type Html, html } from '../../../format/html.ts'
 import {
   type Diagram,
@@ -67,8 +67,7 @@ function drawText(diagram: Diagram, { selected, related = [] }: View, row: Row, 
   ]
   const start = html`<div class="${classes.filter(Boolean).join(' ')}" data-row="${at}"`
   if (row.kind === 'pause') return html`${start}><time>⋮</time><span>${row.text}</span></div>`
-  const seconds = (row.timeUs / 1e6).toFixed(6)
-  const time = html`<time>${seconds.slice(0, -3)}<small>${seconds.slice(-3)}</small></time>`
+  const time = html`<time title="${row.timeUs} µs">${inSeconds(row.timeUs)}</time>`
   if (!('message' in row))
     return html`${start} title="${row.text}">${time}<span>${row.node && html`<i>${row.node}</i> `}${row.text}</span></div>`
   const { id, from, to, type, term, text, requestId } = row.message

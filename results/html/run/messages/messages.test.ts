@@ -37,7 +37,7 @@ test('every message except heartbeats has an arrow', () => {
   const markup = panel({ ...run, messages: withMessages(run, 10).messages!.slice(1) })
   expect(arrows(markup)).toBe(18)
   expect(markup.match(/marker-end="url\(#lost\)"/g)).toHaveLength(1)
-  expect(texts(markup)).toContain('9.081000 n2→n3 t3 append 10 prev 9/3 commit 9 lost (dropped)')
+  expect(texts(markup)).toContain('9.081 n2→n3 t3 append 10 prev 9/3 commit 9 lost (dropped)')
   expect(texts(markup)).not.toContain('heartbeat prev')
 })
 

@@ -18,12 +18,12 @@ import { type Step, withContext } from './context.ts'
 const inRealTime =
   ' Vertical lines mark responses. An operation that begins to the right of a line must see its effect.'
 
-/** `undefined` if the outcome has no moment to show. */
-export function failurePicture(run: LoadedRun, endUs: number): Html | undefined {
+/** `undefined` if the outcome has no moment to show. `below` comes between the picture and its proof. */
+export function failurePicture(run: LoadedRun, endUs: number, below?: Html): Html | undefined {
   const { outcome } = run
   if (outcome === undefined) return undefined
   if (outcome.anomaly !== undefined && outcome.anomaly.core.length > 0)
-    return anomalyPicture(run, outcome.anomaly, endUs)
+    return anomalyPicture(run, outcome.anomaly, endUs, below)
   const steps = eventSteps(run, outcome, endUs)
   if (steps.length === 0) return undefined
   // A system that is stuck shows it long after the last fault.
@@ -31,7 +31,7 @@ export function failurePicture(run: LoadedRun, endUs: number): Html | undefined 
   const focus = [...steps, ...lastFaults].map(({ toUs }) => toUs)
   const whole = withContext(run, { steps, focus }, endUs)
   return whole.rows.some(({ kind }) => kind !== 'event')
-    ? corePicture({ label: 'timeline of the failure', at: moment, ...whole }, [])
+    ? corePicture({ label: 'timeline of the failure', at: moment, ...whole, below }, [])
     : undefined
 }
 
@@ -43,7 +43,7 @@ function lastFaultsOf(run: LoadedRun, endUs: number): Band[] {
   return bands.filter(({ fromUs }) => fromUs <= (next?.fromUs ?? endUs)).slice(-3)
 }
 
-function anomalyPicture(run: LoadedRun, anomaly: Anomaly, endUs: number): Html {
+function anomalyPicture(run: LoadedRun, anomaly: Anomaly, endUs: number, below: Html | undefined): Html {
   const { proof, guarantee, confirmed, arrows = [] } = anomaly
   const core = anomaly.core.toSorted((a, b) => a.callUs - b.callUs)
   const operations = core.map(operationStep)
@@ -71,7 +71,7 @@ function anomalyPicture(run: LoadedRun, anomaly: Anomaly, endUs: number): Html {
   const searched = confirmed ? ' An exhaustive search confirms it.' : ''
   const rows = anomaly.core.map((each) => core.indexOf(each))
   const wrong = mapFocus(anomaly.focus, (place) => rows[place])
-  return html`${corePicture(whole, arrows, proof, wrong)}
+  return html`${corePicture({ ...whole, below }, arrows, proof, wrong)}
 <p class="note">${guarantee === undefined ? '' : `This ${isAboutLiveness(anomaly.class) ? 'run' : 'workload'} checks that ${guarantee}.`}</p>
 ${proof && html`<p class="note">No order fits the times and responses of these operations.${searched}</p>`}
 ${heading && html`<details><summary>Raw responses</summary><pre class="output">${responses.map((line) => html`${line.trim()}\n`)}</pre></details>`}`

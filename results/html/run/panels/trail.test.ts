@@ -40,7 +40,7 @@ const old: Clues = { quoted: [{ node: 'n1', to: 'n2', timeUs: 0, text: 'an old q
 test('quoted bytes stay text, and messages are linked only if there is a report', () => {
   const linked = trailPanel(trail, 'report.html')!.markup
   expect(linked).not.toContain('<img')
-  expect(linked).toMatch(/<td><a href="report.html#message-7">.*<li>.*<a href="report.html#message-8">/)
+  expect(linked).toMatch(/<td><a href="report.html#message-7">.*<li>.*<a href="report.html#message-8"/)
   expect(trailPanel(trail, undefined)!.markup).not.toContain('<a ')
 })
 

@@ -1,5 +1,6 @@
-/** The trail of a failure on a page. Each row or cell that stands for a message opens it in the diagram. */
+/** The trail of a failure on a page. Each row links to its message or its moment, and so does a cell with a message. */
 import { stackText } from '../../../../cluster/interfaces/stacks.ts'
+import { timeFragment } from '../../../format/figures.ts'
 import { type Html, html } from '../../../format/html.ts'
 import { type ShownView, shownTrail, type TrailPart } from '../../../headline/trail.ts'
 import type { Row, Trail } from '../../../store/trail.ts'
@@ -10,7 +11,7 @@ export function trailPanel(trail: Trail, report: string | undefined): Html | und
     messageId === undefined || report === undefined ? text : html`<a href="${report}#message-${messageId}">${text}</a>`
   const views = shownTrail(trail).map(
     (view, at) =>
-      html`<h2>${view.heading}</h2>${tableOf(view, linked)}${rowsOf(view, trail[at]?.rows ?? [], linked)}\n`,
+      html`<h2>${view.heading}</h2>${tableOf(view, linked)}${rowsOf(view, trail[at]?.rows ?? [], report)}\n`,
   )
   return views.length === 0 ? undefined : html`<div class="trail">${views}</div>`
 }
@@ -26,14 +27,18 @@ function tableOf({ table: [names, ...copies] }: ShownView, linked: Linked): Html
     ([node, ...cells]) =>
       html`<tr><th scope="row">${node?.text}</th>${cells.map((cell) => html`<td>${linked(cell)}</td>`)}</tr>`,
   )
-  return html`<div class="copies"><div class="wide"><table><thead><tr>${head}</tr></thead><tbody>${body}</tbody></table></div>${legend}</div>`
+  return html`<div class="copies"><div class="wide" tabindex="0"><table><thead><tr>${head}</tr></thead><tbody>${body}</tbody></table></div>${legend}</div>`
 }
 
 /** A row shows two frames, and has its whole stack in a tooltip. */
-function rowsOf({ rows }: ShownView, stored: readonly Row[], linked: Linked): Html | undefined {
-  const items = rows.map(
-    (row, at) =>
-      html`<li><time>${row.time}</time> <div><span>${linked(row)}</span>${row.source && html` <small tabindex="0" title="${stackText(stored[at]?.stack ?? [])}">${row.source}</small>`}</div></li>`,
-  )
+function rowsOf({ rows }: ShownView, stored: readonly Row[], report: string | undefined): Html | undefined {
+  const items = rows.map(({ time, text, source, messageId }, at) => {
+    const { timeUs = 0, stack = [] } = stored[at] ?? {}
+    const row = html`<time>${time}</time> <div><span>${text}</span>${source && html` <small title="${stackText(stack)}"><span>${source}</span></small>`}</div>`
+    const fragment = messageId === undefined ? timeFragment(timeUs) : `#message-${messageId}`
+    return report === undefined
+      ? html`<li><div>${row}</div></li>`
+      : html`<li><a href="${report}${fragment}" draggable="false">${row}</a></li>`
+  })
   return items.length === 0 ? undefined : html`<ol>${items}</ol>`
 }

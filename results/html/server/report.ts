@@ -1,0 +1,32 @@
+/** The report of a run in `serve`. */
+import { readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { withRates } from '../../findings/reproducers.ts'
+import { headedBy, otherFailuresOf } from '../../findings/resolve.ts'
+import { readFindingsIfWhole } from '../../findings/store.ts'
+import { readRun, readSmallFiles } from '../../store/load.ts'
+import { files } from '../../store/run.ts'
+import { mayLoad } from '../campaign/shown.ts'
+import { withLinks } from '../run/links.ts'
+import { reportHtml } from '../run/page.ts'
+import { reportLinks } from './findings.ts'
+import type { Served } from './frame.ts'
+
+export function servedReport(served: Served, dir: string): string {
+  const report = reportWithCode(served, dir) ?? readFileSync(join(dir, files.page), 'utf8')
+  return withLinks(report, reportLinks(served, basename(dir)))
+}
+
+/** The stored page may have a stranger's script, which must not see the code. A page with code is therefore made anew. */
+function reportWithCode({ root, codeOf }: Served, dir: string): string | undefined {
+  try {
+    const code = mayLoad(dir) ? codeOf?.(readSmallFiles(dir)) : undefined
+    if (code === undefined) return undefined
+    const stored = readRun(dir)
+    const owner = readFindingsIfWhole(root).find(({ example }) => example.run === stored.name)
+    const run = owner ? headedBy(owner, withRates(stored, owner.example)) : stored
+    return reportHtml(run, undefined, { others: otherFailuresOf(run), code })
+  } catch {
+    return undefined // Loading checks only the main fields, so damage can cause any error.
+  }
+}
