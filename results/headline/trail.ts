@@ -197,10 +197,10 @@ function rowText(row: Row): string {
   }
 }
 
-/** Names the files with the value, and the last two of each kind. */
+/** Of more than four files, names those with the value, and the last two of each kind. */
 function startText({ files, unread }: Extract<Row, { type: 'start' }>): string {
   const named = [...Map.groupBy(files, kindOfFile).values()]
-    .flatMap((all) => all.filter(({ times }, at) => times || at >= all.length - 2))
+    .flatMap((all) => all.filter(({ times }, at) => times || files.length <= 4 || at >= all.length - 2))
     .slice(-6)
     .map(({ path, size, times }) => `${path} (${plural(size, 'byte')}${times ? `, ${hasValue(times)}` : ''})`)
   const others = files.length > named.length ? ` and ${plural(files.length - named.length, 'other file')}` : ''

@@ -91,7 +91,8 @@ test.for([
   ['never responds to a vote', `m.type === 'RequestVoteReply' ? undefined : m`, 'harness', 'type:RequestVote,'],
 ] as const)('a core that %s gets a trail of its elections', { tags: ['slow'] }, async ([, sent, expected, row]) => {
   const options = `send(to, m) { const sent = ${sent}; if (sent) host.send(to, sent) }`
-  const { clues, outcome, title } = await simulate(hosted({ options }), { faults: [] }, true)
+  const { audited, clues, outcome, title } = await simulate(hosted({ options }), { faults: [] }, true)
   expect([outcome, title]).toEqual([expected, expected === 'stuck' ? 'No election succeeded in 120 s' : undefined])
+  if (expected === 'stuck') expect(audited?.blindSpots).toEqual([])
   expect(trailLines(clues?.trail ?? []).join()).toContain(row)
 })

@@ -62,6 +62,8 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
   const isFailoverTested = failover && (failover.isSeen || failover.missed || failover.outages.length > 0)
   const plays = rules?.messages?.situations && shownPlays(plan, evidence, rules.messages.situations)
   const missedAims = outcome === 'valid' && rules?.messages ? aimNotes(plan, evidence, plays) : []
+  // The audit has recognized no append because there was none, so its advice on fields would mislead.
+  const isLeaderless = result.startError !== undefined && rules?.messages?.leaderlessVotingMs !== undefined
   const tolerated = expectedCrashes(events).map(({ name }) => name)
   return {
     ...verdict,
@@ -85,7 +87,9 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
     ...(livenessResults && { examinations: livenessResults }),
     ...(isFailoverTested && { hasFailedOver: failover.isSeen }),
     ...(result.traffic && { messages: result.traffic }),
-    ...(rules?.messages && { audited: { ...coverageOf(rules.messages), ...(plays && { plays }) } }),
+    ...(rules?.messages && {
+      audited: { ...coverageOf(rules.messages), ...(plays && { plays }), ...(isLeaderless && { blindSpots: [] }) },
+    }),
     ...(repetitions && { repeatedWrites: repetitions.writes.length }),
     ...(durations.length > 0 && { durations }),
     nodes: result.nodes,
