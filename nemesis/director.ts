@@ -97,6 +97,7 @@ export class Director {
 
   constructor(options: DirectorOptions) {
     this.#options = options
+    if (options.scenarios.measuredFailoverMs) this.measured(options.scenarios.measuredFailoverMs)
     this.#startUs = options.clock.monotonicUs()
     this.#unsubscribe = options.system.subscribe((event) => {
       if (event.type === 'node-dead') this.#down.add(event.node)

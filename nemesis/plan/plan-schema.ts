@@ -160,6 +160,7 @@ const plan = object({
   scenarios: v.optional(
     object({
       failoverMs: v.pipe(above0, within32Bits),
+      measuredFailoverMs: v.optional(v.pipe(above0, within32Bits)),
       calmMs: v.optional(amount),
       playsOnce: v.optional(v.literal(true)),
       healthyWrites: v.optional(wholeAbove0),

@@ -134,6 +134,8 @@ export type CueStep =
 export interface Scenarios {
   /** The failover time until one has been measured. */
   readonly failoverMs: number
+  /** A failover that the run of a reproducer has measured. Unlike `failoverMs`, it sets no limit of a liveness check. */
+  readonly measuredFailoverMs?: number
   /** Time without faults after each scenario. Default: until the system has acknowledged some writes. */
   readonly calmMs?: number
   /** The next scenario begins when the system has acknowledged this many writes. Default: 15. */

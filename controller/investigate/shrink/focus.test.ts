@@ -56,6 +56,28 @@ test.each([
   expect(all).toEqual(expect.arrayContaining(['s1', 's5 s6', 'whole']))
 })
 
+test('a loop without the opening keeps the failover that the opening has measured', () => {
+  const [run, sought] = crashed({ ...scripted, examination: [{ task: 'catch-up' }] }, plays, 14_000)
+  const period = { fromUs: 100_000, toUs: 530_000 }
+  const absence = {
+    ...period,
+    nodes: ['n2', 'n3'],
+    absent: ['n1'],
+    leader: 'n1',
+    servedBy: 'n2',
+    faults: [],
+    refusals: [],
+  }
+  const outcome = { ...run.outcome, examinations: [{ ...period, absences: [absence] }] }
+  const [plan] = focusedPlans({ ...run, outcome }, sought)
+  expect([plan?.examination, plan?.scenarios?.measuredFailoverMs, planProblem(plan)]).toEqual([
+    undefined,
+    430,
+    undefined,
+  ])
+  expect(focusedPlans(run, sought)[0]?.scenarios).not.toHaveProperty('measuredFailoverMs')
+})
+
 test('a rule that broke in the sweep is first tried with the sweep alone', () => {
   const [run] = crashed(scripted, plays, 0)
   const rule = (name: string, atMs: number) =>

@@ -3,7 +3,7 @@
  * neighbours, and pairs. Timed faults give windows in the same way. The weights only order the first tries.
  */
 
-import { historyTimeUs } from '../../../nemesis/plan/liveness-check.ts'
+import { historyTimeUs, measuredFailoverUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { failuresOf, type RunFailure } from '../../../results/findings/failures.ts'
 import { isAmbiguousLoss } from '../../../results/findings/origins.ts'
@@ -99,7 +99,10 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   const { examination: opening, ...unopened } = whole.plan
   const short = hasLivenessCheck ? { plan: unopened } : withoutLivenessChecks(whole)
   // The loops of a slow system need the liveness check that stretches their times.
-  const base = opening && run.outcome?.examinations?.[0]?.pace ? changed(short, { examination: opening }) : short
+  const base =
+    opening && run.outcome?.examinations?.[0]?.pace
+      ? changed(short, { examination: opening })
+      : withFailoverOf(run, short)
   const plays = playsOf(run, base.plan)
   const weights = weightsOf(plays, moments)
   const singles = plays.map((play, at) => candidateOf(base, [play], weights[at] ?? 0))
@@ -141,6 +144,14 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
     { key: 'whole', loop: { plan }, weight: 0.36, isBroad: true },
   ].sort((a, b) => b.weight - a.weight)
   return all.filter((candidate) => all.find(({ key }) => key === candidate.key) === candidate)
+}
+
+/** The waits of a scenario are multiples of the failover that the opening has measured. A loop without it keeps that time. */
+function withFailoverOf({ outcome, plan }: FailedRun, loop: Loop): Loop {
+  const { scenarios } = loop.plan
+  const failoverUs = plan.examination && measuredFailoverUs(outcome?.examinations?.[0]?.absences ?? [])
+  if (!scenarios || !failoverUs) return loop
+  return changed(loop, { scenarios: { ...scenarios, measuredFailoverMs: Math.ceil(failoverUs / 1000) } })
 }
 
 /** Other failures get loops without liveness checks, which are shorter and have fewer faults. */
