@@ -27,14 +27,15 @@ export function askedKinds({ isOwn, options }: { readonly isOwn?: boolean; reado
 }
 
 /**
- * The payload begins with its number, by which reads and trails recognize it, as in `7003xnggjznggjz`. It has at least one
+ * The payload begins with its number, by which reads and trails recognize it, as in `7003xpggkzpggkz`. It has at least one
  * phrase. A longer one stays within `bytes` even if it is escaped for JSON, and then for a URL.
  */
 export function payloadOf(number: number, kind: PayloadKind, bytes: number): string {
   if (kind === 'empty') return ''
   const head = `${number}x`
-  // A trail would take further digits for other values.
-  const tag = String(number).replace(/\d/g, (digit) => 'ghijklmnop'.charAt(Number(digit)))
+  // A trail would take further digits for other values. With vowels, some numbers would spell a word that a definition
+  // looks for in responses, as in `absent: { $body: /nil/ }`.
+  const tag = String(number).replace(/\d/g, (digit) => 'ghjklmnpqr'.charAt(Number(digit)))
   const block = `${tag}${phrases[kind] ?? ''}z`
   const blockBytes = encodeURIComponent(JSON.stringify(block).slice(1, -1)).length
   return head + block.repeat(Math.max(1, Math.floor((bytes - head.length) / blockBytes)))

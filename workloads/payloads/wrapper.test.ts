@@ -3,7 +3,7 @@ import type { Json, Reply, Request } from '../../cluster/interfaces/operation.ts
 import { type PayloadKind, payloadKinds } from '../../cluster/interfaces/payloads.ts'
 import { register } from '../built-in/kv.ts'
 import { workloadOptions } from '../definition/options.ts'
-import { askedKinds } from './payload.ts'
+import { askedKinds, payloadOf } from './payload.ts'
 import { PayloadWrapper } from './wrapper.ts'
 
 /** A register whose reads pass through `change`. */
@@ -39,6 +39,11 @@ test('each operation sees numbers, while the store sees every kind within its si
   for (const pattern of [/^$/, /😀/, /"/, /\n/, /^\w{700,}$/])
     expect(written).toContainEqual(expect.stringMatching(pattern))
   expect(Math.max(...written.map((each) => encodeURIComponent(JSON.stringify(each)).length))).toBeLessThan(1000)
+})
+
+test('no payload spells a word of a response', () => {
+  const payloads = Array.from({ length: 1000 }, (_, number) => payloadOf(number, 'letters', 20))
+  expect(payloads.filter((payload) => /nil|ok|no/.test(payload))).toEqual([])
 })
 
 test('values are small once the budget is spent', () => {
