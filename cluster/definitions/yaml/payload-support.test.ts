@@ -5,6 +5,10 @@ import { payloadSupportOf } from './payload-support.ts'
 test.for([
   [{ request: 'PUT /{key}?from={from}', body: { value: ['{to|json}'] } }, true, undefined],
   [{ request: 'PUT /{key}', text: '{to}' }, true, undefined],
+  [{ request: 'PUT /{key}/{from}?to={to}&old={from} HTTP/1.1' }, true, undefined],
+  [{ request: 'POST /exec?command=CAS {key} {from} {to}' }, true, 'cas'],
+  [{ request: 'POST /sql?q=UPDATE+kv+SET+v={to}' }, true, 'cas'],
+  [{ request: 'PUT /{key}/{from},{to}' }, true, 'cas'],
   [{ line: { value: '{to}' } }, true, undefined],
   [{ line: 'CAS {key} {from} {to}' }, true, 'cas'],
   [{ line: '{to}' }, true, 'cas'],

@@ -15,11 +15,22 @@ export function payloadSupportOf({ fields, format, operations = {} }: Written): 
 
 const placeholder = /\{(?:value|from|to)(?:[.|]\w+)*\}/
 
-/** A URL is always encoded. A value within a longer string, such as `SET {key} {value}`, is part of a language that we do not know. */
-function escapes({ body, command, headers, line, text }: Written['fields']): boolean {
+/**
+ * A value within a longer string, such as `SET {key} {value}`, is part of a language that we do not know. That also holds
+ * within a part of a URL, because the server decodes that part before it interprets it.
+ */
+function escapes({ body, command, headers, line, request, text }: Written['fields']): boolean {
   const raw = stringsIn([command, headers, typeof line === 'string' ? line : ''])
-  const longer = stringsIn([body, line, text]).filter((each) => each.replace(placeholder, '') !== '')
+  const longer = stringsIn([body, line, text, stringsIn(request).map(urlPartsOf)]).filter(
+    (each) => each.replace(placeholder, '') !== '',
+  )
   return ![...raw, ...longer].some((each) => placeholder.test(each))
+}
+
+/** The segments of the path, and the values of the query. */
+function urlPartsOf(request: string): string[] {
+  const [path = '', query = ''] = request.replace(/\s+HTTP\/[\d.]+\s*$/, '').split(/\?(.*)/s)
+  return [...path.split('/'), ...query.split('&').map((pair) => pair.slice(pair.indexOf('=') + 1))]
 }
 
 function stringsIn(value: unknown): string[] {
