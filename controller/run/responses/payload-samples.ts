@@ -92,7 +92,19 @@ class SampleClient {
       if (swaps === (swap.type === 'ok' && resultOf(swap.output) === true)) continue
       return `a compare-and-set ${swap.type === 'ok' ? 'had the wrong result' : `failed with ${readable(swap.error, 80)}`}`
     }
-    return this.#whyUnread(node, { key, value: last })
+    const created = { key: `${key}-new`, value }
+    return (await this.#whyUnread(node, { key, value: last })) ?? this.#whyMiscreated(node, created)
+  }
+
+  /** A compare-and-set from an absent key may have its own request, which encodes its value in another way. */
+  async #whyMiscreated(node: NodeId, { key, value }: Record<'key' | 'value', string>): Promise<string | undefined> {
+    const swap = (from: Json, to: Json): Promise<Reply> => this.#call(node, { f: 'cas', key, value: [from, to] })
+    // Not every store has this request, and its failure fits every history.
+    if ((await swap(null, value)).type !== 'ok') return undefined
+    const unread = await this.#whyUnread(node, { key, value })
+    if (unread !== undefined) return unread
+    const reply = await swap(value, payloadOf(this.#number++, 'letters', 0))
+    return reply.type === 'ok' && resultOf(reply.output) !== true ? 'a compare-and-set had the wrong result' : undefined
   }
 
   async #whyUnread(node: NodeId, { key, value }: Record<'key' | 'value', string>): Promise<string | undefined> {
