@@ -320,6 +320,19 @@ test.each<[string, (plan: Plan) => boolean, string[]]>([
   expect(experimentSentences(experiments).slice(1)).toEqual(sentences)
 })
 
+test('a slow simulation leaves the time to name the kind of payload', async () => {
+  let nowMs = 0
+  const needsNewlines = stuckIf((tried) => has(tried, 'kill') && payloadsOf(tried)?.kinds.includes('newlines') === true)
+  const slow = changing(needsNewlines, (finished) => {
+    nowMs += 2_500
+    return { ...finished, run: { ...finished.run, seconds: finished.plan.durationMs / 1000 } }
+  })
+  const probed = { ...withPayloads(plan, 'all'), acceptedPayloads: { kinds: payloadKinds, bytes: 1000, refused: {} } }
+  const trials = { ...slow, nowMs: () => nowMs }
+  const { experiments } = await shrink({ plan: probed }, stuck, { forMs: 100_000, trials })
+  expect(experiments).toContainEqual(expect.objectContaining({ kind: 'newlines', isNeeded: true }))
+})
+
 test.each([
   [1, 5, 5, false],
   [2, 5, 5, true],

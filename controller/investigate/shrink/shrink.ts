@@ -10,6 +10,7 @@
  * A proof needs a rate more than a small plan, so the other phases get only the time that the third one leaves.
  */
 
+import { payloadsOf } from '../../../nemesis/plan/plan.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
 import { isRare } from '../../../results/findings/reproducers.ts'
 import type { Sought } from '../../../results/findings/wanted.ts'
@@ -85,6 +86,8 @@ const phases = {
 const locateShares = { sim: { better: 0.2, any: 0.35 }, real: { better: 0.4, any: 0.75 } }
 /** The share of the time that is set aside for real experiments at most, and for the rate and the branch of a rare simulation at least. */
 const lateShares = { experiments: 0.25, rare: 0.3 }
+/** A simulation with payloads sets aside the time of so many tries, to find the kinds that it needs. */
+const payloadExperiments = { tries: 16, mostShare: 0.5 }
 /** The time for the fine passes. */
 const fine = { share: 0.05, leastMs: 5_000 }
 /** A slow simulation sets aside the time of so many tries, because a proof needs a rate more than a smaller plan. */
@@ -231,13 +234,15 @@ function countableTries({ loop, tally }: Measured, attempts: Attempts): Counting
   return { loop, tally: { ...tally, hits: tally.hits - 1, tries: tally.tries - 1, all, seconds } }
 }
 
-/** The share of the time that the rate will take, with a few real experiments. Simulated ones get what reducing has left. */
+/** The share of the time that the rate will take, with the experiments on payloads or a few real ones. The others get what reducing has left. */
 function lateShare({ loop, tally }: Measured, attempts: Attempts, forMs: number): number {
   if (attempts.mode === 'sim') {
     const shareOf = (tries: number, ms: number): number => (Math.ceil(tries / attempts.jobs(loop)) * ms) / forMs
     if (isRare(tally)) return Math.max(lateShares.rare, shareOf(lateTries.rare, attempts.passMs(loop)))
     // Most tries end at their failure, but the last one begins only if it has the time to pass.
-    return shareOf(lateTries.frequent, tally.spentMs / tally.tries) + shareOf(1, attempts.passMs(loop))
+    const rateShare = shareOf(lateTries.frequent, tally.spentMs / tally.tries) + shareOf(1, attempts.passMs(loop))
+    const { mostShare, tries } = payloadExperiments
+    return rateShare + (payloadsOf(loop.plan) ? Math.min(mostShare, shareOf(tries, attempts.passMs(loop))) : 0)
   }
   const experimentsMs = (attempts.jobs(loop) === 1 ? 3 : 2) * attempts.passMs(loop)
   return attempts.rateMs({ loop, tally }) / forMs + Math.min(lateShares.experiments, experimentsMs / forMs)
