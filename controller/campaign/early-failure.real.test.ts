@@ -37,6 +37,7 @@ require('node:http').createServer((request, response) => {
   const read = /^k[0-9]/.test(key) && !value ? ++reads : 0
   if (value) data[key] = Number(value)
   if (read === 25 && bugs.includes('crashes')) throw new Error('late bug')
+  if (reads >= 25 && bugs.includes('stalls')) return
   response.end(JSON.stringify({ value: read === 5 && bugs.includes('lies') ? -7 : data[key] }))
 }).listen(port)`,
 )
@@ -97,6 +98,10 @@ test('a run that a signal has cut is repeated with replay, because its plan woul
 
 test('a crash is printed when it occurs', async () => {
   expect((await campaignWith('crashes')).out).toContain('(not yet repeated): n1 had crashed')
+})
+
+test('a stall is printed before it is repeated', async () => {
+  expect((await campaignWith('stalls')).out).toMatch(/^seed \S+ failed \(not yet repeated\): .*^seed \S+ +stuck/ms)
 })
 
 test.for([

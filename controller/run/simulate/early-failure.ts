@@ -1,9 +1,11 @@
-/** Describes a failure while its simulation still runs. The final reads may give it another name. */
+/** Describes a failure before its simulation has been repeated. The final reads may give it another name. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { masked } from '../../../cluster/base/secrets.ts'
+import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import { moment } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { matchedOperations } from '../../../results/store/operations.ts'
+import type { Outcome } from '../../../results/store/outcome.ts'
 import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import type { PayloadFacts } from '../../../workloads/payloads/wrapper.ts'
@@ -27,5 +29,14 @@ export function earlyFailureText(
   const verdict = model && events.length <= mostEvents ? decideKeyValue(model, events) : undefined
   const anomaly = verdict && withDamagedValues(verdict, matchedOperations(events), payloads).anomaly
   const text = anomaly?.class === lost ? `stale read or ${anomaly.sentence}` : (anomaly?.sentence ?? reason)
-  return visible(masked(`failed at ${moment(timeUs)} (not yet repeated): ${text}`))
+  return announcement(`failed at ${moment(timeUs)}`, text)
+}
+
+/** For a failure that only the judge sees, such as a stall. Its repetition may take long. */
+export function judgedFailureText({ cause }: Outcome): string {
+  return announcement('failed', readable(cause, 300))
+}
+
+function announcement(head: string, text: string): string {
+  return visible(masked(`${head} (not yet repeated): ${text}`))
 }

@@ -11,6 +11,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { isFailure, type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import type { Sample, TriedSample } from '../responses/payload-samples.ts'
 import type { Finding } from '../responses/verdicts.ts'
+import { judgedFailureText } from './early-failure.ts'
 import type { Job, ObserverCall } from './frames.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 import { Interrupted, type Simulated, Simulator, takeSimulator } from './simulator.ts'
@@ -73,6 +74,7 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
   const again = { ...job, cutoff: first.run.cutoff, isDiscarded: !isKept, takesStacks: isKept && wantsStacks }
   const repetition = async (): Promise<Simulated> => {
     const unrepeatedFailure = failureText(plan, first.run.outcome)
+    if (unrepeatedFailure && !first.run.hasNoticedFailure) options.onFailure?.(judgedFailureText(first.run.outcome))
     try {
       const second = await confirmed(first, again, inNewProcess)
       // Leaks and endless loops are measured, and the repetition is there to refute a wrong measurement.
