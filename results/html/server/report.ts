@@ -17,7 +17,7 @@ export function servedReport(served: Served, dir: string): string {
   return withLinks(report, reportLinks(served, basename(dir)))
 }
 
-/** The stored page may have a stranger's script, which must not see the code. A page with code is therefore made anew. */
+/** Renders a page with source excerpts from the run's data. Stored HTML may contain an untrusted script that could read them. */
 function reportWithCode({ root, codeOf }: Served, dir: string): string | undefined {
   try {
     const code = mayLoad(dir) ? codeOf?.(readSmallFiles(dir)) : undefined

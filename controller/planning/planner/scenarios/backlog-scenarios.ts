@@ -1,5 +1,5 @@
 /**
- * Scenarios for runs with payloads. A follower misses more bytes than many servers accept in one request. Their liveness
+ * A follower misses many writes. With payloads, these have more bytes than many servers accept in one request. Their liveness
  * check then needs that follower for a majority, makes it lead, and restarts all nodes.
  */
 import type { Scenario } from './script.ts'

@@ -91,7 +91,7 @@ test('code controls no terminal, and its passwords are masked', () => {
   expect(line).not.toContain('made-up-word')
 })
 
-test('`serve` has the lines around each frame, and no file of the run has any', async () => {
+test('`serve` shows the source around each frame, but the stored run contains no source', async () => {
   const { name, dir } = storedWith(stack)
   const numbers = [...(await served(name)).matchAll(/kept\((\d+)\)/g)].map(([, number]) => Number(number))
   expect(numbers).toEqual([1, 2, 3, 4, 7, 8, 9, 10, 11, 12, 27, 28, 29, 30])
