@@ -139,10 +139,18 @@ describe('a request that follows each response', () => {
     ['differs only in its stream', frameOf, 4],
     ['has new content, as in a catch-up', (at: number) => Buffer.from(`entry ${at}`), 16],
   ])('has a limit in a calm cluster if it %s', (_what, bytesOf, thousands) => {
-    const { allowed, dialogue, runaways, serve } = cluster()
+    const { allowed, budget, dialogue, runaways, serve } = cluster()
+    for (let reads = 0; reads < 1500; reads++) budget.onOperation(false)
     serve()
     expect(Math.round(allowed(dialogue(bytesOf)) / 1000)).toBe(thousands)
     expect(runaways).toMatchObject([{ what: expect.stringContaining('Each one triggered the next') }])
+  })
+
+  test('is no catch-up if it is far longer than the log, although each request has a new id', () => {
+    const { allowed, budget, dialogue, serve } = cluster()
+    for (let reads = 0; reads < 100; reads++) budget.onOperation(false)
+    serve()
+    expect(Math.round(allowed(dialogue((id) => Buffer.from(`{"id":${id}}`))) / 100)).toBe(64)
   })
 
   test('is slowed down during a fault, and fails only if it outlasts the fault', () => {

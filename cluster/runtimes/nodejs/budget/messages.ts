@@ -41,6 +41,11 @@ const charges = {
 } as const satisfies Record<Reason, object>
 /** Content is new if it is not among so many of the last messages of its origin. */
 const recentMessages = 16
+/**
+ * An id or a time makes each message new. But a catch-up ends with the log, so it needs at most so many messages for each
+ * operation of the run, even if it steps back and forth by one entry. Payloads may travel in any number of chunks.
+ */
+const catchUpPerOperation = 12
 /** So many messages in a row are a loop. If each has passed a request on, it travels in a circle. */
 const loopLength = 20
 /** The delay of each message of a loop that waits. It grows with the traffic on the link, as many loops may wait at once. */
@@ -61,6 +66,7 @@ interface MessageOptions {
   readonly nodes: number
   readonly scale: number
   readonly calm: Calm
+  readonly hasPayloads?: boolean | undefined
 }
 
 export class MessageBudget {
@@ -74,6 +80,7 @@ export class MessageBudget {
   readonly #chains = new WeakMap<Origin, Chain>()
   /** The clients' operations and the messages on each link, in the current period. */
   #period = { endUs: 0, operations: 0, messagesByLink: new Map<string, number>() }
+  #operations = 0
   #credit: number
   #spent = 0
   #refilledUs = 0
@@ -90,6 +97,7 @@ export class MessageBudget {
 
   onOperation(isWrite: boolean): void {
     const { nodes, scale } = this.#options
+    this.#operations++
     this.#currentPeriod().operations++
     if (isWrite) this.#credit += creditPerWrite * scale
     this.#refill(refillPerOperationAndPeer * Math.max(1, nodes - 1))
@@ -170,7 +178,7 @@ export class MessageBudget {
     const content = contentOf(message.bytes)
     chain.repeats = chain.contents.includes(content) ? chain.repeats + 1 : 0
     if (chain.repeats === 0 && chain.contents.push(content) > recentMessages) chain.contents.shift()
-    const hasProgress = chain.repeats < recentMessages
+    const hasProgress = chain.repeats < recentMessages && origin.messages <= this.#longestCatchUp
     const isForwarded = forwards >= loopLength
     if (this.#options.calm.isReached) {
       this.#waiting = undefined
@@ -189,6 +197,11 @@ export class MessageBudget {
     const { repeated, progress, backlog } = charges[reason]
     this.#charge(message, reason, size * (!hasProgress ? repeated : origin.isBacklog ? backlog : progress))
     return 0
+  }
+
+  get #longestCatchUp(): number {
+    const { hasPayloads, scale } = this.#options
+    return hasPayloads ? Infinity : (longChain + catchUpPerOperation * this.#operations) * scale
   }
 
   #charge(message: Message, reason: Reason, amount: number): void {
