@@ -19,6 +19,11 @@ test('a mutation drops a statement or a condition, or shifts a comparison', { ta
 test.each(sets)('each mutant of the set %s still fits its store', { tags: ['slow'] }, (set) => {
   const project = mkdtempSync(join(tmpdir(), 'faultline-mutant-'))
   onTestFinished(() => rmSync(project, { recursive: true }))
-  expect(mutantsOf(set).length).toBe(60)
+  expect(mutantsOf(set).length).toBeGreaterThanOrEqual(60)
   for (const mutant of mutantsOf(set)) expect(() => writeMutant(mutant, project)).not.toThrow()
+})
+
+test('no held-out mutant is among those for tuning', () => {
+  const edits = sets.flatMap(mutantsOf).map(({ store, file, from, to }) => JSON.stringify([store, file, from, to]))
+  expect([mutantsOf('held-out').length, new Set(edits).size]).toEqual([60, edits.length])
 })

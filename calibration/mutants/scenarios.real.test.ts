@@ -13,7 +13,7 @@ async function outcomeOf(scenario: string, write: (project: string) => void) {
   const project = mkdtempSync(join(tmpdir(), 'faultline-mutant-'))
   onTestFinished(() => rmSync(project, { recursive: true }))
   write(project)
-  const flags = `--seed v6-plain-1 --scenario ${scenario} --nodes 3 --clients 3 --with rate=10 --time 12`
+  const flags = `--seed v6-plain-1 --nodes 3 --clients 3 --with rate=10 --time 12 --scenario ${scenario}`
   const [plan] = plansOfCommand(['simulate', '--system', join(project, definition), ...flags.split(' ')])
   const { outcome, cause } = (await runSimulated({ ...plan!, endsSoonAfter: 'any-failure' }, { repeats: 'never' }))
     .outcome
@@ -23,6 +23,8 @@ async function outcomeOf(scenario: string, write: (project: string) => void) {
 test.each([
   ['own-vote', 'example-7', /^invariant: .* voted for both/],
   ['lost-candidacy', 'streaming-20', /^stuck: .* had not caught up/],
+  ['only-winner --time 20', 'pipelined-34', /^illegal: No write succeeded/],
+  ['late-snapshot --seed v6-plain-2', 'host-23', /^invariant: .* and later its log ended at/],
   ['after-recovery', 'example-15', /^node-crash: .*SyntaxError/],
   ['conflicting-snapshot', 'streaming-23', /^node-crash: .* beyond the log/],
 ])('%s fails the mutant %s, and passes its store', async (scenario, name, failure) => {

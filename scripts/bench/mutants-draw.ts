@@ -1,38 +1,39 @@
-/** Replaces the mutants of some stores in both sets, and prints none: `node scripts/bench/mutants-draw.ts SEED STORE...`. */
+/** Moves the held-out mutants to the tuning set, and draws new ones. It prints none: `node scripts/bench/mutants-draw.ts SEED`. */
 
 import assert from 'node:assert'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { definition } from '../../calibration/false-fixes/project.ts'
-import { fileOf, type Mutant, mutantsOf, sets, writeMutant } from '../../calibration/mutants/mutants.ts'
+import { fileOf, type Mutant, mutantsOf, type SetName, sets, writeMutant } from '../../calibration/mutants/mutants.ts'
 import { mutationsOf } from '../../calibration/mutants/mutate.ts'
 import { type StoreName, stores } from '../../calibration/mutants/stores.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { planOf } from '../../controller/planning/planner/planner.ts'
 import { Interrupted, runSimulated } from '../../controller/run/simulate/simulate.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { cpuSeconds } from './cpu-time.ts'
 
-const mutantsEach = 30
+const mutantsEach = 15
 /** A run usually takes a second. One that takes this long is a storm of messages. */
 const stormCpuS = 10
 
-const [seed, ...names] = process.argv.slice(2)
-const isStore = (name: string): name is StoreName => Object.hasOwn(stores, name)
-assert(names.length > 0 && names.every(isStore), `expected a seed, and some of ${Object.keys(stores).join(', ')}`)
+const [seed] = process.argv.slice(2)
+assert(seed !== undefined, 'expected a seed')
+const known = sets.flatMap(mutantsOf)
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-mutants-'))
 try {
-  for (const store of names) {
-    const drawn = await draw(store)
-    for (const [turn, set] of sets.entries()) {
-      const kept = mutantsOf(set).filter((each) => each.store !== store)
-      const added = drawn.filter((_mutant, at) => at % sets.length === turn)
-      writeFileSync(fileOf(set), `${JSON.stringify([...kept, ...added], null, 2)}\n`)
-    }
-  }
+  const drawn: Mutant[] = []
+  for (const store of Object.keys(stores) as StoreName[]) drawn.push(...(await draw(store)))
+  save('tuning', known)
+  save('held-out', drawn)
 } finally {
   rmSync(root, { recursive: true })
+}
+
+function save(set: SetName, mutants: readonly Mutant[]): void {
+  writeFileSync(fileOf(set), `${JSON.stringify(mutants, null, 2)}\n`)
 }
 
 async function draw(store: StoreName): Promise<Mutant[]> {
@@ -40,10 +41,14 @@ async function draw(store: StoreName): Promise<Mutant[]> {
   stores[store].write(correct)
   assert(await passesWithoutFaults(correct), `the store ${store} must pass without a mutation`)
   const ofFiles = stores[store].files.map((file) => mutationsOf(file, readFileSync(join(correct, file), 'utf8')))
-  const edits = seededRandom(`${seed} ${store}`).shuffle((await Promise.all(ofFiles)).flat())
+  const earlier = known.filter((each) => each.store === store)
+  const unused = (await Promise.all(ofFiles))
+    .flat()
+    .filter(({ file, from, to }) => !earlier.some((each) => each.file === file && each.from === from && each.to === to))
+  const edits = seededRandom(`${seed} ${store}`).shuffle(unused)
   const drawn: Mutant[] = []
   for (const [at, edit] of edits.entries()) {
-    const mutant = { name: `${store}-${drawn.length + 1}`, store, ...edit }
+    const mutant = { name: `${store}-${earlier.length + drawn.length + 1}`, store, ...edit }
     const project = join(root, `${store}-${at}`)
     writeMutant(mutant, project)
     if (await passesWithoutFaults(project)) drawn.push(mutant)
@@ -54,8 +59,16 @@ async function draw(store: StoreName): Promise<Mutant[]> {
   return drawn
 }
 
+/** The first seed may draw `append`, which leaves the other operations untried. */
 async function passesWithoutFaults(project: string): Promise<boolean> {
-  const usual = planOf({ system: join(project, definition), seed: 'v5-1', faults: [], nodes: 3, clients: 3 })
+  const options = { system: join(project, definition), faults: [], nodes: 3, clients: 3 }
+  return (
+    (await isValid(planOf({ ...options, seed: 'v5-1' }))) &&
+    (await isValid(planOf({ ...options, seed: 'v5-2', workload: 'register' })))
+  )
+}
+
+async function isValid(usual: Plan): Promise<boolean> {
   const workload = { ...usual.workload, options: { ...usual.workload.options, rate: 15 } }
   const plan = { ...usual, workload, durationMs: 2000, recoveryMs: 3000, prefersLeader: true }
   const storm = new AbortController()

@@ -153,6 +153,7 @@ const rulesOfFive = drill(5, [
 
 const rareEvents = drill(3, [
   'after-snapshot',
+  'only-winner',
   'after-recovery',
   'conflicting-snapshot',
   'rewind',

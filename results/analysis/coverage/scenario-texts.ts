@@ -45,6 +45,7 @@ const texts: Readonly<Record<string, string>> = {
   'own-vote': 'two candidates of one term ask each other for a vote',
   'conflicting-snapshot': 'a deposed leader installs a snapshot that ends within its uncommitted entries',
   'lost-candidacy': 'a candidate enters a new term, but its requests are lost, and the leader stays',
+  'only-winner': 'a deposed leader has the longest log but the lowest term of a bare majority',
   'second-crash': 'a follower dies before a sync, acknowledges that entry, and then loses power',
   rewind: 'an isolated leader gets a read after its clock went back',
   exile: 'leaders are isolated in turn, and the remaining majority must make progress',

@@ -100,8 +100,9 @@ function cutPowerInWrite(s: Script, { leader, node }: { readonly leader: Label; 
 /** Restarts the node, keeps it alone until its requests for votes reveal its state, makes it lead, or several of these. */
 function restartAndExpose(s: Script, node: Label, hold: string): void {
   s.held(hold)
-  if (s.random.chance(0.9)) s.endSoon(s.hit(s.anyDeath(), node))
-  if (s.random.chance(0.75)) s.wait(1.3, 1.5)
+  // A drill plays each scenario once, so from version 6 on it leaves out neither step.
+  if (s.version >= 6 || s.random.chance(0.9)) s.endSoon(s.hit(s.anyDeath(), node))
+  if (s.version >= 6 || s.random.chance(0.75)) s.wait(1.3, 1.5)
   s.end(hold)
   s.wait(0.3, 1.5)
   s.read(node)

@@ -57,6 +57,8 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
       s.wait(0.5, 1)
       s.writes(5, [], 2)
       s.silence()
+      // The follower then has a newer snapshot, and no longer the last entry of the late one.
+      if (s.version >= 6) s.manyWrites([], 10)
       s.wait(0.2, 0.2)
       s.end(hold)
       s.wait(0.1, 0.1)

@@ -56,9 +56,35 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
       s.end(requests)
       s.write(leader, 1)
       s.writes(1, [candidate], 0.5)
-      s.wait(0.05, 0.05)
+      dropPendingRequests(s)
       s.end(cut)
       s.wait(0.3, 0.3)
+    },
+  },
+
+  /**
+   * An isolated leader gets the longest log, while a candidate reaches higher terms in elections whose requests are lost. A
+   * majority then needs both, and only the former leader can win. So it must step down, adopt that term, and stand.
+   */
+  'only-winner': {
+    ...common,
+    write(s) {
+      const { leader, candidate, voters, rivals } = chooseRoles(s)
+      const requests = s.hold('each', 'vote', candidate, voters)
+      const cut = s.hit('partition', leader, undefined, { isLossy: true })
+      s.wait(0.1, 0.1)
+      s.write(leader, 1, 50)
+      s.wait(4, 4)
+      const absent = s.choose('follower', s.minority, [leader, candidate])
+      s.hit('partition', absent)
+      s.wait(0.1, 0.1)
+      s.end(requests)
+      s.end(rivals)
+      dropPendingRequests(s)
+      s.end(cut)
+      s.resume()
+      // The rule of progress judges only long periods.
+      s.writes(1, [absent], 30)
     },
   },
 
@@ -257,6 +283,11 @@ function electAnother(s: Script, absent: Label, rivals: string): void {
   s.read(s.choose('leader', 1, [absent]))
   s.resume()
   s.writes(2, [absent], 2)
+}
+
+/** A request that still waits for its connection would arrive after the heal, so this lets its sender give up. */
+function dropPendingRequests(s: Script): void {
+  s.wait(1.5, 1.5, 1200)
 }
 
 function worstDeath(s: Script): string {

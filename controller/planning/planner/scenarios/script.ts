@@ -256,7 +256,9 @@ export class Script {
   /** Writes enough for many stores to compact their logs. Returns the leader. */
   manyWrites(outside: readonly Label[], count?: number): Label {
     const leader = this.choose('leader', 1, outside)
-    for (let bursts = count ?? this.random.pick([10, 10, 10, 10, 50]); bursts > 0; bursts--) {
+    // A leader that compacts every 100 entries may keep as many behind its snapshot.
+    const usual = this.version >= 6 ? 20 : 10
+    for (let bursts = count ?? this.random.pick([usual, usual, usual, usual, 50]); bursts > 0; bursts--) {
       this.write(leader, 12)
       this.writes(12, outside, 0.5)
     }
