@@ -28,7 +28,8 @@ export function sentencesOf(fact: Fact, trail?: Trail): string[] {
     case 'other-key':
       return [`The value ${fact.value} had been sent to another key, ${fact.key}, at ${moment(fact.timeUs)}`]
     case 'two-leaders': {
-      const [first, second] = [fact.first, fact.second].map(({ node, timeUs }) => `${node} from ${moment(timeUs)}`)
+      // A poll shows an election late.
+      const [first, second] = [fact.first, fact.second].map(({ node, timeUs }) => `${node} by ${moment(timeUs)}`)
       return [`Term ${fact.first.term} had two leaders, ${first} and ${second}`]
     }
     case 'outdated':

@@ -74,7 +74,9 @@ function headingOf(view: View): string {
         : `The broken rule, with the last inputs of ${view.node}:`
     }
     case 'storm':
-      return `The most frequent of the last messages from and to ${view.node}, and their last rounds:`
+      return view.rows.some((row) => 'messageId' in row)
+        ? `The most frequent of the last messages from and to ${view.node}, and their last rounds:`
+        : `The storm of ${view.node} is not in the recording, which has only messages between different nodes:`
     case 'crash':
       if (view.isRunaway) return `The last work of ${view.node} before it was stopped:`
       return view.isAtStart

@@ -183,7 +183,7 @@ test.each<[string, Partial<Case>, string]>([
   [
     'two nodes lead the same term',
     { events: [...role('n1', 2, 5), ...cut('n1', 7), ...role('n2', 2, 8)] },
-    'Term 2 had two leaders, n1 from 5.000 s and n2 from 8.000 s. n1 had been isolated for 3 s and had last been seen as leader.',
+    'Term 2 had two leaders, n1 by 5.000 s and n2 by 8.000 s. n1 had been isolated for 3 s and had last been seen as leader.',
   ],
   [
     'a member vanished before',

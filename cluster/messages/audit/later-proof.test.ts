@@ -73,6 +73,13 @@ test.each([
   expect(namesIn(s)).toEqual([name])
 })
 
+test('a follower that never adopts the term of its leader is not said to have had it', () => {
+  const s = new Script().begin()
+  s.answer(s.ask('n2', 'n1', 2, '12/1'))
+  for (const term of [1, 1]) s.answer(s.append('n2', 'n3', { term: 2, prev: '12/1' }), true, { term })
+  expect(s.audit.result().broken[0]?.sentence).toMatch(/^n3 accepted an append of term 2, and later was in term 1/)
+})
+
 test('a restarted candidate may resume its election', () => {
   const s = new Script().begin()
   s.answer(s.ask('n2', 'n3', 2, '12/1'))

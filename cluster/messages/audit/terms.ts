@@ -33,7 +33,10 @@ export function checkTerm(cluster: Cluster, message: RaftMessage, { timeUs = non
     const sign = kind === 'pre-vote' ? 'pre-vote for' : kind === 'vote' ? 'election for' : 'reply to an append of'
     const now =
       term < shown ? `was in term ${term}, as its ${sign} term ${shown} shows` : `${actOf(message)} in term ${term}`
-    return `${wire.from} ${actOf(promise.message)} in term ${promise.term}, and ${node.since(promise.message, message)} ${now}`
+    // A node whose reply has a lower term than the append may never have adopted that term.
+    const isAdopted = promise.message.kind !== 'append-reply' || promise.message.fields.term === promise.term
+    const before = isAdopted ? `${actOf(promise.message)} in term` : 'accepted an append of term'
+    return `${wire.from} ${before} ${promise.term}, and ${node.since(promise.message, message)} ${now}`
   })
   const quoted = [promise.message, message]
   cluster.suspect(broken, quoted, [...assumes, ...assumedBy(quoted)])

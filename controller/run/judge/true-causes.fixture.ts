@@ -90,7 +90,7 @@ const forms: readonly (readonly [string, Check])[] = [
     },
   ],
   [
-    'Term (\\d+) had two leaders, NODE from TIME and NODE from TIME',
+    'Term (\\d+) had two leaders, NODE by TIME and NODE by TIME',
     ([term, a, aTime, b, bTime], { run, failedUs }) =>
       a !== b &&
       isElection(run, [a, term, aTime]) &&

@@ -6,13 +6,15 @@ import { repetitionRow } from './stall.ts'
 /** A storm has ended the run, so it makes up most of the last messages. */
 const sampleSize = 200
 const lastRows = 8
+/** A kind of message that ended this long before the stop is no part of the storm. */
+const quietUs = 1_000_000
 
 export function stormView(stopped: string, evidence: Evidence): Draft {
   const { lastUs, messages } = evidence
   const to = after(lastUs)
   const own = messages.sent({ to }).filter((each) => !isReceipt(each) && [each.from, each.to].includes(stopped))
   const frequent = [...Map.groupBy(own.slice(-sampleSize), sortOf).values()]
-    .filter(({ length }) => length >= sampleSize / 10)
+    .filter((same) => same.length >= sampleSize / 10 && same.some(({ sent }) => lastUs - sent.timeUs < quietUs))
     .sort((a, b) => b.length - a.length)
   const main = frequent.flat().find((each) => !isReply(each)) ?? frequent[0]?.[0]
   const ends = main ? [main.from, main.to] : [stopped]

@@ -96,3 +96,16 @@ test('a crash shows the work of the process that died, although the next one sta
   const [view] = trailWith({}, { type: 'crash', crashed: 'n2', starting })
   expect(view?.rows.map(({ timeUs }) => timeUs)).toEqual([1200, 2200, 3200])
 })
+
+test('a storm that was not recorded is not explained by earlier messages', () => {
+  const messages = Array.from({ length: 50 }, (_none, at) => message(1000 * (at + 1), 'n2', { beat: true }))
+  const tape = () => ({ messages, isComplete: () => true, entriesOf: () => [], keep: () => undefined })
+  const linesAt = (timeUs: number) => {
+    const death = { type: 'node-dead', node: 'n1', cause: 'runaway', error: 'message loop', how: 'stopped', timeUs }
+    const storm = { type: 'runaway', kind: 'message loop', crashed: 'n1', timesUs: [timeUs], lastUs: timeUs }
+    return trailLines(trailWith({}, { ...storm, events: [death], dead: [death], tape }) ?? []).join('\n')
+  }
+  expect(linesAt(51_000)).toContain('n1 → n2')
+  expect(linesAt(9e6)).not.toContain('n1 → n2')
+  expect(linesAt(9e6)).toContain('not in the recording')
+})

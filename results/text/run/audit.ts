@@ -8,7 +8,7 @@ import type { LogError, Outcome } from '../../store/outcome.ts'
 export type Audited = AuditResult & Partial<Pick<Outcome, 'cause' | 'clues' | 'logErrors'>>
 
 const inMemory =
-  'If the store is meant to keep its state only in memory, add `audit: { durable: false }` to its definition, or `durable: false` to the `audit` that it has.'
+  'If the node has restarted, and the store is meant to keep its state only in memory, add `audit: { durable: false }` to its definition, or `durable: false` to the `audit` that it has.'
 
 interface Entry {
   /** Absent if the headline of the report has the sentence. */

@@ -17,7 +17,7 @@ const blind = '--system raft-kv-blind --scenarios --seed 2'
 test('two leaders in one term explain an illegal run of a black box', { tags: ['slow'] }, async () => {
   const { outcome } = await runSimulated(planFor(`${blind} --set bug=double-vote`))
   expect(outcome).toMatchObject({ outcome: 'illegal', invariant: { name: 'election-safety' } })
-  expect(outcome.why).toMatch(/^Term \d+ had two leaders, n\d from .* and n\d from /)
+  expect(outcome.why).toMatch(/^Term \d+ had two leaders, n\d by .* and n\d by /)
   const correct = await runSimulated(planFor(blind))
   expect([correct.outcome.outcome, correct.outcome.invariant]).toEqual(['valid', undefined])
 })
