@@ -20,6 +20,7 @@ import {
   namesWithRole,
 } from './relation.ts'
 import { failureNamed } from './signatures.ts'
+import { generalStall } from './stalls.ts'
 
 /** A run with those of its failures that belong to one finding. The finding's own cause comes first, if the run has it. */
 export interface Member {
@@ -166,6 +167,9 @@ function joins(finding: Occurred, own: Occurred): boolean {
   if (isSame(finding.cause, own.cause)) return true
   if (explains(finding.failure, own.failure)) {
     if (own.isBeforeFaults || lagsByItself(own, finding)) return false
+    // Only some runs need a lagging node for a majority, so the share of a stall is measured among its own runs.
+    const isStall = generalStall(finding.failure.cause) !== undefined && own.failure.layer === 'recovery'
+    if (isStall && [...finding.runs].every((run) => own.explained.has(run))) return true
     return share >= leastShared || (isVague(own.failure) && isOutnumbered(leastRatio.deeper))
   }
   if (finding.failure.system !== own.failure.system) return false

@@ -26,16 +26,19 @@ const leader: LastReport = { node: 'n1', status: { role: 'leader', term: 2, appl
 const leaderless = stuck('no service', { type: 'last-reports', nodes: [], leaderlessUs: 1 })
 const behind = stuck('nodes still behind')
 
-function runOf(problem: Problem, at = 0): CampaignRun {
-  const { outcome, cause, anomaly } = problem
-  const failures = failuresOf('x', { ...example, outcome, cause, ...(anomaly && { anomaly }), problems: [problem] })
+type Problems = Problem | readonly Problem[]
+
+function runOf(given: Problems, at = 0): CampaignRun {
+  const problems = [given].flat()
+  const { outcome, cause, anomaly } = problems[0]!
+  const failures = failuresOf('x', { ...example, outcome, cause, ...(anomaly && { anomaly }), problems })
   const { signature } = failures[0]!
   return { id: `seed ${at}`, mode: 'sim', group: 'register', seconds: 1, outcome, cause, signature, failures }
 }
 
 const failureOf = (problem: Problem) => runOf(problem).failures![0]!
 
-function campaign(name: string, problems: readonly Problem[], known: readonly Finding[] = [], issues?: ListedIssues) {
+function campaign(name: string, problems: readonly Problems[], known: readonly Finding[] = [], issues?: ListedIssues) {
   return findingsOf({ name, modes: ['sim'], system: 'x', runs: problems.map(runOf), finished: 50, issues }, known)
 }
 
@@ -72,6 +75,13 @@ test('each kind of stall is a finding, however rare it is', () => {
     'x/illegal/no-progress-under-leader': 1,
     'x/illegal/no-progress-without-leader': 1,
   })
+})
+
+test('a stall that always ends in one kind of failed recovery takes the runs that show only that', () => {
+  const stall = noProgress('under-leader')
+  const runs = [[stall, behind], ...Array<Problem>(5).fill(behind)]
+  expect(Object.values(hitsOf(campaign('a', runs)))).toEqual([6])
+  expect(Object.values(hitsOf(campaign('a', [...runs, stall]))).sort()).toEqual([2, 5])
 })
 
 test('a stored finding with a general name keeps all its kinds, and its issue', () => {
