@@ -25,6 +25,11 @@ test.each([
   ['lost-candidacy', 'streaming-20', /^stuck: .* had not caught up/],
   ['only-winner --time 20', 'pipelined-34', /^illegal: No write succeeded/],
   ['late-snapshot --seed v6-plain-2', 'host-23', /^invariant: .* and later its log ended at/],
+  [
+    'after-truncation --faults hold,partition,kill,power,disk:slow',
+    'pipelined-47',
+    /^invariant: .* after a restart its log/,
+  ],
   ['after-recovery', 'example-15', /^node-crash: .*SyntaxError/],
   ['conflicting-snapshot', 'streaming-23', /^node-crash: .* beyond the log/],
 ])('%s fails the mutant %s, and passes its store', async (scenario, name, failure) => {

@@ -60,7 +60,8 @@ export const aftermathScenarios: Readonly<Record<string, Scenario>> = {
       const { node, cut } = deposedWithTail(s, 'short')
       s.write(s.choose('leader', 1, [node]), 1)
       const hold = s.hold('onward', 'stored', node)
-      s.end(cut)
+      if (s.version >= 6 && s.has('disk:slow') && s.has('power')) cutPowerAtAck(s, { node, cut }, hold)
+      else s.end(cut)
       restartAndExpose(s, node, hold)
     },
   },
@@ -95,6 +96,17 @@ function cutPowerInWrite(s: Script, { leader, node }: { readonly leader: Label; 
   s.wait(0.2, 0.2)
   s.endSoon(s.hit('power', node))
   return crash
+}
+
+/** Ends the cut, and cuts the power at the held acknowledgement. Only a slow disk would still be writing at that time. */
+function cutPowerAtAck(s: Script, { node, cut }: Isolated, hold: string): void {
+  const disk = s.hit('disk:slow', node)
+  s.end(cut)
+  s.held(hold, 4)
+  const death = s.hit('power', node)
+  s.end(disk)
+  s.endSoon(death)
+  s.ready(node)
 }
 
 /** Restarts the node, keeps it alone until its requests for votes reveal its state, makes it lead, or several of these. */
