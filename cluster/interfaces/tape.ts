@@ -61,6 +61,8 @@ export interface TapedMessage {
   readonly to: NodeId
   /** On real processes: when the tester saw it, which a cut may delay until its heal. */
   readonly sent: Instant
+  /** A cut has delayed its connection, so it may have been sent before that. */
+  readonly isDelayed?: boolean | undefined
   /** When the receiving process first read it. On real processes: when it reached the node's socket, if that is certain. */
   readonly received?: Instant | undefined
   /** These are as in `NodeMessage`. */

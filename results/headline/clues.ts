@@ -71,7 +71,7 @@ function lastInputText({ node, act, timeUs }: LastInput): string {
 }
 
 function loggedText({ node, count: times, isOfAllNodes, text }: NonNullable<Clues['logged']>): string {
-  return `${isOfAllNodes ? 'All nodes repeated this error, and ' : ''}${node} logged ${isOfAllNodes ? 'it' : 'this'} ${count(times)} times: ${text}`
+  return `${isOfAllNodes ? 'All nodes repeated this error, and ' : ''}${node} logged ${isOfAllNodes ? 'it' : 'this'} at least ${count(times)} times: ${text}`
 }
 
 function quotedText({ timeUs, node, to, text }: QuotedLine): string {

@@ -228,7 +228,7 @@ function messageText({
     `${type === 'sent' ? '→' : '←'} ${peer} ${text}`,
     remark && remarkText(remark),
     remark?.type !== 'repeated' && remark?.type !== 'first-of-term' && delivery,
-    answers && `answers "${answers.text}" of ${time(answers.sentUs)}`,
+    answers && `answers "${answers.text}" of ${time(answers.sentUs)}${answers.isDelayed ? ' or earlier' : ''}`,
   ]
   return parts.filter(Boolean).join('; ')
 }
@@ -269,7 +269,7 @@ function eventText(event: NodeEvent): string {
     case 'node-dead':
       if (event.cause === 'runaway') return `is ${event.how}`
       return event.wanted
-        ? `dies (${event.how})${event.lostBytes ? `, and loses ${plural(event.lostBytes, 'unsynced byte')}` : ''}`
+        ? `${event.wasDown ? 'is still down' : 'dies'} (${event.how})${event.lostBytes ? `, and loses ${plural(event.lostBytes, 'unsynced byte')}` : ''}`
         : 'crashes'
     case 'clock-set': {
       const rate =

@@ -117,7 +117,7 @@ export interface MessageRow {
   readonly peerUs?: number
   /** `peerUs` is absent, but the peer may have received it. */
   readonly isFateUnknown?: true
-  readonly answers?: { readonly text: string; readonly sentUs: number }
+  readonly answers?: { readonly text: string; readonly sentUs: number; readonly isDelayed?: true }
   readonly remark?: Remark
 }
 
@@ -143,7 +143,10 @@ export interface CallRow {
 }
 
 export type NodeEvent =
-  | Pick<Extract<SystemEvent, { type: 'node-dead' }>, 'type' | 'cause' | 'how' | 'wanted' | 'lostBytes'>
+  | (Pick<Extract<SystemEvent, { type: 'node-dead' }>, 'type' | 'cause' | 'how' | 'wanted' | 'lostBytes'> & {
+      /** The node was dead already, as when its power is cut after a crash point. */
+      readonly wasDown?: true
+    })
   | Extract<
       SystemEvent,
       {

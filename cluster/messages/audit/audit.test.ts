@@ -17,7 +17,7 @@ const elect = (s: Script, node: string, voter: string, term: number, last: strin
 const stories: readonly (readonly [MessageRule, string, Story])[] = [
   [
     'two-leaders',
-    'n1 and n2 both became leader of term 1',
+    'n1 and n2 both sent messages as leader of term 1',
     (s, isBroken) => {
       elect(s, 'n2', 'n3', 2, '12/1')
       s.append('n2', 'n3', { term: isBroken ? 1 : 2, prev: '12/1' })
@@ -34,7 +34,7 @@ const stories: readonly (readonly [MessageRule, string, Story])[] = [
   ],
   [
     'two-votes',
-    'n2 voted for both n3 and n2 in term 2, which it led',
+    'n2 voted for n3 in term 2, and sent an append as its leader',
     (s, isBroken) => {
       elect(s, 'n2', 'n1', 2, '12/1')
       elect(s, 'n3', 'n2', 2, '12/1') // A candidate may give up, if it has not counted its own vote.
@@ -52,7 +52,7 @@ const stories: readonly (readonly [MessageRule, string, Story])[] = [
   ],
   [
     'leader-without-majority',
-    'n2 sent an append as leader of term 3 with 1 of 3 votes; it needed 2. It never asked for votes in that term',
+    'n2 sent an append as leader of term 3, but never asked for votes in that term',
     (s, isBroken) => {
       elect(s, 'n2', 'n3', 2, '12/1')
       s.append('n2', 'n3', { term: isBroken ? 3 : 2, prev: '12/1' })

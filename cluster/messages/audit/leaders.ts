@@ -29,7 +29,11 @@ export function leaderSent(cluster: Cluster, message: RaftMessage, term: Term): 
   const leadsAgain = !isFirst && term.hasLostVote && node.led < leader.term
   node.led = Math.max(node.led, leader.term)
   if (conflict || leadsAgain) leader.isAmbiguous = true
-  if (conflict && !term.hasLostVote) cluster.suspect(conflict, [conflict.earlier, message])
+  if (conflict && !term.hasLostVote) {
+    // A deposed leader that keeps sending has won no election.
+    const sentence = `${leader.node} and ${wire.from} both sent messages as leader of term ${leader.term}`
+    cluster.suspect({ ...conflict, sentence }, [conflict.earlier, message])
+  }
   if (leader.isAmbiguous) return
   const { candidacy } = term.of(wire.from)
   const last = candidacy && lastOf(candidacy)

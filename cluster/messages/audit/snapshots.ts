@@ -144,7 +144,7 @@ export class Snapshots {
     if (this.#hasRestarted(acknowledgement)) return void this.#transfers.delete(from)
     transfer.firstRefusal ??= reply
     if (++transfer.refusals < manyRefusals) return
-    const sentence = `${from} acknowledged a snapshot up to ${entryText(last)}, and then refused ${transfer.refusals} requests of the same leader that follow this entry`
+    const sentence = `${from} acknowledged a snapshot up to ${entryText(last)}, and then refused at least ${transfer.refusals} requests of the same leader that follow this entry`
     const quoted = [acknowledgement, transfer.firstRefusal, request, reply]
     cluster.hints.add('refused-after-snapshot', () => sentence, quoted)
     if (!this.#hadTime(transfer.firstRefusal, reply.wire.sentUs)) return

@@ -170,7 +170,7 @@ export function elected(cluster: Cluster, first: RaftMessage, term: Term): void 
   const short = withoutMajority({ node: from, term: number, ...tally, mayBeMore }, 'sent an append as leader')
   const broken = short && { ...short, sentence: `${short.sentence}${voters.uncounted(supporters)}` }
   if (broken && candidacy === undefined) {
-    const sentence = `${broken.sentence}. It never asked for votes in that term`
+    const sentence = `${from} sent an append as leader of term ${number}, but never asked for votes in that term`
     const stale = earlier?.candidacy ? [earlier.candidacy, ...earlier.grants.values()] : []
     cluster.suspect({ ...broken, sentence }, [...stale, first])
   } else if (candidacy !== undefined) {
@@ -183,8 +183,9 @@ export function elected(cluster: Cluster, first: RaftMessage, term: Term): void 
     cluster.habits[isDouble ? 'doubleRounds' : 'singleRounds']++
   }
   const conflict = term.election.voted(from, from, first)
-  if (conflict)
-    cluster.suspect({ ...conflict, sentence: `${conflict.sentence}, which it led` }, [conflict.earlier, first])
+  if (conflict === undefined) return
+  const sentence = `${from} voted for ${term.election.votes.get(from)?.candidate} in term ${number}, and sent an append as its leader`
+  cluster.suspect({ ...conflict, sentence }, [conflict.earlier, first])
 }
 
 /**

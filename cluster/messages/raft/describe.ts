@@ -46,7 +46,9 @@ export function raftText(facts: RaftFacts): string {
     case 'append':
     case 'heartbeat': {
       const [first, count] = [(index ?? 0) + 1, entryCount(facts)]
-      const what = count === 0 ? 'heartbeat' : `append ${first}${count > 1 ? `..${first + count - 1}` : ''}`
+      const range = index === undefined ? `of ${count}` : `${first}${count > 1 ? `..${first + count - 1}` : ''}`
+      const unit = index === undefined ? (count === 1 ? ' entry' : ' entries') : ''
+      const what = count === 0 ? 'heartbeat' : `append ${range}${unit}`
       return `${what}${position('prev', index, logTerm)}${position('commit', commit)}`
     }
     case 'append-reply':

@@ -66,6 +66,7 @@ const largeBytes = 8_192
 
 /** It has no reference to the `WireMessage`, whose body may be large. */
 interface Entry extends Pick<WireMessage, 'id' | 'from' | 'to' | 'sentUs'> {
+  readonly isDelayed: boolean
   readonly summary: Summary
   readonly path: string | undefined
   readonly status: number | undefined
@@ -126,6 +127,7 @@ export class MessageRecorder implements WireListener {
       from,
       to,
       sentUs,
+      isDelayed: message.delayedSinceUs !== undefined,
       summary,
       path: path && cut(path, 200),
       status,

@@ -112,12 +112,13 @@ function bytesOf({ json = '', logEntries = [] }: Frame<unknown>): number {
 }
 
 function messageOf({ entry, sent, received, json }: Frame<Heading>, startUs: number): TapedMessage {
-  const { id, from, to, summary, isHeartbeat, requestId, path, status, stack } = entry
+  const { id, from, to, summary, isHeartbeat, isDelayed, requestId, path, status, stack } = entry
   return {
     id,
     from,
     to,
     sent: since(startUs, sent),
+    isDelayed,
     received: received && since(startUs, received),
     type: summary.type,
     term: summary.term,

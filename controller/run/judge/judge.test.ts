@@ -139,7 +139,7 @@ test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditio
     },
   ],
   ['keys that could not be read', 'stuck', '2 keys could not be read (k1, k2)', { unread: ['k1', 'k2'] }],
-  ['a run with only 49 ops', 'vacuous', 'only 49 of 49 operations succeeded', { history: served(49) }],
+  ['a run with only 49 ops', 'vacuous', 'only 49 operations succeeded', { history: served(49) }],
   [
     'a run with one answer in 25 ops',
     'vacuous',

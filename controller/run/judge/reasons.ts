@@ -265,7 +265,7 @@ export function vacuousReasons(
     return [
       reasonFor(
         'vacuous',
-        `only ${count(counts.ok)} of ${plural(total, 'operation')} succeeded${meaning}`,
+        `only ${counts.ok === total ? '' : `${count(counts.ok)} of `}${plural(total, 'operation')} succeeded${meaning}`,
         'too few operations succeeded',
       ),
     ]

@@ -5,6 +5,7 @@ import { instantAt, type Tape, type TapedMessage } from '../../../cluster/interf
 import { trailLines } from '../../headline/trail.ts'
 import type { Records } from '../records/records.ts'
 import { quoteBodies, quoteBytes } from './evidence/quote.ts'
+import { eventRows } from './evidence/rows.ts'
 import { trailOf } from './trail.ts'
 
 type Value = string | number
@@ -108,4 +109,17 @@ test('a storm that was not recorded is not explained by earlier messages', () =>
   expect(linesAt(51_000)).toContain('n1 → n2')
   expect(linesAt(9e6)).not.toContain('n1 → n2')
   expect(linesAt(9e6)).toContain('not in the recording')
+})
+
+test('a power cut of a dead node is no second death', () => {
+  const death = (timeUs: number) => ({ type: 'node-dead', node: 'n1', how: 'power cut', wanted: true, timeUs })
+  const events = [death(1000), death(2000), { type: 'node-started', node: 'n1', timeUs: 3000 }, death(4000)]
+  const rows = eventRows({ events } as unknown as Records, 'n1', { to: instantAt(5000) }).map(({ row }) => row)
+  const [, ...lines] = trailLines([{ type: 'crash', node: 'n1', isAtStart: false, rows: rows.reverse() }])
+  expect(lines.map((line) => line.match(/n1 (dies|is still down|starts)/)?.[1])).toEqual([
+    'dies',
+    'is still down',
+    'starts',
+    'dies',
+  ])
 })

@@ -120,6 +120,8 @@ test('a long request leaves room for its result', () => {
 test('a fault that the run has not outlasted is still active, and not without effect', () => {
   const run = validRun()
   const evidence = run.evidence.map(({ endedUs: _, ...fault }) => fault)
-  expect(reportText({ ...run, evidence })).toContain('4 took effect; still active at the end: f4 pause;')
+  expect(reportText({ ...run, evidence })).toContain(
+    '4 took effect; still active at the end, with an unknown effect: f4 pause;',
+  )
   expect(reportHtml({ ...run, evidence })).toContain('? still active at the end')
 })

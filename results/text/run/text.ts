@@ -217,7 +217,9 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
     facts.push(['lost', `${all} are missing in the final reads`])
   }
   const gap = longestOutage(operations, plan, outcome)
-  if (gap !== undefined && gap.toUs > gap.fromUs) {
+  // A liveness check that the end of the run has cut off does not record its wait.
+  const mayHideWait = outcome?.examinations !== undefined && outcome.recovery === undefined
+  if (gap !== undefined && gap.toUs > gap.fromUs && !mayHideWait) {
     const long = duration(gap.toUs - gap.fromUs)
     facts.push(['outage', `at most ${long} without a successful operation, starting at ${moment(gap.fromUs)}`])
   }
@@ -264,7 +266,7 @@ function faultLine({ evidence }: LoadedRun, faults: { planned: number; begun: nu
   const groups = Map.groupBy(ineffective, (fault) => {
     if (fault.refuted) return 'refuted'
     if (fault.unconfirmed) return 'unconfirmed'
-    return isStillActive(fault) ? 'still active at the end' : 'had no effect'
+    return isStillActive(fault) ? 'still active at the end, with an unknown effect' : 'had no effect'
   })
   const withoutEffect = [...groups]
     .map(([label, group]) => `; ${label}: ${group.map(({ planned }) => `${planned.id} ${planned.fault}`).join(', ')}`)

@@ -86,7 +86,7 @@ export function eventRows({ events }: Pick<Records, 'events'>, node: string, { f
     .filter((each) => 'node' in each && each.node === node && fromUs <= each.timeUs && each.timeUs <= to.timeUs)
     .flatMap((each): Placed[] => {
       const { timeUs, type } = each
-      const event = nodeEventOf(each)
+      const event = nodeEventOf(each, events)
       // Events have no order on the tape. A node works before it stops, and after it starts.
       const at = type === 'node-dead' || type === 'node-paused' ? after(timeUs) : before(timeUs)
       return event ? [{ at, row: { type: 'event', timeUs, node, event } }] : []
@@ -100,7 +100,11 @@ export function isDeath({ row }: Placed): boolean {
 
 function contentOf(message: TapedMessage, messages: Messages): Pick<MessageRow, 'messageId' | 'text' | 'answers'> {
   const request = messages.requestOf(message)
-  const answers = request && { text: printable(quoteBriefly(request), 60), sentUs: request.sent.timeUs }
+  const answers = request && {
+    text: printable(quoteBriefly(request), 60),
+    sentUs: request.sent.timeUs,
+    ...(request.isDelayed && { isDelayed: true as const }),
+  }
   return { messageId: message.id, text: quoteMessage(message), ...(answers && { answers }) }
 }
 
@@ -119,16 +123,20 @@ function detailsOf(call: FileCall): Pick<CallRow, 'offset' | 'size' | 'text'> {
   }
 }
 
-function nodeEventOf(event: SystemEvent): NodeEvent | undefined {
+function nodeEventOf(event: SystemEvent, all: readonly SystemEvent[]): NodeEvent | undefined {
   switch (event.type) {
     case 'node-dead': {
       const { type, cause, how, wanted, lostBytes } = event
+      const previous = all
+        .slice(0, all.indexOf(event))
+        .findLast((each) => (each.type === 'node-dead' || each.type === 'node-started') && each.node === event.node)
       return {
         type,
         how: printable(how, 80),
         wanted,
         ...(cause === 'runaway' && { cause }),
         ...(lostBytes !== undefined && { lostBytes }),
+        ...(previous?.type === 'node-dead' && { wasDown: true }),
       }
     }
     case 'member':
