@@ -5,6 +5,7 @@ import { dirname, join, relative } from 'node:path'
 import { Command, Option } from 'commander'
 import * as beginner from '../../calibration/beginner/bugs.ts'
 import * as library from '../../calibration/library/bugs.ts'
+import { stores } from '../../calibration/mutants/stores.ts'
 import * as pipelined from '../../calibration/pipelined/bugs.ts'
 import * as streaming from '../../calibration/streaming/bugs.ts'
 import { firstSeed, seedAfter } from '../../controller/planning/inputs/seed.ts'
@@ -46,6 +47,7 @@ const bugSets = {
   'streaming-mutants': { definition: 'streaming/kv.yaml', bugs: streaming.mutants },
   pipelined: { definition: 'pipelined/kv.yaml', bugs: pipelined.bugs },
   beginner: { definition: 'beginner/kv.yaml', bugs: beginner.bugs, write: beginner.writeStores },
+  host: { definition: 'host/kv.yaml', bugs: {}, write: writeHost },
 } satisfies Record<string, BugSet>
 
 const program = new Command('npm run bench:library --')
@@ -96,6 +98,11 @@ function definitionOf({ definition, write }: BugSet): string {
   const directory = mkdtempSync(join(tmpdir(), 'faultline-bench-store-'))
   process.on('exit', () => rmSync(directory, { recursive: true }))
   return write(directory)
+}
+
+function writeHost(directory: string): string {
+  stores.host.write(directory)
+  return join(directory, 'kv.yaml')
 }
 
 async function findBugs(names: readonly string[]): Promise<void> {

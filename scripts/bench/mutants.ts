@@ -1,17 +1,19 @@
 /** Gives each mechanical mutant a default campaign, through the command line of any checkout: `npm run bench:mutants -- --help`. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command } from 'commander'
 import { execa } from 'execa'
 import { definition } from '../../calibration/false-fixes/project.ts'
 import { type Mutant, mutantsOf, sets, writeMutant } from '../../calibration/mutants/mutants.ts'
+import { finishedFile } from '../../controller/campaign/results.ts'
+import type { CampaignRun } from '../../results/findings/finding.ts'
 import { readFindings } from '../../results/findings/store.ts'
+import { outcomes } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/run.ts'
 import { wholeNumber } from './contenders.ts'
 import { cpuSecondsOfTree } from './cpu-time.ts'
-import { blamesStore, finishedRuns } from './finished-runs.ts'
 
 interface Options {
   readonly limit: number
@@ -79,4 +81,16 @@ async function fails(mutant: Mutant): Promise<boolean> {
   const failure = finding?.signature ?? `none (exit code ${exitCode})`
   console.log(`| ${mutant.name} | ${judgementOf(mutant)} | ${failure} | ${Math.round(cpuS)} |`)
   return finding !== undefined
+}
+
+/** The runs of a campaign that still goes on. */
+function finishedRuns(campaign: string): CampaignRun[] {
+  const file = join(campaign, finishedFile)
+  // The last line may be incomplete.
+  return (existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []).map((line) => JSON.parse(line))
+}
+
+/** Only a failure of the store counts, and no `harness` or `vacuous` run. */
+function blamesStore({ outcome }: Pick<CampaignRun, 'outcome'>): boolean {
+  return outcomes[outcome].exitCode === outcomes.illegal.exitCode
 }

@@ -1,5 +1,5 @@
 /**
- * The fourth part of `bench:verify`: stores with three to five bugs at once, which are fixed in random order. Before each
+ * The third part of `bench:verify`: stores with three to five bugs at once, which are fixed in random order. Before each
  * fix, the store is simulated until it shows the failure that this bug has when it is alone. `verify` gets only that run.
  */
 import assert from 'node:assert/strict'

@@ -30,7 +30,6 @@ import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
 import { wholeNumber } from './contenders.ts'
 import { editsTable } from './verify-edits.ts'
 import { falseFixesTable } from './verify-false-fixes.ts'
-import { lateTable } from './verify-late.ts'
 import { manyTable } from './verify-many.ts'
 
 const system = 'raft-kv-blind'
@@ -92,8 +91,8 @@ const program = new Command('npm run bench:verify --')
   .addOption(
     new Option(
       '--only <part>',
-      'the ten bugs, the edits of a Node.js store, fixes before any shrinking, stores with many bugs, or false fixes that people write',
-    ).choices(['bugs', 'edits', 'late', 'many', 'false-fixes']),
+      'the ten bugs, the edits of a Node.js store, stores with many bugs, or false fixes that people write',
+    ).choices(['bugs', 'edits', 'many', 'false-fixes']),
   )
   .option('--real', 'for `false-fixes`: use real processes, and only the bugs that they show soon', false)
   .option('--release <dir>', 'for `false-fixes`: the checkout whose command line is measured (default: this one)')
@@ -102,7 +101,7 @@ const program = new Command('npm run bench:verify --')
   .option('--verify-for <duration>', 'for `false-fixes`: the limit of `verify` (default: its own)')
   .argument(
     '[bugs...]',
-    'the bugs of the part `late`, its sets `tuned` and `others`, or `true` for only the true fixes; or the numbers of the stores of `many`, or for `false-fixes` bugs, cases such as no-sync/2, `true` or `false` (default: all)',
+    'for `many` the numbers of its stores, or for `false-fixes` bugs, cases such as no-sync/2, `true` or `false` (default: all)',
   )
   .parse()
 const { cases: casesEach, only, real, release, projects, shrinkFor, verifyFor } = program.opts<Options>()
@@ -110,11 +109,10 @@ const { cases: casesEach, only, real, release, projects, shrinkFor, verifyFor } 
 const root = mkdtempSync(join(tmpdir(), 'faultline-bench-'))
 try {
   const isChosen = (part: string): boolean => only === undefined || only === part
-  // The parts `late` and `many` change the current directory.
+  // The part `many` changes the current directory.
   const dirs = { release: resolve(release ?? join(import.meta.dirname, '../..')), projects: resolve(projects ?? root) }
   if (isChosen('bugs')) console.log(`${tableOf(await casesOfBugs())}\n`)
   if (isChosen('edits')) console.log(`${await editsTable(root, casesEach)}\n`)
-  if (isChosen('late')) console.log(`${await lateTable(root, program.args)}\n`)
   if (isChosen('many')) console.log(`${await manyTable(root, program.args)}\n`)
   if (isChosen('false-fixes'))
     console.log(await falseFixesTable(program.args, { ...dirs, isReal: real, shrinkFor, verifyFor }))
