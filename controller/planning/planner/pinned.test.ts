@@ -1,4 +1,4 @@
-/** Seeds of versions 2 to 5 give the plans of their first release, which computed the stored hashes. Never edit them. */
+/** Seeds of versions 2 to 6 give the plans of their first release, which computed the stored hashes. Never edit them. */
 import { readFileSync } from 'node:fs'
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
@@ -19,7 +19,9 @@ interface Pinned {
 beforeAll(() => assumeMachine({}))
 beforeAll(enterReleasedPaths)
 
-for (const release of ['cef6248', '0.3.0', '934e25d', '0.4.0', 'd69619b', '0.5.0', '70bc53e', '72fc4df', '977253b']) {
+const releases = ['cef6248', '0.3.0', '934e25d', '0.4.0', 'd69619b', '0.5.0', '70bc53e', '72fc4df', '977253b', '0.8.0']
+
+for (const release of releases) {
   const {
     hashes,
     optionNames,
