@@ -63,11 +63,14 @@ const rows: readonly (readonly string[])[] = [
 /** This row takes a seed with an even cluster, if the system has one. */
 const evenRow = ['no-majority', 'handover', 'latecomer']
 
-/** From version 6 of the seeds on, the rules of Raft, an even cluster and payloads come early. */
+/**
+ * From version 6 of the seeds on, payloads, the rules of Raft and an even cluster come early. Payloads come first, because
+ * their usual failure is a stall. It takes two minutes to prove, during which other clusters can run.
+ */
 const rowsOfV6: typeof rows = [
+  ['short-backlog', 'long-backlog'],
   ['old-append', 'forgotten-vote', 'own-vote', 'late-append', 'longer-log', 'quiet-failover', 'shorter-log'],
   evenRow,
-  ['short-backlog', 'long-backlog'],
   ...rows.slice(0, 2),
   ['after-vote', 're-election', 'second-term', 'late-vote', 'split-vote'],
   ['second-crash', 'forgotten-vote', 'shorter-log', 'second-crash'],

@@ -42,7 +42,7 @@ test.for([
   ['sim', system, [2]],
   ['sim', 'raft-kv', [2]],
   ['sim', 'docs/example/host/my-raft.yaml', [2]],
-  ['real', system, [4]],
+  ['real', system, [1]],
   ['real', 'calibration/systems/store.ts', []],
 ] as const)('one of the first five runs has payloads, unless the client is code: %s %s', ([mode, system, places]) => {
   const plans = firstTen(mode, 'v6-1', { system })
