@@ -4,11 +4,12 @@ import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { scenarioAims } from '../../../results/analysis/coverage/scenario-aims.ts'
 import { campaignRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
+import type { PlanOptions } from '../inputs/options.ts'
 
 beforeAll(() => assumeMachine({}))
 
 const system = 'docs/example/raft.yaml'
-const firstTen = (mode: string, seed: string, common: { system: string; nodes?: number }): Plan[] => {
+const firstTen = (mode: string, seed: string, common: Omit<PlanOptions, 'seed'>): Plan[] => {
   const open = { firstSeed: seed, common }
   const runs = mode === 'sim' ? simulatedRuns({ ...common, seed }, 10) : campaignRuns({ campaign: 1, runs: [], open })
   return Array.from({ length: 10 }, (_none, at) => runs.at(at).plan)
@@ -49,4 +50,14 @@ test.for([
   expect(plans.flatMap(({ workload }, at) => (workload.options.payloads ? at : []))).toEqual(places)
   for (const at of places)
     expect(plans[at]?.scenarios?.list.map(({ examination }) => examination?.[0]?.task)).toEqual(['lead', 'lead'])
+})
+
+test.for<[Partial<PlanOptions>, number[]]>([
+  [{ nodes: 1 }, [2]],
+  [{ faults: ['kill', 'pause'] }, [2]],
+  [{ nodes: 1, workloadOptions: { payloads: 'none' } }, []],
+  [{ scenarios: ['tie'] }, []],
+])('runs without a backlog write payloads too, unless the user has chosen the runs: %j', ([given, places]) => {
+  const plans = firstTen('sim', 'v6-1', { system, ...given })
+  expect(plans.flatMap(({ workload }, at) => (workload.options.payloads === 'all' ? at : []))).toEqual(places)
 })

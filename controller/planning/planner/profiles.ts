@@ -13,7 +13,7 @@ import type { Ranges } from './ranges/ranges.ts'
 export interface Profile {
   /** Its number of runs in each round of consecutive seeds. */
   readonly weight: number
-  /** The row also gets each seed that ends in this digit, so any ten consecutive runs include it. */
+  /** The first allowed row with this digit gets each seed that ends in it, so any ten consecutive runs include it. */
   readonly lastDigit?: number
   /** See `Pacing`. Its runs begin at each end of `scenarios` in turn, as a slow system does not get through them. */
   readonly isDrill?: boolean
@@ -164,19 +164,19 @@ const rareEvents = drill(3, [
   'figure-8',
 ])
 
-/** Writes strings of mixed sizes and contents in place of numbers. */
-const payloads: Row = {
+/** Writes strings of mixed sizes and contents in place of numbers, and builds a backlog of them. */
+const backlogs: Row = {
   scenarios: ['short-backlog', 'long-backlog'],
   isDrill: true,
   healthyWrites: fewWrites,
-  applies: (ranges) => {
-    const { bug, inline, kind } = ranges.subject
-    const hasRegister =
-      ranges.workloads.includes('register') && workloadFor(kind, 'register', inline).source === undefined
-    const isWanted = kind.payloads?.isDrawn === true || isSet(ranges, 'payloads')
-    return isWanted && hasRegister && kind.operations.includes('write') && bug === undefined
-  },
-  narrow: rangesOfPayloads,
+  applies: drawsPayloads,
+  narrow: rangesOfBacklogs,
+}
+
+/** An ordinary run with payloads, for a single node or a list of faults that allows no backlog. */
+const payloads: Row = {
+  applies: (ranges) => drawsPayloads(ranges) && !ranges.onlyScenarios && ranges.given.availability === undefined,
+  narrow: (ranges, seed) => ({ ...mixed.narrow?.(ranges, seed), ...rangesOfPayloads(ranges) }),
 }
 
 /** The tables up to version 5 are released, so a change of a row or of their order changes the plans of printed seeds. */
@@ -230,6 +230,7 @@ export const profilesOfV6: Readonly<Record<string, Profile>> = {
   evenCluster: { weight: 0, lastDigit: 4, ...evenCluster },
   rulesOfFive: { weight: 0, lastDigit: 6, ...rulesOfFive },
   rareEvents: { weight: 0, lastDigit: 8, ...rareEvents },
+  backlogs: { weight: 0, lastDigit: 3, ...backlogs },
   payloads: { weight: 0, lastDigit: 3, ...payloads },
 }
 
@@ -253,24 +254,40 @@ function isSet({ given, subject }: Ranges, option: string): boolean {
   return [given, subject.preset, subject.kind.vary].some((each) => each?.workloadOptions?.[option] !== undefined)
 }
 
-function rangesOfPayloads(ranges: Ranges, { number }: Seed): Partial<Ranges> {
-  const { drawWorld, given, nodes, onlyScenarios, opTimeoutsMs, subject } = ranges
+function drawsPayloads(ranges: Ranges): boolean {
+  const { bug, inline, kind } = ranges.subject
+  const hasRegister =
+    ranges.workloads.includes('register') && workloadFor(kind, 'register', inline).source === undefined
+  const isWanted = kind.payloads?.isDrawn === true || isSet(ranges, 'payloads')
+  return isWanted && hasRegister && kind.operations.includes('write') && bug === undefined
+}
+
+function rangesOfPayloads(ranges: Ranges, further: { readonly rate?: number[] } = {}): Partial<Ranges> {
+  const { drawWorld, opTimeoutsMs, subject } = ranges
   // With many keys, a damaged value survives until it is read.
-  const own = Object.entries({ payloads: ['all'], keys: [16], rate: [2] }).filter(([name]) => !isSet(ranges, name))
+  const own = Object.entries({ payloads: ['all'], keys: [16], ...further }).filter(([name]) => !isSet(ranges, name))
   return {
     workloads: ['register'],
+    rareWorkloads: [],
     workloadOptions: (workload) => ({ ...ranges.workloadOptions(workload), ...Object.fromEntries(own) }),
     hotKeys: () => [],
-    nodes: [Math.min(...nodes)],
     opTimeoutsMs: [Math.max(...opTimeoutsMs)],
+    ...(simulatesPrograms(subject) && {
+      drawWorld: (random, size) => ({ ...drawWorld?.(random, size), splitsSegments: true, splitsCharacters: true }),
+    }),
+  }
+}
+
+function rangesOfBacklogs(ranges: Ranges, { number }: Seed): Partial<Ranges> {
+  const { given, nodes, onlyScenarios } = ranges
+  return {
+    ...rangesOfPayloads(ranges, { rate: [2] }),
+    nodes: [Math.min(...nodes)],
     ...((given.startsWith ?? []).every((name) => onlyScenarios?.includes(name)) && { order: onlyScenarios }),
     // The first plays use up the budget of bytes.
     playsOnce: true,
     // One run in three exceeds the 4 MB of gRPC. That is costly if a store rewrites its whole log, or resends it in vain.
     backlogBytes: Math.floor(number / 10) % 3 === 1 ? 6e6 : 1.8e6,
-    ...(simulatesPrograms(subject) && {
-      drawWorld: (random, size) => ({ ...drawWorld?.(random, size), splitsSegments: true, splitsCharacters: true }),
-    }),
   }
 }
 

@@ -47,7 +47,7 @@ function turnOf(number: number, rows: readonly Profile[]): { row: Profile; index
   const [tens, digit] = [Math.floor(number / 10), number % 10]
   const fixed = rows.find(({ lastDigit }) => lastDigit === digit)
   if (fixed) return { row: fixed, index: rows.indexOf(fixed), earlierRuns: tens }
-  const taken = rows.flatMap(({ lastDigit }) => lastDigit ?? [])
+  const taken = [...new Set(rows.flatMap(({ lastDigit }) => lastDigit ?? []))]
   const place = number - tens * taken.length - taken.filter((each) => each < digit).length
   const round = rows.flatMap((row, index) =>
     Array.from({ length: row.weight }, (_none, turn) => ({ row, index, turn })),
