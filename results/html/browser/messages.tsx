@@ -104,8 +104,10 @@ export function Messages({ data, diagram, moment: chosen, onChoose }: PanelProps
     event.preventDefault()
     action()
   }
-  const onClick = ({ target }: MouseEvent) => {
-    const row = rows[Number(target instanceof Element && target.closest('[data-row]')?.getAttribute('data-row'))]
+  // Scrolling replaces the rows, and a browser sends no click if the pressed element is gone before the release.
+  const onMouseUp = ({ target, button }: MouseEvent) => {
+    if (button !== 0 || !(target instanceof Element)) return
+    const row = rows[Number(target.closest('[data-row]')?.getAttribute('data-row'))]
     if (row && row.kind !== 'pause') choose(choiceOf(row))
   }
   const button = (key: string, label: string, text: string = label) => (
@@ -152,7 +154,6 @@ export function Messages({ data, diagram, moment: chosen, onChoose }: PanelProps
       <Timeline {...{ data, diagram, elections, fromUs, toUs }} onPick={(timeUs) => jump({ timeUs })} />
       <div class="flow">
         <div class="flow-head" dangerouslySetInnerHTML={{ __html: drawHead(diagram, fromUs).markup }} />
-        {/* biome-ignore lint/a11y/useKeyWithClickEvents: the keys are handled above */}
         <div
           class="flow-scroller"
           role="application"
@@ -161,7 +162,7 @@ export function Messages({ data, diagram, moment: chosen, onChoose }: PanelProps
           tabIndex={0}
           ref={scroller}
           onScroll={({ currentTarget }) => setTop(Math.round(currentTarget.scrollTop / rowHeight))}
-          onClick={onClick}
+          onMouseUp={onMouseUp}
         >
           <div style={{ height: `${rows.length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}>
             <div

@@ -89,6 +89,18 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
       expect(await selected.getAttribute('id')).toBe('message-0')
     })
 
+    test('a click chooses its message also while the diagram is still scrolling', async () => {
+      await open(file, '#messages')
+      const [selected, status] = [page.locator('.flow-row.is-selected'), page.locator('.flow-status')]
+      const [opening, before] = [await selected.innerText(), await status.innerText()]
+      await selected.hover()
+      await page.mouse.down()
+      await page.locator('.flow-scroller').evaluate((scroller) => scroller.scrollBy(0, -100))
+      await expect.poll(() => status.innerText()).not.toBe(before)
+      await page.mouse.up()
+      await expect.poll(() => selected.innerText()).not.toBe(opening)
+    })
+
     test('a message or an op moves all panels, and the URL keeps the moment', async () => {
       await open(file, '#messages')
       const panels = () =>
