@@ -1,4 +1,4 @@
-/** Runs the commands of the README and of docs/reading-a-report.md, and takes their pictures: `npm run pictures`. It needs Chromium. */
+/** Takes all pictures of the README and the manual, after the commands that they show: `npm run pictures`. It needs Chromium. */
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -31,9 +31,7 @@ export function takeReadmePictures(dir: string): Promise<void> {
   const first = commands.find(({ command }) => command.startsWith('npx faultline'))
   assert(first, 'the README has no command')
   return afterCommands([{ ...first, exitCode: 1 }], async (page) => {
-    await page.click('.top >> text=campaigns')
-    await page.click('td a')
-    await page.waitForSelector('.overview')
+    await openNewestCampaign(page)
     await page.screenshot({ path: join(dir, 'campaign.png') })
     await page.locator('.finding').getByRole('link', { name: 'report', exact: true }).first().click()
     await reportReady(page)
@@ -42,7 +40,26 @@ export function takeReadmePictures(dir: string): Promise<void> {
   })
 }
 
-type Commands = ReturnType<ManualPage['commands']>
+/** The last of three passed campaigns, for docs/nightly.md. */
+export function takePassedPicture(dir: string): Promise<void> {
+  const commands = [1, 11, 21].map((seed) => ({
+    command: `npx faultline simulate --runs 10 --first-seed v6-${seed}`,
+    exitCode: 0,
+  }))
+  return afterCommands(commands, async (page) => {
+    await openNewestCampaign(page)
+    const { y = 0, height = 0 } = (await page.locator('.overview').boundingBox()) ?? {}
+    await page.screenshot({ path: join(dir, 'passed.png'), clip: { x: 0, y: 0, width: 1366, height: y + height + 8 } })
+  })
+}
+
+async function openNewestCampaign(page: Page): Promise<void> {
+  await page.click('.top >> text=campaigns')
+  await page.click('td a')
+  await page.waitForSelector('.overview')
+}
+
+type Commands = readonly Pick<ReturnType<ManualPage['commands']>[number], 'command' | 'exitCode'>[]
 
 /** Runs the commands in a new working directory, and opens `serve` there. */
 async function afterCommands(commands: Commands, look: (page: Page) => Promise<void>): Promise<void> {
@@ -102,4 +119,5 @@ async function walkThrough(page: Page, run: string, dir: string): Promise<void> 
   await page.screenshot({ path: join(dir, 'reading-logs.png') })
 }
 
-if (import.meta.main) for (const take of [takePictures, takeReadmePictures]) await take(join(root, 'docs'))
+if (import.meta.main)
+  for (const take of [takePictures, takeReadmePictures, takePassedPicture]) await take(join(root, 'docs'))
