@@ -149,7 +149,7 @@ test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditio
   [
     'a system that was down under faults',
     'vacuous',
-    'it served requests in only 1 of 20 seconds',
+    'the system served requests in only 1 of 20 seconds',
     { evidence: [evidence('kill', { beganUs: 500_000, endedUs: 19_900_000, effect: 'n1 died' })] },
   ],
   [

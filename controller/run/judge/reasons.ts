@@ -272,7 +272,7 @@ export function vacuousReasons(
   }
   const { served, seconds } = servedUnderFaults(evidence, result)
   if (seconds >= fewestFaultSeconds && served < seconds * fewServedShare) {
-    const text = `the system was down. From the first to the last fault, it served requests in only ${served} of ${seconds} seconds`
+    const text = `from the first to the last fault, the system served requests in only ${served} of ${seconds} seconds`
     return [reasonFor('vacuous', text, 'the system was down')]
   }
   if (evidence.length === 0 && plan.scenarios?.list.some(({ steps }) => steps.some(({ step }) => step === 'begin')))
