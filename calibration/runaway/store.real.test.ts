@@ -190,8 +190,10 @@ describe('the advice of a report raises its limit', () => {
 
   test('and a leak that has only become slower is not fixed', { tags: ['long'], timeout: 400_000 }, async () => {
     const directory = copy({ code: (text) => text.replace('2_500_000', '1_600_000') })
-    const settings = '--set bug=leak-buffers --faults none --time 12 --clients 3 --with rate=10 --runs 1 --jobs 1'
-    expect((await faultline(directory, `simulate --system store.yaml ${settings}`)).exitCode).toBe(1)
+    // The primary leaks with each heartbeat to a backup, so the rate depends on the number of nodes.
+    const simulate = 'simulate --system store.yaml --nodes 5 --set bug=leak-buffers --faults none'
+    const settings = '--time 12 --clients 3 --with rate=10 --runs 1 --jobs 1'
+    expect((await faultline(directory, `${simulate} ${settings}`)).exitCode).toBe(1)
     const { all } = await faultline(directory, 'verify store/runaway/memory-leak --set bug=slow-leak')
     expect(all).toMatch(/^undecided.*n1 grew by at least/ms)
   })
