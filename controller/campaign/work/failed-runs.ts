@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
-import { faultsOf } from '../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf } from '../../../results/findings/causes.ts'
 import { kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
@@ -32,7 +32,7 @@ export class FailedRuns {
   readonly #firstWithKind = new Map<string, FinishedRun>()
   /** The directories that simulated runs have got. */
   readonly #stored = new Map<string, string>()
-  /** Its stored real run with the fewest faults. */
+  /** Its simplest stored real run. */
   readonly #simplest = new Map<string, FinishedRun>()
 
   /** Returns whether the run is the first with one of its signatures. */
@@ -105,8 +105,17 @@ export class FailedRuns {
   }
 }
 
-/** The order in which `shrink` chooses its start: by faults, and then by seed. */
+/**
+ * The order in which `shrink` chooses its real start: by faults. A plan with backlogs comes last, although it has few. Its
+ * tries are slow, and do not repeat their scenarios until they fail.
+ */
+export function bySimplicity(one: Plan, other: Plan): number {
+  const onceOf = ({ scenarios }: Plan): number => Number(scenarios?.playsOnce ?? false)
+  return onceOf(one) - onceOf(other) || faultsOf(one).length - faultsOf(other).length
+}
+
+/** In a tie, `shrink` takes the earlier seed. */
 function isSimpler(one: FinishedRun, other: FinishedRun): boolean {
   const placeOf = ({ run }: FinishedRun): number => run.seedNumber ?? Number.MAX_VALUE
-  return (faultsOf(one.plan).length - faultsOf(other.plan).length || placeOf(one) - placeOf(other)) < 0
+  return (bySimplicity(one.plan, other.plan) || placeOf(one) - placeOf(other)) < 0
 }

@@ -1,7 +1,6 @@
 /** Gives a finding a small reproducer and a rate while the code still has the bug. After the fix, it is too late for both. */
 
 import { existsSync } from 'node:fs'
-import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
@@ -23,7 +22,7 @@ import {
   withTimeLimit,
 } from '../../investigate/try-plans.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
-import type { FailedRun } from './failed-runs.ts'
+import { bySimplicity, type FailedRun } from './failed-runs.ts'
 import type { Part, Task, Turn } from './task.ts'
 
 const measuringTries = 20
@@ -111,7 +110,7 @@ async function fromSimulated(
   return example
 }
 
-/** Starts from the stored run with the fewest faults. */
+/** Starts from the simplest stored run. */
 async function fromReal(finding: Finding, turn: Turn): Promise<Example | undefined> {
   const kept = turn.results.runs().flatMap((run) => {
     const failure = run.failures.find((each) => isNamedAfter(each, finding))
@@ -119,7 +118,7 @@ async function fromReal(finding: Finding, turn: Turn): Promise<Example | undefin
       ? { failure, stored: readWithoutHistory(run.dir) }
       : []
   })
-  const [simplest] = kept.sort((a, b) => faultsOf(a.stored.plan).length - faultsOf(b.stored.plan).length)
+  const [simplest] = kept.sort((a, b) => bySimplicity(a.stored.plan, b.stored.plan))
   return simplest && realExample(simplest.stored, soughtFor(simplest.failure, finding, turn), searchIn(turn))
 }
 
