@@ -1,9 +1,8 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import { randomSeed as seedOfTry } from '../../investigate/verify/plans.ts'
-import { numberOf, randomSeed, seedAfter } from '../../planning/inputs/seed.ts'
+import { numberOf, seedAfter } from '../../planning/inputs/seed.ts'
 import { seedOfNow, simulatedSeedOfNow } from './planned-runs.ts'
 
-afterEach(() => vi.useRealTimers().unstubAllEnvs())
+afterEach(() => vi.useRealTimers())
 
 test.each([
   ['simulated', 1_000_000, simulatedSeedOfNow],
@@ -15,18 +14,4 @@ test.each([
     expect(numberOf(firstSeed())).toBeGreaterThan(last)
     last = numberOf(seedAfter(firstSeed(), runs))
   }
-})
-
-test.each([
-  ['a run', randomSeed],
-  ['a try', seedOfTry],
-  ['a campaign', seedOfNow],
-  ['a simulated campaign', simulatedSeedOfNow],
-])('FAULTLINE_TEST_DRAWS determines the new seeds of %s', (name, newSeed) => {
-  const [first = [], other = [], again] = [1, 2, 1].map((number) => {
-    vi.stubEnv('FAULTLINE_TEST_DRAWS', `${name} ${number}`)
-    return [newSeed(), newSeed()]
-  })
-  expect(again).toEqual(first)
-  expect(new Set([...first, ...other]).size).toBe(4)
 })

@@ -12,7 +12,8 @@ import { readCampaign } from '../../../results/text/campaign/of-campaign.ts'
 import { longChecks } from '../../planning/inputs/fewer-faults.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
-import { fixedDraw, numberOf, parseSeed, seedAfter, seedText } from '../../planning/inputs/seed.ts'
+import { numberOf, parseSeed, seedAfter, seedText } from '../../planning/inputs/seed.ts'
+import { seedSource } from '../../planning/inputs/seed-source.ts'
 import { drawableItemsOf } from '../../planning/planner/drawable-items.ts'
 import { planOf, repeatablePlan } from '../../planning/planner/planner.ts'
 import { longestTimeoutMs } from '../../planning/planner/ranges/ranges.ts'
@@ -231,17 +232,14 @@ function drawableItemsOfAll(
   return all.flatMap(drawableItemsOf)
 }
 
-/** `v6-20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */
+/** The first seed of a campaign. */
 export function seedOfNow(): string {
-  const now = new Date()
-  const day = Number(now.toISOString().slice(0, 10).replaceAll('-', ''))
-  const number = day * 1e6 + Math.floor((now.getTime() % 86_400_000) / 100)
-  return seedText({ number: fixedDraw() ?? number, isVaried: true })
+  return seedText({ number: seedSource.ofCampaign(), isVaried: true })
 }
 
-/** The first simulated seed of a night. A later night begins beyond its last, unless this one ran 1,000 seeds a second. */
+/** The first simulated seed of a night. */
 export function simulatedSeedOfNow(): string {
-  return seedText({ number: fixedDraw() ?? Date.now(), isVaried: true })
+  return seedText({ number: seedSource.ofSimulatedNight(), isVaried: true })
 }
 
 export const definitionFile = 'campaign.json'

@@ -1,11 +1,10 @@
 /** The plans of the tries of a reproducer. */
-import { randomUUID } from 'node:crypto'
 import { seededRandom } from '../../../cluster/base/random.ts'
 import type { Options } from '../../../cluster/base/settings.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { withLabel } from '../../planning/inputs/labels.ts'
-import { fixedDraw } from '../../planning/inputs/seed.ts'
+import { seedSource } from '../../planning/inputs/seed-source.ts'
 import { withBranch } from '../../run/simulate/branches.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
 import { idOf } from '../ledger/rated-plan.ts'
@@ -21,7 +20,7 @@ export const delayed = { prefix: 'delayed ', mostMs: 300 }
 const usualSpeed = { programs: 5, builtIn: 100 }
 
 export function randomSeed(): string {
-  return `try ${fixedDraw() ?? randomUUID().slice(0, 13)}`
+  return `try ${seedSource.ofTry()}`
 }
 
 /** The plan for today's definition. Its own seed repeats the stored run. Throws a `UsageError` if it cannot run. */

@@ -2,9 +2,8 @@
  * A seed names its planner, so the same options give the same plan in later versions. `v6-7` draws every setting that is
  * left open, as a campaign does. `v6-plain-7` keeps the default settings. A string without a version is a seed of version 1.
  */
-import { randomInt } from 'node:crypto'
-import { type Random, seededRandom } from '../../../cluster/base/random.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { seedSource } from './seed-source.ts'
 
 /** `controller/planning/planner/versions.ts` has the planner of each. */
 const versions = [2, 3, 4, 5, 6] as const
@@ -36,20 +35,7 @@ export function parseSeed(text: string): Seed | undefined {
 }
 
 export function randomSeed(): string {
-  return seedText({ number: fixedDraw() ?? randomInt(1_000_000_000), isVaried: false })
-}
-
-let fixed: { readonly key: string; readonly random: Random } | undefined
-
-/**
- * The number of the next new seed, if one of our tests has set FAULTLINE_TEST_DRAWS. Each command needs another value of
- * that variable, because `verify` would count the same tries again.
- */
-export function fixedDraw(): number | undefined {
-  const key = process.env.FAULTLINE_TEST_DRAWS
-  if (!key) return undefined
-  if (fixed?.key !== key) fixed = { key, random: seededRandom(key) }
-  return fixed.random.below(1_000_000_000)
+  return seedText({ number: seedSource.ofRun(), isVaried: false })
 }
 
 /** Applies `--vary` or `--plain` to a seed. Seeds of version 1 cannot express it, and stay as they are. */

@@ -8,6 +8,7 @@ import { type OutcomeName, outcomes } from '../../../results/store/outcome.ts'
 import { ManualPage } from '../../../scripts/manual-page.ts'
 import { oldestMajor } from '../../../scripts/node-versions.ts'
 import { version } from '../../run/environment.ts'
+import { fixDrawsIn } from '../fixtures/fixed-draws.ts'
 import { onBareMachine } from './fixtures/bare-machine.ts'
 import { asUser, giveToUser, isRoot } from './fixtures/ordinary-user.ts'
 import { servedPage } from './fixtures/readme-store.ts'
@@ -84,6 +85,7 @@ async function inClone(context: TestContext): Promise<Terminal> {
   const user = await Terminal.open(context, oldestMajor)
   const leftOut = ['.git', '.cache', 'results/runs', 'results/campaigns'].map((path) => join(root, path))
   cpSync(root, user.cwd, { recursive: true, verbatimSymlinks: true, filter: (path) => !leftOut.includes(path) })
+  expect(fixDrawsIn(user.cwd)).toBe(true)
   await giveToUser(user.cwd)
   return user
 }
