@@ -4,6 +4,8 @@ import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
+import { nameIn } from '../../nemesis/registry.ts'
 import { missingRows } from '../../results/analysis/coverage/coverage.ts'
 import { findingNamed, withOutcome } from '../../results/findings/causes.ts'
 import { type CampaignRun, type Finding, isPlanned } from '../../results/findings/finding.ts'
@@ -35,6 +37,7 @@ import {
   type PassedRun,
   readCampaign,
 } from '../../results/text/campaign/of-campaign.ts'
+import { excludedFaultsOf, type SetAside, setAside } from '../investigate/set-aside.ts'
 import { hasForeignLabel, withLabel } from '../planning/inputs/labels.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'
@@ -126,6 +129,10 @@ export class CampaignResults implements Results {
   /** An option may connect a function in some runs only, so this has those that all valid runs lacked. */
   #untestedInHost: CampaignRun['untestedInHost']
   #acceptedPayloads: CampaignRun['acceptedPayloads']
+  /** The kinds of excluded faults that planned runs have had, as with `--faults`. */
+  readonly #overridden = new Set<string>()
+  /** The result of `setAside` for each reproducer, whose run it has to read. */
+  readonly #asides = new Map<string, SetAside | undefined>()
 
   constructor(options: ResultsOptions) {
     this.#options = options
@@ -187,6 +194,7 @@ export class CampaignResults implements Results {
 
   #runAt(planned: PlannedRuns, index: number): PlannedRun {
     const run = planned.at(index, this.#coverage.realTally())
+    for (const fault of excludedFaultsOf(run.plan)) this.#overridden.add(nameIn(fault))
     return { ...run, plan: withLabel(run.plan, this.label) }
   }
 
@@ -289,16 +297,37 @@ export class CampaignResults implements Results {
     return all.filter((finding) => isSeen(finding) || !this.#foreign.includes(finding.signature))
   }
 
+  setAside(finding: Finding): SetAside | undefined {
+    const { root, system } = this.#options
+    const key = `${finding.signature} ${finding.example.run}`
+    if (!this.#asides.has(key)) this.#asides.set(key, setAside(finding, root, system))
+    const aside = this.#asides.get(key)
+    return aside && this.#lacksOneOf(aside.faults) ? aside : undefined
+  }
+
+  excludes(plan: Plan): boolean {
+    return this.#lacksOneOf(excludedFaultsOf(plan))
+  }
+
+  #lacksOneOf(faults: readonly string[]): boolean {
+    return faults.some((fault) => !this.#overridden.has(nameIn(fault)))
+  }
+
   /** Includes the findings that the campaign does not look for, unless their bugs were planted. */
-  #stillOpen(listed: readonly Finding[]): NonNullable<CampaignSummary['stillOpen']> {
-    return this.#findingsIn(['sim', 'real']).flatMap((finding) => {
+  #unseen(listed: readonly Finding[]): Pick<CampaignSummary, 'setAside' | 'stillOpen'> {
+    const unseen = this.#findingsIn(['sim', 'real']).flatMap((finding) => {
       const { example, issue, outcome, sightings, signature } = finding
       const last = sightings.at(-1)
       if (last?.status !== 'not seen' || outcomes[outcome].exitCode !== 1) return []
       if (issue ?? listingOf(finding, last, this.#options.issues ?? new Map()).listedIssue) return []
       if (example.plan?.system.bug !== undefined && !findingNamed(listed, signature)) return []
-      return { signature, ...(last.hasSameCode && { hasSameCode: true }) }
+      return { signature, hasSameCode: last.hasSameCode, faults: this.setAside(finding)?.faults }
     })
+    const stillOpen = unseen.flatMap(({ faults, hasSameCode, signature }) =>
+      faults ? [] : { signature, ...(hasSameCode && { hasSameCode }) },
+    )
+    const aside = unseen.flatMap(({ faults, signature }) => (faults ? { signature, faults } : []))
+    return { ...(stillOpen.length > 0 && { stillOpen }), ...(aside.length > 0 && { setAside: aside }) }
   }
 
   refersTo(name: string): boolean {
@@ -356,7 +385,6 @@ export class CampaignResults implements Results {
         return isPending ? [] : (vacuousText(settingsOf(each), seen, { noun, moreValid: moreValidOf(each) }) ?? [])
       })
       .join('; ')
-    const stillOpen = this.#stillOpen(findings)
     const tested = this.#coverage.tested()
     const blindSpots = this.#blindSpots.rows()
     const hints = this.hints.rows()
@@ -390,7 +418,7 @@ export class CampaignResults implements Results {
       ...(this.#acceptedPayloads && { acceptedPayloads: this.#acceptedPayloads }),
       ...(this.#untestedInHost?.length ? { untestedInHost: this.#untestedInHost } : {}),
       findings: findings.map((finding) => rowOf(finding, root)),
-      ...(stillOpen.length > 0 && { stillOpen }),
+      ...this.#unseen(findings),
       ...tested,
       ...(this.findingMs >= 1000 && { findingSeconds: Math.round(this.findingMs / 1000) }),
       ...(this.openWaits.length > 0 && { openWaits: this.openWaits }),

@@ -8,7 +8,8 @@
  * 1. The status is that of the last sighting. Each campaign has one sighting, which its later events replace.
  * 2. A finding that only one campaign has seen is provisional. That campaign may still join it to another.
  * 3. A finding is named after its worst outcome so far. A worse one needs a new reproducer.
- * 4. Otherwise a reproducer gives way only to a better one (`reproducers.ts`), or if an edit has made it pass.
+ * 4. Otherwise a reproducer gives way only to a better one (`reproducers.ts`), or if an edit has made it pass or has
+ *    excluded its faults.
  * 5. Only enough passes of its reproducer make a finding gone, from any status. Its joined causes are then free again.
  * 6. A finding that is back may be another bug. It starts without reproducer, issue and confirmation.
  * 7. If its old reproducer still passes, it is another bug, and new. The fixed finding moves to `NAME/fixed-1`.
@@ -43,7 +44,8 @@ type Change =
   | { readonly type: 'unfixed'; readonly by: Observer; readonly definition?: Finding['definition'] }
   /** A stored run shows another kind of failure of its runs. */
   | { readonly type: 'illustrated'; readonly kind: string; readonly run: string }
-  | { readonly type: 'reproduced'; readonly example: Example }
+  /** `replaces`: the stored reproducer is of no use, even if it is better. */
+  | { readonly type: 'reproduced'; readonly example: Example; readonly replaces?: boolean }
   /** The ledger has further tries of the reproducer with this run. */
   | {
       readonly type: 'measured'
@@ -120,7 +122,8 @@ function changed(finding: Finding, event: Change & { readonly signature: string 
       return { ...finding, otherRuns: { ...finding.otherRuns, [event.kind]: event.run } }
     case 'reproduced': {
       const isRenamed = event.signature !== finding.signature
-      return !isRenamed && isBetter(event.example, finding.example) ? { ...finding, example: event.example } : finding
+      const isTaken = event.replaces || isBetter(event.example, finding.example)
+      return !isRenamed && isTaken ? { ...finding, example: event.example } : finding
     }
     case 'measured': {
       const { isShrunk = false, rate, secondsPerFailure, ...example } = finding.example

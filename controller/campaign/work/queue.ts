@@ -10,7 +10,7 @@ import { isSeen } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { hasName } from '../../../results/findings/relation.ts'
 import { StoreError } from '../../../results/store/disk.ts'
-import { keepingOthers, type Trials, withTimeLimit } from '../../investigate/try-plans.ts'
+import { keepingOthers, showing, type Trials, withTimeLimit } from '../../investigate/try-plans.ts'
 import type { CampaignSettings } from '../../investigate/verify/options.ts'
 import { rateEvents } from '../../investigate/verify/stored-rates.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
@@ -125,6 +125,8 @@ export class WorkQueue {
     let subject = `${task.doing} ${finding.signature}`
     const progress = showProgress(() => `${subject}, after ${Math.round((performance.now() - startMs) / 1000)} s`)
     const addRun = (finished: FinishedRun): void => {
+      // An old plan may have an excluded fault that its finding does not need. Other failures may come from that fault.
+      if (results.excludes(finished.plan) && !showing(finding)(finished)) return
       const line = this.#host.addRun(finished)
       if (line !== undefined) progress.print(line)
     }
@@ -166,10 +168,11 @@ export class WorkQueue {
     const tolerate = (error: unknown): undefined => this.#tolerate(error)
     for (const finding of seen) {
       const { signature, sightings, otherRuns = {} } = finding
-      const example = finding.example.run
-        ? undefined
-        : await this.failedRuns.storedAsItIs(finding, place).catch(tolerate)
-      if (example) events.push({ type: 'reproduced', signature, example })
+      // The new run shows that the finding does not need the excluded faults of its reproducer.
+      const replaces = results.setAside(finding) !== undefined && !sightings.at(-1)?.hasOnlyJoined
+      const isNeeded = replaces || !finding.example.run
+      const example = isNeeded ? await this.failedRuns.storedAsItIs(finding, place).catch(tolerate) : undefined
+      if (example) events.push({ type: 'reproduced', signature, example, replaces })
       for (const kind of Object.keys(sightings.at(-1)?.others ?? {})) {
         if (hasName(kind, ...Object.keys(otherRuns)) || findingNamed(seen, kind)) continue
         const run = await this.failedRuns.storedWith(kind, place).catch(tolerate)

@@ -12,6 +12,7 @@ import { visible } from '../../../results/format/html.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
 import { areComparable } from '../../../results/store/older-fingerprints.ts'
 import { isFailure, outcomes } from '../../../results/store/outcome.ts'
+import { failureWithout } from '../../investigate/set-aside.ts'
 import { hurryFor } from '../../investigate/stalls.ts'
 import { keepingOnlyMisses, lastSeedOf, nowOf, showing, type Tried, tryPlans } from '../../investigate/try-plans.ts'
 import { stateOf } from '../../investigate/verify/next.ts'
@@ -36,7 +37,8 @@ const firstTries = { sim: 1, real: 2 }
 
 /**
  * Retests a finding that the campaign has not seen. Unchanged code cannot have a fix. Its tries measure the rate instead, and
- * a search looks for a plan that fails more often if a proof would be long.
+ * a search looks for a plan that fails more often if a proof would be long. A finding that is set aside is only tried without
+ * its excluded faults, which proves no fix.
  */
 export const retest: Task = {
   name: 'retest',
@@ -51,6 +53,12 @@ export const retest: Task = {
     withReproducer(finding, turn, async (current) => {
       const { results } = turn
       const { signature } = finding
+      const aside = results.setAside(finding)
+      if (aside) {
+        const failed = await failureWithout(aside, current.reproducer, { ...turn, set: current.set })
+        if (failed) addTry(failed, turn)
+        return []
+      }
       // A failure of the setup can end without an edit.
       const unchanged = outcomes[finding.outcome].exitCode === 1 ? unchangedCode(current, finding) : undefined
       const found: FindingEvent[] = []
@@ -82,6 +90,7 @@ export const recheck: Task = {
   isDue(finding, { mode, results }) {
     const earlier = earlierOf(finding, results)
     if (earlier?.example.mode !== mode || !isSeen(finding) || !hasRecurred(earlier.example)) return false
+    if (results.setAside(earlier)) return false
     // A failed retest has answered the question already.
     if (results.runs().some((run) => !isPlanned(run) && !run.isFromShrinking && hasOwnCause(run, finding))) return false
     // Real tries are expensive, so a reproducer that rarely fails needs a reason for doubt.
@@ -191,7 +200,7 @@ async function verified(
   turn: Turn,
   search?: VerifyOptions['search'],
 ): Promise<Verification> {
-  const { trials, forMs, print, showProgress, addRun } = turn
+  const { trials, forMs, print, showProgress } = turn
   const verification = await verify(reproducer, {
     trials,
     forMs,
@@ -205,11 +214,13 @@ async function verified(
     outcomes[other.failure.outcome].exitCode === 1 ? other.made.finished : [],
   )
   const failed = [...(failure && isFailure(failure.run.outcome) ? [failure] : []), ...remaining]
-  for (const { run, ...finished } of failed.filter((each) => failed.find((first) => isSameTry(first, each)) === each)) {
-    const id = `retest ${run.dir === undefined ? lastSeedOf(finished.plan) : basename(run.dir)}`
-    addRun({ ...finished, run: { ...run, id, group: asWord(finished.plan.workload.name) } })
-  }
+  for (const each of failed) if (failed.find((first) => isSameTry(first, each)) === each) addTry(each, turn)
   return verification
+}
+
+function addTry({ run, ...finished }: FinishedRun, { addRun }: Turn): void {
+  const id = `retest ${run.dir === undefined ? lastSeedOf(finished.plan) : basename(run.dir)}`
+  addRun({ ...finished, run: { ...run, id, group: asWord(finished.plan.workload.name) } })
 }
 
 function isSameTry(a: FinishedRun, b: FinishedRun): boolean {

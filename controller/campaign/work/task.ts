@@ -1,8 +1,10 @@
 /** The work that a campaign does on a finding. A task makes tries, and returns what they showed as events. */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { CampaignRun, Finding } from '../../../results/findings/finding.ts'
 import type { CampaignRuns } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
+import type { SetAside } from '../../investigate/set-aside.ts'
 import type { Trials } from '../../investigate/try-plans.ts'
 import type { CampaignSettings } from '../../investigate/verify/options.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
@@ -43,6 +45,10 @@ export interface Results {
   runs(): CampaignRun[]
   soFar(): CampaignRuns
   findings(): Finding[]
+  /** As `setAside`, unless a flag has given the runs of this campaign those faults too. */
+  setAside(finding: Finding): SetAside | undefined
+  /** Whether a plan has a fault that the definition excludes, and that no planned run has had. */
+  excludes(plan: Plan): boolean
   /** Whether the stored run of this name is a run of the campaign, or a reproducer of an earlier one. */
   refersTo(name: string): boolean
 }

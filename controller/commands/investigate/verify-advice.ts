@@ -11,6 +11,7 @@ import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
+import { setAside } from '../../investigate/set-aside.ts'
 import { hidingFields } from '../../investigate/verify/changes.ts'
 import { refutingTry } from '../../investigate/verify/next.ts'
 import { campaignOptions } from '../../investigate/verify/options.ts'
@@ -66,7 +67,8 @@ export function stepAfter(verification: Verification, { reproducer, given, root,
     isSeen(finding) &&
     finding.signature !== named &&
     issueOf(finding) === undefined &&
-    failureNamed(finding).system === labelOf(plan)
+    failureNamed(finding).system === labelOf(plan) &&
+    setAside(finding, root) === undefined
   const open = other ?? (isFromFile ? undefined : readFindings(root).find(isOpen))
   if (open)
     return open === other

@@ -6,11 +6,15 @@ import { findingNamed } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { byImportance, statusOf } from '../../../results/findings/findings.ts'
 import { issueOf } from '../../../results/findings/known-issues.ts'
-import { readFindings } from '../../../results/findings/store.ts'
+import { isSame } from '../../../results/findings/relation.ts'
+import { readFindings, record } from '../../../results/findings/store.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
+import { excludedText } from '../../../results/text/campaign/caveats.ts'
+import { failureWithout, setAside } from '../../investigate/set-aside.ts'
+import { exampleFrom } from '../../investigate/shrink/example.ts'
 import { type ExperimentOptions, Experiments } from '../../investigate/verify/experiments.ts'
 import { firstRun } from '../../investigate/verify/next.ts'
 import { reproducerGiven } from '../../investigate/verify/reproducer.ts'
@@ -32,6 +36,7 @@ interface AllOptions extends Pick<ExperimentOptions, 'set' | 'trials'> {
 /** Returns the answer for each finding. Throws a `UsageError` if the directory has no findings at all. */
 export async function verifyAll(options: AllOptions): Promise<Map<string, Answer>> {
   const { trials } = options
+  await reportSetAside(options)
   const open = openFindings(trials.root)
   const answers = new Map<string, Answer>()
   const passing = new Map<string, FinishedRun | undefined>()
@@ -47,7 +52,7 @@ export async function verifyAll(options: AllOptions): Promise<Map<string, Answer
     answers.set(name, answer)
   // The tries of a proof may have shown a further bug, or one that an earlier proof has missed.
   const before = (finding: Finding): string => findingNamed(open, finding.signature)?.signature ?? finding.signature
-  for (const finding of readFindings(trials.root).filter(isOpen)) {
+  for (const finding of readFindings(trials.root).filter((each) => isOpen(each, trials.root))) {
     const sightings = findingNamed(open, finding.signature)?.sightings ?? []
     if (finding.sightings.length > sightings.length) answers.set(before(finding), 'still failing')
   }
@@ -84,8 +89,8 @@ function openFindings(root: string): Finding[] {
       expected: 'the findings of a campaign, or the name of a run or a saved reproducer',
       type: 'npx faultline verify latest',
     })
-  const open = all.filter(isOpen).sort(byImportance)
-  const others = all.filter((finding) => statusOf(finding) !== 'gone').length - open.length
+  const open = all.filter((finding) => isOpen(finding, root)).sort(byImportance)
+  const others = all.filter((finding) => statusOf(finding) !== 'gone' && !needsFix(finding)).length
   if (others > 0) console.log(`Leaving out ${plural(others, 'finding')} with a known issue or a failed setup.`)
   console.log(
     open.length === 0 ? 'No finding is open.' : `Repeating the runs of ${plural(open.length, 'open finding')}.`,
@@ -93,7 +98,35 @@ function openFindings(root: string): Finding[] {
   return open
 }
 
-function isOpen(finding: Finding): boolean {
+/** Prints the findings that are set aside. One that also fails without its excluded faults gets that try as its reproducer. */
+async function reportSetAside({ leftMs, set = {}, trials }: AllOptions): Promise<void> {
+  const { root } = trials
+  for (const finding of readFindings(root).filter(needsFix)) {
+    const { signature } = finding
+    const aside = setAside(finding, root)
+    if (aside === undefined) continue
+    try {
+      const reproducer = reproducerGiven(root, signature)
+      const finished = await failureWithout(aside, reproducer, { forMs: leftMs(), set, trials })
+      const failure = finished?.run.failures.find((each) => isSame(each, reproducer.finding))
+      const example = finished && failure && (await exampleFrom(root, { finished, failure }))
+      if (example) {
+        record(root, { type: 'reproduced', signature, example, replaces: true })
+        continue
+      }
+    } catch (error) {
+      if (!(error instanceof UsageError || error instanceof DamagedRunError)) throw error
+      console.log(visible(`${signature} cannot run without the excluded faults: ${error.message}`))
+    }
+    console.log(visible(`Set aside without a fix: ${signature} ${excludedText(aside.faults)}.`))
+  }
+}
+
+function isOpen(finding: Finding, root: string): boolean {
+  return needsFix(finding) && setAside(finding, root) === undefined
+}
+
+function needsFix(finding: Finding): boolean {
   return statusOf(finding) !== 'gone' && issueOf(finding) === undefined && outcomes[finding.outcome].exitCode === 1
 }
 

@@ -123,7 +123,7 @@ function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly 
   // The oldest summaries have no findings.
   if (summary.exitCode === 1) return 'Some runs have failed'
   const clear = findings.length === 0 ? `No findings${inSystem}` : `No finding${inSystem} needs attention`
-  const text = summary.stillOpen ? `No new finding${inSystem}` : clear
+  const text = (summary.stillOpen ?? summary.setAside) ? `No new finding${inSystem}` : clear
   if (state !== 'ended') return `${text} so far`
   return summary.passed ? text : `${text}, but the campaign proves too little`
 }

@@ -85,7 +85,7 @@ export function campaignJunit(summary: CampaignSummary): string {
 function failureOf(summary: CampaignSummary): Case {
   const { name, canary, exitCode, finished } = summary
   const base = { name, group: 'faultline.campaign' }
-  const caveat = caveatsOf(summary).find(({ kind }) => kind !== 'dropped' && kind !== 'error' && kind !== 'still-open')
+  const caveat = caveatsOf(summary).find(({ kind }) => !['dropped', 'error', 'still-open', 'set-aside'].includes(kind))
   if (caveat)
     return { ...base, outcome: exitCode === outcomes.vacuous.exitCode ? 'none' : 'harness', title: caveat.text }
   if (exitCode === outcomes.vacuous.exitCode)

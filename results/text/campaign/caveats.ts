@@ -4,7 +4,7 @@ import { plural } from '../../format/figures.ts'
 import type { CampaignSummary } from './of-campaign.ts'
 
 export interface Caveat {
-  readonly kind: NonNullable<CampaignSummary['incomplete']> | 'unrepeated' | 'dropped' | 'still-open'
+  readonly kind: NonNullable<CampaignSummary['incomplete']> | 'unrepeated' | 'dropped' | 'still-open' | 'set-aside'
   /** A clause for headings. */
   readonly title: string
   readonly text: string
@@ -33,7 +33,19 @@ export function caveatsOf(summary: CampaignSummary): Caveat[] {
       title: 'the simulation was dropped',
       text: `The simulation was dropped. The system cannot be simulated: ${notSimulated?.replaceAll(/\s*\n\s*/g, ' ')}`,
     })
-  return [...caveats, ...ofStillOpen(summary)]
+  return [...caveats, ...ofStillOpen(summary), ...ofSetAside(summary)]
+}
+
+/** Says why a finding is set aside. */
+export function excludedText(faults: readonly string[]): string {
+  return `needs ${faults.join(' and ')}, which the definition now excludes`
+}
+
+function ofSetAside({ setAside = [] }: CampaignSummary): Caveat[] {
+  if (setAside.length === 0) return []
+  const title = `${plural(setAside.length, 'finding is', 'findings are')} set aside without a fix`
+  const reasons = setAside.map(({ signature, faults }) => `${signature} ${excludedText(faults)}`)
+  return [{ kind: 'set-aside', title, text: `${title}: ${reasons.join('; ')}.` }]
 }
 
 function ofStillOpen({ stillOpen = [] }: CampaignSummary): Caveat[] {

@@ -115,6 +115,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly findings?: readonly FindingRow[]
   /** The failures of the system that it did not see, and that are neither gone nor known issues. Absent without any. */
   readonly stillOpen?: readonly Pick<FindingRow, 'signature' | 'hasSameCode'>[]
+  /** Those that would be still open, but need faults that the definition excludes. Absent without any. */
+  readonly setAside?: readonly { readonly signature: string; readonly faults: readonly string[] }[]
   /** What the runs have reached. Empty if no run has finished, and absent in summaries of older versions. */
   readonly situations?: readonly CoveragePointRow[]
   /** The workloads, faults and scenarios. Absent if no run has finished, and in summaries of older versions. */
