@@ -103,17 +103,10 @@ test.each<[op: string, one: Fields, other: Fields]>([
   ['get', { value: null, version: 1, output: { value: 'a' } }, { output: { value: 'a', version: 2 } }],
   ['delete', { status: 404 }, { deleted: true }],
   ['delete', { found: true }, { deleted: 0 }],
-])('a %s with %j that also has %j is refused, reported or checked in both readings', (op, one, other) => {
-  // With these verdicts, any second reading leads to a refusal.
-  const disagreeing = () => {
-    let count = 0
-    return { verdictOf: () => (count++ === 0 ? 'valid' : 'unknown') } as const
-  }
-  const added = [() => ({}), disagreeing].flatMap((options) => {
-    const { says } = outcomeOf(withFields(op, { ...one, ...other }), options())
-    return says === outcomeOf(withFields(op, one), options()).says ? [] : [says]
-  })
-  expect(added.join('\n')).toMatch(/not checked: |^line \d/m)
+])('a %s with %j that also has %j is refused or reported', (op, one, other) => {
+  const { says } = outcomeOf(withFields(op, { ...one, ...other }))
+  expect(says).not.toBe(outcomeOf(withFields(op, one)).says)
+  expect(says).toMatch(/contradict|not checked: |^line \d/)
 })
 
 test('a duration that contradicts the end is reported', () => {

@@ -6,6 +6,7 @@
 import { isFields, type Json } from '../../../base/data/json.ts'
 import { errorPattern } from '../../events/left-out.ts'
 import { functionIn, isCondition, kindOf, knownName } from '../names/conditions.ts'
+import { optionFor } from '../names/entries.ts'
 import { isNothing } from '../names/shapes.ts'
 import {
   codeIn,
@@ -72,7 +73,7 @@ export function outcomeOf(given: Case): Op['status'] {
   if (success && op.type === 'ok') {
     const isRefused = action === 'cas' && first(claims, 'unapplied')
     const isAbsent = action === 'read' && first(claims, 'not-found')
-    return ask(given, kind(), [status, isRefused ? 'mismatch' : isAbsent ? 'missing' : 'ok'])
+    return askWhichHolds(given, [status, isRefused ? 'mismatch' : isAbsent ? 'missing' : 'ok'])
   }
   if (aboutKey !== undefined) {
     // The 404 of a queue may be about its item, or about the queue.
@@ -90,7 +91,7 @@ export function outcomeOf(given: Case): Op['status'] {
   // Harnesses also call a request failed if only its response was lost.
   const mayBeLost = (each: Claim) =>
     each.source === 'flag' ? each.says === 'info' : each.says !== 'fail' && isAboutTransport(patternOf(each, op))
-  if (says === 'fail' && action !== 'read' && claims.some(mayBeLost)) return ask(given, kind(), ['info', 'fail'])
+  if (says === 'fail' && action !== 'read' && claims.some(mayBeLost)) return askWhichHolds(given, ['info', 'fail'])
   const error = first(claims, 'error', 'unknown')
   if (error === undefined) {
     // Without a reason, these words say no more than `ok: false`.
@@ -112,7 +113,7 @@ function byFlags(given: Case): Op['status'] {
   const action = actionOf(op.f)
   if (action === 'cas') {
     const applied = first(claims, 'applied')
-    if (applied) return notOk || unapplied ? ask(given, kind(), ['info', 'ok', 'mismatch']) : 'applied'
+    if (applied) return notOk || unapplied ? askWhichHolds(given, ['info', 'ok', 'mismatch']) : 'applied'
     const hasOwnFlag = () => unapplied !== undefined || file.habits().count('cas', 'says applied') > 0
     if (notOk && !first(claims, 'ok') && (hasOwnFlag() || hasFailedWrites(file.habits())))
       return ask(given, kind(), ['info', 'mismatch'])
@@ -152,7 +153,7 @@ function byFlags(given: Case): Op['status'] {
   const notFound = first(claims, 'not-found')
   if (denial === undefined && notFound === undefined) return undefined
   if (!notFound && (first(claims, 'found') || (!notOk && first(claims, 'ok')))) return 'applied'
-  if (showsKey(given)) return ask(given, kind(), [notFound ? 'missing' : 'info', 'ok'])
+  if (showsKey(given)) return askWhichHolds(given, [notFound ? 'missing' : 'info', 'ok'])
   if (denial === undefined || first(claims, 'ok')) return 'missing'
   const { count, showsAbsence } = file.habits()
   if (notFound && count('read', denial.word) === count('read', 'any')) return 'missing'
@@ -161,10 +162,10 @@ function byFlags(given: Case): Op['status'] {
 
 /** The outcome of a `fail` or an `info` in a log of events. Its type holds, unless another field says more. */
 function byType(given: Case, trouble: Claim | undefined): Op['status'] {
-  const { op, claims, kind, file } = given
+  const { op, claims, file } = given
   const [action, type] = [actionOf(op.f), op.type === 'fail' ? 'fail' : 'info'] as const
   const isOfHttp = (file.taken?.names.size ?? 0) > 0
-  if (type === 'fail' && first(claims, 'applied')) return ask(given, kind(), ['fail', 'ok'])
+  if (type === 'fail' && first(claims, 'applied')) return askWhichHolds(given, ['fail', 'ok'])
   if (trouble?.says === 'conflict' && type === 'fail' && isOfHttp && dependsOnKey(given))
     return ask(given, trouble.word, ['conflict', 'mismatch'])
   if (trouble && isStatus(trouble.says) && type === 'fail' && file.isStore) {
@@ -224,6 +225,18 @@ function ask({ op, file }: Case, name: string, statuses: readonly Status[]): Op[
   const answer = file.questions.ask('status', name, file.table.lineOf(op.row), meanings)
   file.entries[`status:${name}`] = answer
   return answer !== 'ok' && isStatus(answer) ? answer : 'applied'
+}
+
+/** Asks about a record whose fields contradict each other. It gets a note, even if all readings give one verdict. */
+function askWhichHolds(given: Case, statuses: readonly Status[]): Op['status'] {
+  const { op, kind, file } = given
+  const name = kind()
+  if (new Set(statuses).size > 1 && !file.questions.all.has(`status:${name}`)) {
+    const options = statuses.map((status) => optionFor({ [`status:${name}`]: status })).join(' or ')
+    const line = file.table.lineOf(op.row)
+    file.notes.push(`fields contradict each other in line ${line}; to state the outcome, pass ${options}`)
+  }
+  return ask(given, name, statuses)
 }
 
 /** The claim with the first of these meanings that occurs. */
