@@ -25,7 +25,7 @@ describe.skipIf(browserPath === undefined)(`the first screen of a report${missin
         /^Facts\. From .* appends after entry \d+, and n\d kept refusing them\./,
       )
       const box = await page.locator('#outcome .trail').boundingBox()
-      expect(box!.y + box!.height).toBeLessThanOrEqual(viewport.height)
+      expect(box!.y + box!.height).toBeLessThan(700)
       expect(await page.locator('.flow-scroller .flow-row.is-quoted').count()).toBe(2)
 
       expect(await page.isVisible('#circumstances li')).toBe(false)
