@@ -3,7 +3,7 @@
  * the campaigns of each release. Review a changed transcript as a diff: it decides whether a nightly build is red.
  */
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { globSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { freshRoot, makeRun } from '../../results/catalog/runs.fixture.ts'
@@ -99,11 +99,12 @@ test('the failures of released campaigns recur under their stored findings', { t
     '70bc53e',
     '72fc4df',
     '977253b',
+    'a018906',
   ]) {
     const base = temporary()
     execFileSync('tar', ['-xzf', join(fixtures, `released/${release}.tar.gz`), '-C', base])
     transcript.push(`# ${release}`)
-    for (const name of readdirSync(join(base, 'campaigns')).sort()) {
+    for (const name of globSync('*', { cwd: join(base, 'campaigns') }).sort()) {
       const runs = readCampaign(join(base, 'campaigns', name))?.runs.filter(({ signature }) => signature) ?? []
       if (runs.length > 0) transcript.push(...(await night(base, `${name}-again`, runs.slice(0, 20))))
     }

@@ -1,14 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, type TestContext, test } from 'vitest'
@@ -66,7 +57,7 @@ function jsonIn(...path: readonly string[]) {
 /** What the release itself wrote in `findings.json` and in the summaries of its campaigns, for the runs in the archive. */
 function storedFindingsOfRuns(root: string): { run: string; signature: string }[] {
   const findings: readonly Finding[] = jsonIn(root, 'runs/findings.json').findings
-  const summaries = readdirSync(join(root, 'campaigns')).map((name) => jsonIn(root, 'campaigns', name, 'summary.json'))
+  const summaries = globSync('campaigns/*', { cwd: root }).map((dir) => jsonIn(root, dir, 'summary.json'))
   const rows: readonly Partial<CampaignRun>[] = summaries.flatMap((each) => [...each.runs, ...(each.findings ?? [])])
   return [
     ...findings.flatMap((finding) => runsOf([finding]).map((run) => ({ run, signature: finding.signature }))),
@@ -88,6 +79,7 @@ const archives = [
   '70bc53e',
   '72fc4df',
   '977253b',
+  'a018906',
 ]
 
 describe.each(archives)('what the archive %s holds', (archive) => {
@@ -172,7 +164,7 @@ describe.each(archives)('what the archive %s holds', (archive) => {
         expect(await get(`/findings/${signature}`)).toContain(`href="/runs/${example.run}/`)
     })
 
-  if (['cef6248', '934e25d', 'd69619b', '70bc53e', '72fc4df', '977253b'].includes(archive)) return // Their nodes write the formats of 4cf280b.
+  if (archives.indexOf(archive) > archives.indexOf('4cf280b')) return // Their nodes write the formats of 4cf280b.
 
   test('starts a node with all its data', async () => {
     const { snapshot, entries } = await recovered(join(root, 'node-n1'))
@@ -466,10 +458,11 @@ describe('the project that d69619b has left', { tags: ['slow'] }, () => {
 })
 
 describe.each([
-  ['70bc53e', 2, 'raft-try-109'],
-  ['72fc4df', 1, 'raft-try-12'],
-  ['977253b', 1, 'raft-try-12'],
-])('the project that %s has left', { tags: ['slow'] }, (release, findingCount, reproducer) => {
+  ['70bc53e', 2, 'raft-try-109', 'v5'],
+  ['72fc4df', 1, 'raft-try-12', 'v5'],
+  ['977253b', 1, 'raft-try-12', 'v5'],
+  ['a018906', 1, '052053-register-raft-try-19', 'v6'],
+])('the project that %s has left', { tags: ['slow'] }, (release, findingCount, reproducer, version) => {
   const left = projectOf(release)
   const { project, typedThere, command, runNamed } = left
   const staleRead = 'raft/illegal/stale-read-from-deposed-leader'
@@ -483,10 +476,10 @@ describe.each([
   })
 
   test('has a simulation whose printed command gives the same plan and history', () =>
-    expectRepeat(runNamed('blind-v5-11'), join(cwd, `repeated-${release}`), typedThere))
+    expectRepeat(runNamed(`blind-${version}-11`), join(cwd, `repeated-${release}`), typedThere))
 
   test('has a real run, for which check exits with 0', async () => {
-    expect(await command('check', runNamed('v5-plain-12'))).toMatchObject({ code: 0 })
+    expect(await command('check', runNamed(`${version}-plain-12`))).toMatchObject({ code: 0 })
   })
 
   test('has a saved reproducer, which save writes again and verify sees fail', async () => {
@@ -526,7 +519,7 @@ test.each(['6088cb4', 'b6601e8', '43956cf'])('a program written for %s gets the 
   await expect(import(join(released, `program-${release}.ts`))).resolves.toBeDefined()
 })
 
-test.for(['4cf280b', 'cef6248', '934e25d', 'd69619b', '70bc53e', '72fc4df', '977253b'])(
+test.for(['4cf280b', 'cef6248', '934e25d', 'd69619b', '70bc53e', '72fc4df', '977253b', 'a018906'])(
   'a program written for %s, which also calls run, gets the same results',
   { tags: ['slow'] },
   async (release) => {
@@ -602,6 +595,16 @@ describe.each([
     finding: 'raft/illegal/',
     valid: '20270102-102627-append-raft-kv-blind-v5-11',
     illegal: '20270102-102911-register-raft-try-12',
+  },
+  {
+    release: 'a018906',
+    file: 'shapes-a018906.json',
+    bug: 'Stale read',
+    differs: 'name',
+    campaign: '20270104T051729',
+    finding: 'raft/illegal/',
+    valid: '20270104-052948-append-raft-kv-blind-v6-11',
+    illegal: '20270104-052053-register-raft-try-19',
   },
 ])(
   'other programs for $release find',

@@ -19,7 +19,19 @@ interface Pinned {
 beforeAll(() => assumeMachine({}))
 beforeAll(enterReleasedPaths)
 
-const releases = ['cef6248', '0.3.0', '934e25d', '0.4.0', 'd69619b', '0.5.0', '70bc53e', '72fc4df', '977253b', '0.8.0']
+const releases = [
+  'cef6248',
+  '0.3.0',
+  '934e25d',
+  '0.4.0',
+  'd69619b',
+  '0.5.0',
+  '70bc53e',
+  '72fc4df',
+  '977253b',
+  '0.8.0',
+  'a018906',
+]
 
 for (const release of releases) {
   const {

@@ -16,7 +16,7 @@ interface Pinned {
 
 const released = join(import.meta.dirname, '../../tests/fixtures/released')
 
-describe.each(['d69619b', '70bc53e', '72fc4df', '977253b'])('%s', (release) => {
+describe.each(['d69619b', '70bc53e', '72fc4df', '977253b', 'a018906'])('%s', (release) => {
   const { node, runs }: Pinned = JSON.parse(readFileSync(join(released, `histories-${release}.json`), 'utf8'))
 
   const project = mkdtempSync(join(tmpdir(), 'faultline-histories-'))
