@@ -32,7 +32,9 @@ interface Options extends Limits {
 const exitCodes = { killed: 137, refused: 254 }
 
 const program = new Command('npm run bench --')
-  .description('Measures the checker from file to verdict. Exits with 1 if it misses a verdict or gives a wrong one.')
+  .description(
+    'Measures the checker from file to verdict. Exits with 1 if it misses a verdict or a target, or gives a wrong verdict.',
+  )
   .argument('[rows...]', 'names of rows, or their beginnings, such as own- (default: all)')
   .option('--release <folder>', 'also measure the package porcupine-ts in this folder')
   .option('--peer <command>', 'also measure this command, which gets MODEL FILE... and prints FILE: VERDICT for each')
@@ -110,8 +112,11 @@ async function cellsOf(job: Job, contenders: readonly Contender[]): Promise<read
     const figures = `${median.seconds.toFixed(median.seconds < 10 ? 2 : 0)} s, ${median.peakMegabytes.toFixed(0)} MB`
     if (brief !== undefined) {
       const ratio = median.seconds / brief.seconds
-      if (place === 0 && ratio > maxRatio) process.exitCode = 1
-      return failureIn(runs) ?? `${ratio.toFixed(1)} × \`--brief\`, ${figures}`
+      const isMissed = ratio > maxRatio
+      if (place === 0 && isMissed) process.exitCode = 1
+      const miss = isMissed ? `, **above the target of ${maxRatio}**` : ''
+      // Rounding up keeps a narrow miss visible.
+      return failureIn(runs) ?? `${(Math.ceil(100 * ratio) / 100).toFixed(2)} × \`--brief\`${miss}, ${figures}`
     }
     const remark =
       job.program === 'random'
