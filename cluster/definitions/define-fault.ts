@@ -1,8 +1,8 @@
 /** `defineFault`, through which the built-in faults and those of users are made. */
-import { fileURLToPath } from 'node:url'
 import * as v from 'valibot'
 import { DefinitionError } from '../base/definition-error.ts'
 import { object, strictProblemOf } from '../base/schema.ts'
+import { callerOf, withSource } from '../base/user-source.ts'
 import {
   type ControlFault,
   type Fault,
@@ -51,12 +51,16 @@ export function defineFault(definition: CommandFaultDefinition): Fault
 export function defineFault(definition: FaultDefinition | CommandFaultDefinition | ControlFault): Fault {
   if ('action' in definition) return definition
   checkFields(definition)
+  const file = callerOf(defineFault)
+  return withSource(ownFault(definition, codeOf(definition, file)), { file, fields: definition })
+}
+
+function codeOf(definition: FaultDefinition | CommandFaultDefinition, file: string): FaultCode {
   const { timeoutMs = defaultTimeoutMs } = definition
-  const file = callerFile()
   if (!hasCommands(definition)) {
     const { end } = definition
     const begin = definition.begin.bind(definition)
-    return ownFault(definition, { file, timeoutMs, begin, ...(end && { end: end.bind(definition) }) })
+    return { file, timeoutMs, begin, ...(end && { end: end.bind(definition) }) }
   }
   const { begin, end, evidence: { command, ...rule } = {} } = definition
   const steps = {
@@ -64,7 +68,7 @@ export function defineFault(definition: FaultDefinition | CommandFaultDefinition
     end: end === undefined ? undefined : { command: end },
     evidence: { ...rule, step: command === undefined ? undefined : { command } },
   }
-  return ownFault(definition, codeOfSteps({ ...steps, file, timeoutMs }))
+  return codeOfSteps({ ...steps, file, timeoutMs })
 }
 
 export function ownFault<Client>(named: Named, code: FaultCode<Client>): OwnFault<Client> {
@@ -125,12 +129,4 @@ const commandFault = object({
 function checkFields(definition: FaultDefinition | CommandFaultDefinition): void {
   const problem = strictProblemOf(hasCommands(definition) ? commandFault : functionFault, definition, 'it')
   if (problem !== undefined) throw new DefinitionError(`the fault ${definition.name}: ${problem}`)
-}
-
-/** The file that has called `defineFault`. */
-function callerFile(): string {
-  const holder = { stack: '' }
-  Error.captureStackTrace(holder, defineFault)
-  const [, file = 'an unknown file'] = /^\s+at (?:.*? \()?(.+?):\d+:\d+\)?$/m.exec(holder.stack) ?? []
-  return file.startsWith('file:') ? fileURLToPath(file) : file
 }

@@ -9,7 +9,7 @@ import { campaignsRootOf } from '../../results/store/run.ts'
 import { createRoot, createUniqueDirectory } from '../../results/store/store.ts'
 import { claimLabel } from '../planning/inputs/labels.ts'
 import { defaults } from '../planning/inputs/options.ts'
-import { systemNamed } from '../planning/inputs/parts.ts'
+import { definitionOf, systemNamed } from '../planning/inputs/parts.ts'
 import { revisionOf } from '../run/revision.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
 import type { CampaignOptions } from './campaign.ts'
@@ -19,6 +19,7 @@ import { openQueue, type Queue } from './distributed/queue.ts'
 interface PlaceOptions {
   readonly root: string
   readonly system?: string
+  readonly workload?: string | undefined
   readonly name?: string
   /** The directory of an earlier campaign that is continued. */
   readonly resume?: string
@@ -33,7 +34,7 @@ export type Place = Pick<
 
 /** Calls `run` with the locked directory of a campaign, and with the workers of its database if there is one. */
 export async function inCampaign(
-  { root, system = defaults.system, name, resume, database, jobs }: PlaceOptions,
+  { root, system = defaults.system, workload, name, resume, database, jobs }: PlaceOptions,
   run: (place: Place) => Promise<number>,
 ): Promise<number> {
   campaignDirectory(root, name) // Reports an invalid name before anything is created.
@@ -54,7 +55,7 @@ export async function inCampaign(
   const workers = queue === undefined ? {} : { doRuns: distribute.bind(undefined, queue) }
   const revision = () => revisionOf(system, systemNamed(system), root)
   try {
-    const definition = systemNamed(system).fieldHashes
+    const definition = definitionOf(systemNamed(system), workload)
     const label = claimLabel(root, system, [...issues.keys()])
     return await run({ label, dir, root, signal, issues, revision, definition, jobs: jobs ?? 'auto', ...workers })
   } finally {

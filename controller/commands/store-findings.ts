@@ -22,7 +22,7 @@ import { type Reproducer, reproducerOfFinding } from '../investigate/verify/repr
 import { rateEvents } from '../investigate/verify/stored-rates.ts'
 import { provedIn, type Verification } from '../investigate/verify/verify.ts'
 import { definitionElsewhere } from '../planning/inputs/labels.ts'
-import { systemNamed } from '../planning/inputs/parts.ts'
+import { definitionOf, systemNamed } from '../planning/inputs/parts.ts'
 import { relocated } from '../planning/inputs/relocate.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
 import { asWord } from '../run/parallel/planned-run.ts'
@@ -94,7 +94,7 @@ export function storeAnswer(
     return
   if (definitionElsewhere(root, given.plan)) return
   const by = { campaign: verifyName(), isFromCommand: true, runs: 0 }
-  const definition = systemNamed(given.plan.system.name).fieldHashes
+  const definition = definitionOf(systemNamed(given.plan.system.name), given.plan.workload.name)
   record(
     root,
     answer === 'fixed'
@@ -153,7 +153,8 @@ export async function storeRemaining(verification: Verification, afterwards: Aft
     const failures = run.failures.filter(({ signature }) => hasName(signature, ...signatures))
     return failures.length === 0 ? [] : { ...run, id: seed, group: asWord(plan.workload.name), failures }
   })
-  const [name, definition] = [verifyName(), systemNamed(used.plan.system.name).fieldHashes]
+  const name = verifyName()
+  const definition = definitionOf(systemNamed(used.plan.system.name), used.plan.workload.name)
   const campaign = {
     name,
     startedAt: new Date().toISOString(),

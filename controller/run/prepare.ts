@@ -10,7 +10,7 @@ import { setupOf } from '../../nemesis/setup.ts'
 import { lockDirectory } from '../../results/store/disk.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { withGuardedResults } from '../../workloads/definition/guard.ts'
-import { asUsage, type Parts, partsOf, requireLinux, runtimeOf } from '../planning/inputs/parts.ts'
+import { asUsage, definitionOf, type Parts, partsOf, requireLinux, runtimeOf } from '../planning/inputs/parts.ts'
 import { requireConsent } from '../terminal/consent.ts'
 import { codeFingerprintOf } from './code-fingerprint.ts'
 import { createDirectory, type DirectoryOptions, type RunDirectory } from './directory.ts'
@@ -75,6 +75,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
   })
   const revision = revisionOf(plan.system.name, kind, options.root)
   const codeFingerprint = codeFingerprintOf(plan.system, 'real', kind)
+  const definition = definitionOf(kind, plan.workload.name)
   const audit = auditOf(plan, kind)
   const recordsMessages = audit !== undefined
   const environment = {
@@ -83,7 +84,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     ...(systemVersion === undefined ? {} : { systemVersion }),
     ...(revision && { revision }),
     ...(codeFingerprint && { codeFingerprint }),
-    ...(kind.fieldHashes && { definition: kind.fieldHashes }),
+    ...(definition && { definition }),
     ...(kind.protocol && { protocol: kind.protocol }),
     ...(runtime.network && { network: runtime.network(setup.usedControls ?? [], recordsMessages) }),
   }

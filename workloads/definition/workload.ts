@@ -5,6 +5,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Random } from '../../cluster/base/random.ts'
 import type { OptionSpec } from '../../cluster/base/settings.ts'
+import { callerOf, withSource } from '../../cluster/base/user-source.ts'
 import type { Request } from '../../cluster/interfaces/operation.ts'
 import type { OperationSpecs, WorkloadOptions, WorkloadSpec } from '../../cluster/interfaces/workload-spec.ts'
 import type { NamedModel, Op, RunFacts, SequentialModel, WorkloadVerdict } from '../checking/op.ts'
@@ -88,7 +89,7 @@ export function defineWorkload<const Specs extends OperationSpecs, const Options
 export function defineWorkload(definition: WorkloadDefinition): Workload {
   const { client, ...fields } = definition
   const { finalRead, model, name, operations = {} } = fields
-  return {
+  const workload: Workload = {
     summary: '',
     modelName: typeof model === 'object' && model !== null && 'name' in model ? model.name : name,
     ...fields,
@@ -98,4 +99,5 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     ...(finalRead !== undefined &&
       fields.final === undefined && { final: (_options, random, history) => readAll(finalRead, random, history) }),
   }
+  return withSource(workload, { file: callerOf(defineWorkload), fields: definition })
 }

@@ -10,9 +10,12 @@ import type { Layer } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { share } from '../../../results/format/figures.ts'
 import { DamagedRunError, readRun } from '../../../results/store/load.ts'
-import { systemNamed } from '../../planning/inputs/parts.ts'
+import { fieldsIn, withImports } from '../../planning/inputs/own-files.ts'
+import { ownFilesIn, systemNamed } from '../../planning/inputs/parts.ts'
+import { storeCodeOf } from '../../run/code-fingerprint.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
-import type { Reproducer } from './reproducer.ts'
+import { isHarmless } from './harmless-fields.ts'
+import { layerOf, type Reproducer } from './reproducer.ts'
 
 /** What a run has done, apart from its failures. */
 export interface RunBehaviour {
@@ -20,39 +23,29 @@ export interface RunBehaviour {
   readonly responses?: ResponseCounts | undefined
 }
 
-const ofResponses = /^(operations|client|connect|surelyFailed|servesClients|follow|retries|isolation|promises|group)\b/
-const ofService = /^(operations|client|clientErrors|connect|servesClients|promises|leads|applied|group|ready)\b/
-
-/**
- * The fields that decide whether a failure is noticed. The tries themselves show a crash that `expectedCrashes` exempts, and
- * a rule that `audit.skip` turns off.
- */
-const deciding: Readonly<Record<Layer, RegExp>> = {
-  crash: /^(workBudget|startTimeoutMs|stopSignal|stopTimeoutMs)\b/,
-  rule: /^(protocol|leads|logEvents\.leader-.*|audit\.(fields|kinds|durable)|messages|members\.list)\b/,
-  write: ofResponses,
-  read: ofResponses,
-  anomaly: new RegExp(`${ofResponses.source}|${ofService.source}`),
-  recovery: ofService,
-}
-/** A new one of these fields only lets a run see more. */
-const revealing = /^(operations|leads|applied|logEvents|members|messages|protocol)\b/
-
-/** The fields of the definition that differ from those with which the failure occurred last. */
+/** The fields and own files of the definition that differ from those with which the failure occurred last. */
 export function changedFields({ definition: before, plan }: Reproducer): string[] {
-  const now = before && systemNamed(plan.system.name).fieldHashes
-  return before && now ? Object.keys({ ...before, ...now }).filter((field) => before[field] !== now[field]) : []
+  if (before === undefined) return []
+  const kind = systemNamed(plan.system.name)
+  const files = ownFilesIn(kind, plan.workload.name).filter(({ hash, name }) => (before[name] ?? hash) !== hash)
+  // A module that the nodes import too is the store's code, and a fix may be there.
+  const ofNodes = withImports(files.length === 0 ? [] : (storeCodeOf(plan.system, kind)?.programs ?? []))
+  const { fieldHashes: now = {} } = kind
+  return [
+    ...Object.keys({ ...fieldsIn(before), ...now }).filter((field) => before[field] !== now[field]),
+    ...files.filter(({ path = '' }) => !ofNodes.has(path)).map(({ name }) => name),
+  ]
 }
 
 /** Those of them that can hide this failure. */
 export function hidingFields(reproducer: Reproducer): string[] {
-  const { layer, outcome } = failureNamed(reproducer.finding)
-  const guessed = { invariant: 'rule', 'node-crash': 'crash', runaway: 'crash', stuck: 'recovery' } as const
-  const pattern = deciding[layer ?? Object.entries(guessed).find(([name]) => name === outcome)?.[1] ?? 'anomaly']
-  const had = new Set(Object.keys(reproducer.definition ?? {}).flatMap((field) => [field, field.split('.')[0]]))
-  const isAdded = (field: string): boolean => !had.has(field.startsWith('leads.') ? 'leads' : field)
-  return changedFields(reproducer).filter((field) => pattern.test(field) && !(revealing.test(field) && isAdded(field)))
+  const { definition: before = {}, finding, plan } = reproducer
+  const layer = layerOf(reproducer) ?? layersOfOutcomes[failureNamed(finding).outcome] ?? 'recovery'
+  return changedFields(reproducer).filter((field) => !isHarmless(field, { before, layer, plan }))
 }
+
+/** For a failure whose layer was not stored. Any other one may be a stall, which the most fields can hide. */
+const layersOfOutcomes: Readonly<Record<string, Layer>> = { invariant: 'rule', 'node-crash': 'crash', runaway: 'crash' }
 
 export function observedIn({ plan, responses, run: { dir, situations: coveragePoints } }: FinishedRun): RunBehaviour {
   return responses || dir === undefined ? { coveragePoints, responses } : (observedAt(dir, plan)[0] ?? {})

@@ -21,6 +21,7 @@ import { type LabelledDefinition, readDefinitions, storeDefinition } from '../..
 import { failureNamed, labelOf, qualifiedLabel, systemWord } from '../../../results/findings/signatures.ts'
 import { readFindingsIfWhole } from '../../../results/findings/store.ts'
 import { createRoot } from '../../../results/store/store.ts'
+import { fieldsIn } from './own-files.ts'
 import { systemNamed } from './parts.ts'
 
 /**
@@ -150,7 +151,7 @@ function renamedTo(
   const hadFields = ({ label }: LabelledDefinition): boolean =>
     readFindingsIfWhole(root)
       .filter((finding) => failureNamed(finding).system === label)
-      .some(({ definition }) => definition && isDeepStrictEqual(definition, systemNamed(system).fieldHashes))
+      .some(({ definition }) => definition && isDeepStrictEqual(fieldsIn(definition), systemNamed(system).fieldHashes))
   return known.filter(wasHere).find(hadFields)
 }
 

@@ -7,6 +7,7 @@ import { isObject } from '../../../cluster/base/schema.ts'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { lookUp, UsageError } from '../../../cluster/base/usage.ts'
 import { collectingWarnings, warn } from '../../../cluster/base/warnings.ts'
+import { realPathOf } from '../../../cluster/definitions/project/list-files.ts'
 import type { Fault } from '../../../cluster/interfaces/fault.ts'
 import { type Mode, type Refusal, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
@@ -32,6 +33,7 @@ import { usualWorkloadsFor, workloadNamed, workloads } from '../../../workloads/
 import { refuseCodeInRun } from './code-in-runs.ts'
 import { maskSecretsInFields, withMaskedStarts } from './definition-secrets.ts'
 import { type FieldHashes, hashesOf } from './field-hashes.ts'
+import { filesFrom, type OwnFile, ownFilesOf } from './own-files.ts'
 import { withUserModules } from './user-modules.ts'
 
 export interface Parts {
@@ -46,6 +48,7 @@ export interface SystemPart extends SystemKind {
   readonly listed?: readonly Workload[]
   /** Absent unless its definition is a file. */
   readonly fieldHashes?: FieldHashes
+  readonly ownFiles?: readonly OwnFile[]
 }
 
 /** The parts that a program has passed to `run` as objects. They come before others of the same name. */
@@ -94,10 +97,24 @@ export function systemNamed(name: string, inline: Inline = {}): SystemPart {
     loadSystem(name, () => {
       const [definition, fields] = withUserModules(() => [loadDefinition(name), fieldsOfDefinition(name)] as const)
       maskSecretsInFields(fields)
-      return { ...systemOfDefinition(definition, dirname(path)), fieldHashes: hashesOf(fields) }
+      const system = systemOfDefinition(definition, dirname(path))
+      return { ...system, fieldHashes: hashesOf(fields), ownFiles: ownFilesOf(fields, path) }
     })
   loaded.set(path, system)
   return system
+}
+
+/** What runs and findings store about a definition, so that `verify` can name its edits. */
+export function definitionOf(kind: SystemPart, workload = ''): FieldHashes | undefined {
+  const files = ownFilesIn(kind, workload).map(({ hash, name }) => [name, hash])
+  return files.length === 0 ? kind.fieldHashes : { ...kind.fieldHashes, ...Object.fromEntries(files) }
+}
+
+/** The own files of a definition, and those of a workload that is given as a file. */
+export function ownFilesIn({ ownFiles = [] }: SystemPart, workload: string): OwnFile[] {
+  const path = realPathOf(resolve(workload))
+  const isOther = isDefinitionFile(workload) && !ownFiles.some((each) => each.path === path)
+  return [...ownFiles, ...(isOther ? filesFrom([path], dirname(path)) : [])]
 }
 
 /** Gives the warnings of `load`, and keeps them with the system, because its later runs do not load it again. */

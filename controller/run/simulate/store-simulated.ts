@@ -14,7 +14,7 @@ import type { Environment } from '../../../results/store/run.ts'
 import { endOfRun } from '../../../results/store/run.ts'
 import { writeAtomically } from '../../../results/store/store.ts'
 import type { TextReport } from '../../../results/text/run/text.ts'
-import { partsOf } from '../../planning/inputs/parts.ts'
+import { definitionOf, partsOf } from '../../planning/inputs/parts.ts'
 import { createDirectory, createHistory, type DirectoryOptions } from '../directory.ts'
 import { describeEnvironment } from '../environment.ts'
 import { WaitInterrupted } from '../project-turn.ts'
@@ -48,7 +48,7 @@ export async function storeSimulated(
   const { oldCode, repeatsPlanFile = repeat === undefined } = options
   const { system, workload } = partsOf(plan)
   const revision = oldCode ? oldCode.run.environment.revision : revisionOf(plan.system.name, system, options.root)
-  const definition = oldCode ? oldCode.run.environment.definition : system.fieldHashes
+  const definition = oldCode ? oldCode.run.environment.definition : definitionOf(system, plan.workload.name)
   const { codeFingerprint } = oldCode?.run.environment ?? run
   const environment = {
     ...describeEnvironment('sim', repeat),
