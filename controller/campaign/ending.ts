@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import pc from 'picocolors'
 import { findingTitle, type NextStep, nextSteps } from '../../results/findings/advice.ts'
 import { idOf } from '../../results/findings/finding.ts'
+import { relatedIssueText } from '../../results/findings/issues-file.ts'
 import { revisionsText } from '../../results/findings/revisions.ts'
 import {
   backText,
@@ -206,6 +207,9 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
       text: `${plural(finished, 'run')}: ${counts.join(', ') || (summary.mistake ? 'none counted' : 'none finished')}; summaries in ${dir}`,
     },
     ...warnings.flatMap((text) => (text ? { text: layout.oneLine(text), colour: pc.yellow } : [])),
+    ...(summary.findings ?? []).flatMap((row) =>
+      row.listedIssue && row.relatedIssue ? { text: relatedIssueText(row), colour: pc.yellow } : [],
+    ),
     ...vacuousLines(summary, layout),
     ...(unstored
       ? layout.paragraph(`${unstored}; to get one, run its command from ${join(dir, summaryFiles.markdown)}`)
@@ -282,6 +286,7 @@ function detailLines(row: FindingRow, layout: Layout, trail: readonly string[]):
   const [sentences = ''] = row.outcome === 'harness' ? [detailsOf(row)] : detailsOf(row).split('\n')
   const facts = Object.entries({
     symptoms: others.length > 0 ? '' : symptomsText(row),
+    issue: row.listedIssue ? '' : relatedIssueText(row),
     back: backText(row),
     revision: revisionsText(row),
     simulated: row.confirmation && confirmationText(row.confirmation),

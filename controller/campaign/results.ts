@@ -319,7 +319,8 @@ export class CampaignResults implements Results {
       const { example, issue, outcome, sightings, signature } = finding
       const last = sightings.at(-1)
       if (last?.status !== 'not seen' || outcomes[outcome].exitCode !== 1) return []
-      if (issue ?? listingOf(finding, last, this.#options.issues ?? new Map()).listedIssue) return []
+      const { issues = new Map(), known } = this.#options
+      if (issue ?? listingOf(finding, last, { issues, known: known(), members: [] }).listedIssue) return []
       if (example.plan?.system.bug !== undefined && !findingNamed(listed, signature)) return []
       return { signature, hasSameCode: last.hasSameCode, faults: this.setAside(finding)?.faults }
     })

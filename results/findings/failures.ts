@@ -30,6 +30,8 @@ export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
   readonly symptoms: readonly string[]
   /** The signatures that the problems which it explains would have by themselves. */
   readonly explains: readonly string[]
+  /** Only if a newer rule names it: the failures of its run without those rules, as older lists of known issues have them. */
+  readonly withoutNewerRules?: readonly Pick<RunFailure, 'signature' | 'layer'>[]
   /** The example of its cause, and the traits of its worst problem. Absent if they are those of the run. */
   readonly headline?: StoredHeadline & { readonly traits: readonly Trait[] }
 }
@@ -128,6 +130,7 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
       ...(root.problem.isAfterFault === false && { isBeforeFaults: true }),
       symptoms: [...new Set(members.flatMap(({ problem }) => symptomOf(problem)))],
       explains: [...new Set(explained.map((each) => signatureOf(each.failure)))],
+      ...(isOfNewerRule(root) && { withoutNewerRules: rootsOf(all.filter((each) => !isOfNewerRule(each))) }),
       ...(shown !== judged && {
         headline: { ...storedHeadlineOf(shown), traits: focused.traits ?? [] },
       }),
@@ -135,6 +138,18 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
     return [{ failure, focused }]
   })
   return hasOwnFailure ? [{ failure: own, focused: judged }, ...groups] : groups
+}
+
+/** The rules that were added after 0.7.0. A new rule belongs here, so that it does not outdate the user's known issues. */
+const newerRules = ['accepted-older-term']
+
+function isOfNewerRule({ problem: { name, type } }: Caused): boolean {
+  return type === 'rule' && newerRules.includes(name)
+}
+
+function rootsOf(all: readonly Caused[]): Pick<RunFailure, 'signature' | 'layer'>[] {
+  const roots = new Map(all.map((each) => rootOf(each, all)).map((root) => [keyOf(root), root]))
+  return [...roots.values()].map(({ cause, failure }) => ({ signature: signatureOf(failure), layer: cause.layer }))
 }
 
 function caused(system: string, problem: Problem): Caused {

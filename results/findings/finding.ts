@@ -131,6 +131,8 @@ export interface Sighting {
   readonly listedIssue?: KnownIssue
   /** The issue in that file, if it is from before the finding was gone. It exempts nothing. */
   readonly outdatedIssue?: string
+  /** The issue of another failure in these runs, if the finding has none. It counts only if it is also the `listedIssue`. */
+  readonly relatedIssue?: { readonly name: string; readonly signature: string }
 }
 
 /** A failure that may be a symptom of a finding, or a further bug. */

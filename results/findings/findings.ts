@@ -56,7 +56,7 @@ export function seenFindings(campaign: CampaignRuns, known: readonly Finding[]):
   const { name, runs } = campaign
   const settled = known.flatMap((finding) => (isProvisional(finding, name) ? [] : withoutCampaign(finding, name)))
   return groupsOf(runs, settled, [...(campaign.issues?.keys() ?? [])]).flatMap(
-    (group) => seenFinding(group, findingNamed(known, group.cause), campaign) ?? [],
+    (group) => seenFinding(group, known, campaign) ?? [],
   )
 }
 
@@ -74,7 +74,8 @@ export function isProvisional({ isBySymptom, issue, sightings }: Finding, campai
   return !isBySymptom && issue === undefined && sightings.every((each) => each.campaign === campaign)
 }
 
-function seenFinding(group: Group, stored: Finding | undefined, campaign: CampaignRuns): Finding | undefined {
+function seenFinding(group: Group, known: readonly Finding[], campaign: CampaignRuns): Finding | undefined {
+  const stored = findingNamed(known, group.cause)
   const { name, finished, isFromCommand, startedAt, revision, passes = [], issues, definition } = campaign
   const hits = group.members.length
   const named = namedAfterWorst(group, stored)
@@ -99,7 +100,7 @@ function seenFinding(group: Group, stored: Finding | undefined, campaign: Campai
   }
   const lastPassed = seen.status === 'known' ? undefined : lastPassOf(found, seen, passes)
   // A fix during this campaign does not outdate the line for its earlier failures.
-  const listing = issues && listingOf(upToCampaign(found, name), seen, issues)
+  const listing = issues && listingOf(upToCampaign(found, name), seen, { issues, known, members: group.members })
   return withSighting(
     { ...found, ...(named && definition && { definition }) },
     { ...seen, ...(lastPassed && { lastPassed }), ...listing },

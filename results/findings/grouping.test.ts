@@ -6,6 +6,7 @@ import { anomalyProblem, type Problem, ruleProblem } from '../store/problems.ts'
 import { failuresOf, focusedOn } from './failures.ts'
 import type { CampaignRun, Finding } from './finding.ts'
 import { findingsOf, withSighting } from './findings.ts'
+import { relatedIssueText } from './issues-file.ts'
 import { isExplained, knownIssue } from './known-issues.ts'
 import { apply } from './life-cycle.ts'
 import { translatedFinding } from './older-releases.ts'
@@ -374,4 +375,57 @@ test.each([
   expect(headedBy({ signature }, run).outcome).toMatchObject({ cause: text, clues })
   expect(otherFailuresOf(run)).toMatchObject([{ run: { outcome: { clues } } }])
   expect(headedBy({ signature: 'x/illegal/stale-read' }, run)).toBe(run)
+})
+
+describe('a known issue beside a newer rule', () => {
+  const [newer, forgotten] = [rule('accepted-older-term', 1), rule('acknowledged-entry-forgotten', 3)]
+  const listed = 'x/illegal/acknowledged-entry-forgotten'
+
+  function night(name: string, problems: Runs, lines: readonly string[], known: readonly Finding[] = []) {
+    const runs = problems.map((each, at) => ({ ...runOf(each, at), seedNumber: at }))
+    const issues = new Map(lines.map((line) => [line, '123']))
+    const findings = findingsOf({ name, modes: ['sim'], system: 'x', runs, finished: 50, issues }, known)
+    return { findings, passes: runs.every((run) => isExplained(run, findings)) }
+  }
+
+  test.each<[string, Runs, string, boolean]>([
+    ['the listed rule after it', [[newer, forgotten]], listed, true],
+    ['the listed rule before it', [[forgotten, rule('accepted-older-term', 4)]], listed, true],
+    ['a listed loss', [[lost, newer]], 'x/illegal/missing-write', true],
+    ['a symptom of the listed rule', [[lost, newer, forgotten]], listed, true],
+    ['a further run with only the newer rule', [[newer, forgotten], [newer]], listed, true],
+    ['no listed failure', [[newer]], listed, false],
+    ['another rule', [[newer, twoLeaders, forgotten]], listed, false],
+    ['a crash', [[panic, newer, forgotten]], listed, false],
+    [
+      'a further run with an unlisted loss',
+      [
+        [newer, forgotten],
+        [lost, newer],
+      ],
+      listed,
+      false,
+    ],
+    ['an older rule in its place', [[twoLeaders, forgotten]], listed, false],
+  ])('with %s', (_title, runs, line, passes) => {
+    expect(night('a', runs, [line]).passes).toBe(passes)
+  })
+
+  test('counts in later campaigns for as long as its line stays', () => {
+    const { findings } = night('a', [[newer, forgotten]], [listed])
+    expect([[listed], []].map((lines) => night('b', [[newer]], lines, findings).passes)).toEqual([true, false])
+  })
+
+  test('does not count after its finding was fixed', () => {
+    const by = { campaign: 'verify', runs: 0 }
+    const known = apply(night('a', [[forgotten]], [listed]).findings, { type: 'fixed', signature: listed, by })
+    expect(night('b', [[newer, forgotten]], [listed], known).passes).toBe(false)
+  })
+
+  test('is named beside a finding that it does not cover', () => {
+    const [finding] = night('a', [[twoLeaders, forgotten]], [listed]).findings
+    expect(relatedIssueText(rowOf(finding!, ''))).toMatch(
+      /^123 covers .*forgotten.* x\/invariant\/election-safety: 123$/,
+    )
+  })
 })

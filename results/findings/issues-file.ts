@@ -30,6 +30,17 @@ export function linesExempting({ signature, joined = {} }: FindingRow, issue: st
   return names.map((name) => `${name}: ${/^\d+$/.test(issue) ? issue : JSON.stringify(issue)}`).join('\n')
 }
 
+/** Says which line would give a finding the issue of another failure in its runs. Empty without such an issue. */
+export function relatedIssueText(row: FindingRow): string {
+  const { listedIssue, relatedIssue } = row
+  if (relatedIssue === undefined) return ''
+  const { name, signature } = relatedIssue
+  const [line] = linesExempting(row, name).split('\n')
+  return listedIssue
+    ? `A newer rule gives the runs of issue ${name} another name. Add this line to ${issuesFile}: ${line}`
+    : `${name} covers ${signature}. If this is the same bug, add this line to ${issuesFile}: ${line}`
+}
+
 function issuesIn(text: string): ListedIssues {
   if (text.includes('\0')) throw new Error('it is not UTF-8; save it with that encoding')
   const { isMap, isScalar } = yaml()

@@ -162,9 +162,10 @@ export function backText({ hasProvedCode, status }: FindingRow): string {
     : 'the code has changed since the proof of its fix, so an edit may have brought it back'
 }
 
-export function issueText({ issue, outdatedIssue, unexplained = [] }: FindingRow): string {
+export function issueText({ issue, outdatedIssue, relatedIssue, unexplained = [] }: FindingRow): string {
   if (issue === undefined) return outdatedIssue === undefined ? '' : `, issue ${outdatedIssue} predates the fix`
-  return `, known issue ${issue}${unexplained.length === 0 ? '' : `, which does not explain it in ${unexplained.map(shownTrait).join(', ')}`}`
+  const listedAs = relatedIssue?.name === issue ? ` (listed as ${relatedIssue.signature})` : ''
+  return `, known issue ${issue}${listedAs}${unexplained.length === 0 ? '' : `, which does not explain it in ${unexplained.map(shownTrait).join(', ')}`}`
 }
 
 /** `31 of 600 runs, first in seed 7: register (20), append (11); bug commit-old-term (31)`. */
