@@ -209,6 +209,8 @@ export interface System {
   setupWarnings?(): readonly string[]
   /** For a Raft library in the host, the optional functions that are not connected. Also works after `stop`. */
   untestedInHost?(): readonly HostFunction[]
+  /** Exists if the logs or these errors show that a node has met an error of faultline's overlays. Also works after `stop`. */
+  protectionError?(clientErrors: readonly string[]): string | undefined
   /** Exists if the nodes were stopped to protect the user's data. It ends the command, as further runs would do harm too. */
   refusal?(): Error | undefined
   /** The client address of each node: `{ n1: 'http://127.0.0.1:40001' }`; empty in simulation. */

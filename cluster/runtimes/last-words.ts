@@ -35,7 +35,7 @@ export function lastWordsIn(lines: readonly string[], { exitCode, signal }: Exit
 }
 
 /** Empty if the log cannot be read, because the death must still be reported. */
-function linesOf(path: string, startBytes: number): string[] {
+export function linesOf(path: string, startBytes: number): string[] {
   let file: number | undefined
   try {
     file = openSync(path, 'r')

@@ -94,6 +94,7 @@ export interface NodeRunner extends Changes {
   hasOneLeader?(): boolean
   setupWarnings?(): readonly string[]
   untestedInHost?(): readonly HostFunction[]
+  protectionError?(clientErrors: readonly string[]): string | undefined
   refusal?(): Error | undefined
   /** Called once, when all nodes are ready for the first time. After that, the system has started. */
   prepare?(): Promise<void>

@@ -275,6 +275,10 @@ class ProcessSystem implements System {
     return this.#runner?.setupWarnings?.() ?? []
   }
 
+  protectionError(clientErrors: readonly string[]): string | undefined {
+    return this.#runner?.protectionError?.(clientErrors)
+  }
+
   refusal(): Error | undefined {
     return this.#runner?.refusal?.()
   }

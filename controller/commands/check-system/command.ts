@@ -105,7 +105,7 @@ async function checkProcesses(
       clock,
       events,
       audit,
-      judge: new NodeJudge(events, kind),
+      judge: new NodeJudge(events, kind, system),
     })
     hasPassed = checklist.exitCode === 0
   } finally {

@@ -19,10 +19,16 @@ const maxLogBytes = 1_000_000
 export class NodeJudge {
   readonly #events: readonly SystemEvent[]
   readonly #mayExitIfRemoved: boolean | undefined
+  readonly #system: Pick<System, 'protectionError'>
   readonly #taken = new Set<Death | string>()
 
   /** The list of events grows. */
-  constructor(events: readonly SystemEvent[], { isBlackBox }: { readonly isBlackBox?: boolean }) {
+  constructor(
+    events: readonly SystemEvent[],
+    { isBlackBox }: { readonly isBlackBox?: boolean },
+    system: Pick<System, 'protectionError'> = {},
+  ) {
+    this.#system = system
     this.#events = events
     this.#mayExitIfRemoved = isBlackBox
   }
@@ -38,7 +44,8 @@ export class NodeJudge {
     const crashes = all.crashes.filter((each) => !this.#taken.has(each))
     const harness = all.harness.filter((each) => !this.#taken.has(each))
     for (const each of [...crashes, ...harness]) this.#taken.add(each)
-    return nodeReasonsOf({ ...all, crashes, harness }).flatMap((reason) =>
+    const protectionError = crashes.length > 0 ? this.#system.protectionError?.([]) : undefined
+    return nodeReasonsOf({ ...all, crashes, harness, ...(protectionError && { protectionError }) }).flatMap((reason) =>
       isProblem(reason)
         ? crashes
             .filter((death) => crashName(death) === reason.name)

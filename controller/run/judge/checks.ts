@@ -1,5 +1,5 @@
 /** The checks of a run, composed like the checkers of Jepsen. Each one returns its reasons against the outcome `valid`. */
-import { anomalyProblem, type Reason, ruleProblem } from '../../../results/store/problems.ts'
+import { anomalyProblem, isProblem, type Reason, ruleProblem } from '../../../results/store/problems.ts'
 import { crashProblems, runawayProblems } from './crashes.ts'
 import type { Facts } from './facts.ts'
 import { withFailedElections } from './first-election.ts'
@@ -44,12 +44,23 @@ const checks: readonly Check[] = [
 ]
 
 export function reasonsOf(facts: Facts): Reason[] {
-  return checks.flatMap((check) => check(facts)).map((reason) => withFailedElections(reason, facts))
+  const reasons = checks.flatMap((check) => check(facts)).map((reason) => withFailedElections(reason, facts))
+  return withProtectionError(reasons, facts.result)
 }
 
 /** The part of the judge that `check-system` shares with runs. */
 export function nodeReasonsOf(result: NodeResult): Reason[] {
-  return nodeChecks.flatMap((check) => check({ result }))
+  return withProtectionError(
+    nodeChecks.flatMap((check) => check({ result })),
+    result,
+  )
+}
+
+/** Any failure may follow from an error of faultline's overlays. A store that handles the error still passes. */
+function withProtectionError(reasons: Reason[], { protectionError }: NodeResult): Reason[] {
+  if (protectionError === undefined || reasons.length === 0) return reasons
+  const reason = { ...reasonFor('harness', protectionError), title: "A node failed on faultline's overlay" }
+  return reasons.some(isProblem) ? [reason] : [...reasons, reason]
 }
 
 function faultMistakes({ result }: NodeFacts): Reason[] {

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { TrialError } from '../../../cluster/definitions/clients/trial.ts'
 import type { NodeStatus } from '../../../cluster/interfaces/system.ts'
 import type { FaultEvidence, Recovery } from '../../../nemesis/plan/plan.ts'
+import { headlineOf } from '../../../results/headline/headline.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
 import { workloads } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -542,4 +543,16 @@ test('a run whose clients never began has no notes about its operations', () => 
 test('an interruption is recorded, also if the history is illegal', () => {
   const outcome = judge(plan, workloads.register, left({ history: stale(), isInterrupted: true }))
   expect(outcome).toMatchObject({ outcome: 'illegal', isInterrupted: true })
+})
+
+test.each<[OutcomeName, Partial<SessionResult>]>([
+  ['harness', { crashes: [crash('n1', 'exit 1')] }],
+  ['harness', { history: stale() }],
+  ['harness', { recovery: notServed }],
+  ['vacuous', { history: served(5) }],
+  ['valid', {}],
+])('after an error of an overlay, a run is %s and has no problem of the store (%#)', (outcome, result) => {
+  const judged = judge(plan, workloads.register, left({ ...result, protectionError: 'EXDEV' }))
+  expect(judged).toMatchObject({ outcome, problems: [] })
+  expect(headlineOf(judged).title.includes('overlay')).toBe(outcome === 'harness')
 })

@@ -55,6 +55,8 @@ export interface SessionResult {
     | undefined
   /** The node that led whenever one did. Absent if several nodes have led, or if no leader is known. */
   readonly onlyLeader?: NodeId
+  /** See `System`. */
+  readonly protectionError?: string
   /** Why and when the system was frozen by `--fail-fast`, on the history's clock. Absent if it was not. */
   readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
 }
@@ -62,7 +64,7 @@ export interface SessionResult {
 /** The part of a result that is about the nodes. It needs no plan or history, so `check-system` has it too. */
 export type NodeResult = Pick<
   SessionResult,
-  'events' | 'evidence' | 'crashes' | 'harness' | 'startError' | 'workloadErrors'
+  'events' | 'evidence' | 'crashes' | 'harness' | 'startError' | 'workloadErrors' | 'protectionError'
 >
 
 /** The audit of messages has proven a violation. */

@@ -32,6 +32,8 @@ export function resultOf(
   const { history, payloads, repeats } = parts?.clients ?? {}
   const { results: checked = [] } = parts?.livenessChecks ?? {}
   const onlyLeader = leaders.previous === undefined ? leaders.newest : undefined
+  // The error of a failed start already has this advice.
+  const protectionError = startError ? undefined : system.protectionError?.(errorsIn(history?.events ?? []))
   return {
     // Open ops may still end.
     history: isSimulated ? [...(history?.events ?? [])] : (history?.events ?? []),
@@ -49,6 +51,7 @@ export function resultOf(
     harness: noted.harness,
     ...(workloadErrors.length > 0 && { workloadErrors }),
     ...(startError && { startError }),
+    ...(protectionError && { protectionError }),
     ...(repeats?.repetitions && { repetitions: repeats.repetitions }),
     ...(payloads && { payloads: payloads.facts }),
     ...(traffic && { traffic }),
@@ -60,6 +63,10 @@ export function resultOf(
     ...(onlyLeader === undefined ? {} : { onlyLeader }),
     ...(frozen && { frozen }),
   }
+}
+
+function errorsIn(history: readonly HistoryEvent[]): string[] {
+  return [...new Set(history.flatMap(({ error }) => (typeof error === 'string' ? error : [])))]
 }
 
 /** Requests the status of all members. `done` receives those that have responded, sorted by node. */

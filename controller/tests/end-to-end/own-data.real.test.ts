@@ -15,6 +15,12 @@ const lines = () => fs.existsSync(path) ? fs.readFileSync(path, 'utf8').split('\
 require('node:http').createServer(async (request, response) => {
   const { key, value } = await require('node:stream/consumers').json(request).catch(() => ({}))
   if (request.url === '/write') fs.appendFileSync(path, JSON.stringify([key, value]) + '\\n', { flush: true })
+  if (request.url === '/write' && process.env.MOVES) {
+    const temporary = require('node:path').resolve(__dirname, process.env.MOVES.replace('from-', ''), 'state')
+    fs.writeFileSync(temporary, '')
+    fs.renameSync(temporary, 'state')
+    fs.appendFileSync(temporary + '.log', 'moved')
+  }
   response.end(JSON.stringify({ value: new Map(lines().map(JSON.parse)).get(key) }))
 }).listen(process.argv[2])`
 
@@ -29,17 +35,18 @@ operations:
   read: { request: POST /read, body: { key: '{key}' }, value: value }
   write: { request: POST /write, body: { key: '{key}', value: '{value}' } }
 ${fields}`
-  const cwd = projectWith({ '.env': env, 'kv.cjs': store, 'kv.yaml': yaml, 'data/journal': mine }, parent)
+  const cwd = projectWith({ '.env': env, 'kv.cjs': store, 'kv.yaml': yaml, 'data/journal': mine, 'tmp/x': '' }, parent)
   const path = join(cwd, 'data/journal')
   const usual = { system: join(cwd, 'kv.yaml'), root: join(cwd, 'results/runs'), seed: 'v5-plain-1', nodes: 1 }
   return {
     path,
+    cwd,
     journal: () => readFileSync(path, 'utf8'),
     /** The verdict is that of the checker, because so short a run may be vacuous. */
     async run(options = {}) {
       const { dir, text } = await run({ ...usual, faults: [], durationMs: 1000, isSimulated: false, ...options })
-      const { outcome, setupWarnings, verdict } = JSON.parse(readFileSync(join(dir, 'outcome.json'), 'utf8'))
-      return { text, setupWarnings, verdict: outcome === 'vacuous' ? verdict : outcome }
+      const { outcome, problems, setupWarnings, verdict } = JSON.parse(readFileSync(join(dir, 'outcome.json'), 'utf8'))
+      return { text, problems, setupWarnings, verdict: outcome === 'vacuous' ? verdict : outcome }
     },
   }
 }
@@ -57,8 +64,29 @@ withNamespaces.for([
 
 withNamespaces('a node that cannot remove its folder gets advice (needs namespaces)', async () => {
   const { text } = await project('DATA_DIR=./data\nWIPES=1').run()
-  expect(text).toContain('an overlay protects your folder data')
+  expect(text).toContain("faultline's overlay protects your folder data")
 })
+
+withNamespaces.for(['/var/tmp', '/tmp'])(
+  'in %s, a temporary folder stays as it is beside protected data (needs namespaces)',
+  async (parent) => {
+    const { cwd, journal, run } = project('DATA_DIR=./data\nTMP_DIR=./tmp\nMOVES=from-tmp', '', parent)
+    const { verdict } = await run()
+    expect([verdict, journal()]).toEqual(['valid', mine])
+    expect(readFileSync(join(cwd, 'tmp/state.log'), 'utf8')).toContain('moved')
+  },
+)
+
+withNamespaces.for(['/var/tmp', '/tmp'])(
+  'in %s, a crash on an overlay is no finding, and its advice resolves it (needs namespaces)',
+  async (parent) => {
+    const env = 'DATA_DIR=./data\nMOVES=from-data'
+    const { problems, text, verdict } = await project(env, '', parent).run()
+    expect([verdict, problems]).toEqual(['harness', []])
+    const [line] = /allowOutside:\s+\[\w+\]/.exec(text) ?? []
+    expect(await project(env, line?.replace(/\s+/, ' '), parent).run()).toMatchObject({ verdict: 'valid' })
+  },
+)
 
 test('a node may remove and create its cache', async () => {
   const { setupWarnings, verdict } = await project('CACHE_DIR=./data\nWIPES=1').run()

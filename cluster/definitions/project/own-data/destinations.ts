@@ -34,6 +34,9 @@ const durable =
   'SNAPSHOT|BACKUP|PERSIST(ENCE)?|UPLOAD'
 const output = 'LOG(DIR|PATH|FILE)?|PID|OUT(PUT)?|CACHE'
 const storage = wordIn(`${durable}|${output}`)
+const temporary = 'TE?MP(DIR|PATH)?|TEMPORARY|SCRATCH|STAGING'
+/** What a program needs only while it runs. */
+const ofRunning = 'RUN(DIR|TIME)?|SOCK(ET)?|LOCK|IPC|TOKEN|TRACE|METRIC|REPORT|COVERAGE'
 const location = wordIn('DIR|DIRECTORY|FOLDER|FILE|FILENAME')
 const certificate = wordIn(
   'CA|CERT|CERTIFICATE|CRT|KEY(?=S?_((FILE|PATH|DIR)_)?$)|(CA|CERT|KEY)FILE|PEM|TLS|SSL|CREDENTIAL|SECRET|TOKEN|PASSWORD',
@@ -81,13 +84,22 @@ export function destinationOf({ name, value }: Setting, surroundings: Surroundin
   return all.find((each) => each?.hasEvidence) ?? all.find(Boolean)
 }
 
-/** What the name of a variable suggests about the folder that it names. */
+/**
+ * What the name of a variable or folder suggests about the folder. `output` stands for temporary files, logs, caches and the
+ * files of a running program. The last word with a meaning decides, so `DB_SOCKET_DIR` is output and `CACHE_DATA_DIR` is data.
+ */
 export function purposeOf(name: string): 'tools' | 'data' | 'output' | 'input' | 'any folder' | undefined {
   const words = wordsIn(name)
   if (ofTools.test(name)) return 'tools'
-  // The log in `RAFT_LOG_DIR` is data, like `RAFTDIR`.
-  if (wordIn(durable).test(words + words.replace(/_LOGS?_/, 'DIR_'))) return 'data'
-  if (wordIn(output).test(words)) return 'output'
+  if (wordIn(temporary).test(words)) return 'output'
+  // A log is data in `RAFT_LOG_DIR`, and may be either in `DB_LOG_DIR`.
+  if (/_(RAFT|WAL|DATA|COMMIT|TXN?|TRANSACTION)_?LOGS?(DIR|PATH)?_/.test(words)) return 'data'
+  const meanings = words.split('_').flatMap((word) => {
+    if (wordIn(durable).test(`_${word}_`)) return 'data' as const
+    return wordIn(`${output}|${ofRunning}`).test(`_${word}_`) ? ('output' as const) : []
+  })
+  if (meanings.includes('data') && /_LOGS?(DIR|PATH)?_/.test(words)) return 'any folder'
+  if (meanings.length > 0) return meanings.at(-1)
   if (onlyRead.test(words) || certificate.test(words)) return 'input'
   return location.test(words) ? 'any folder' : undefined
 }

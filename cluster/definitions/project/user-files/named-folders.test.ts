@@ -9,9 +9,12 @@ import { isWithin, userFilesOf } from './named-folders.ts'
 
 afterEach(() => void vi.unstubAllEnvs())
 
-const names = ['app/src/a.js', 'app/src/own/x', 'app/data/journal', 'app/test/a.js', 'app/results/x', 'far/journal']
+const names = [
+  ...['app/src/a.js', 'app/src/own/x', 'app/data/journal', 'app/test/a.js', 'app/results/x', 'far/journal'],
+  ...['app/tmp/x', 'app/logs/x', 'app/empty/README.md', 'app/empty/.gitkeep', 'data/journal'],
+]
 
-/** `@@` stands for the project. A `!` marks a folder whose change stops a run without overlays. */
+/** `@@` stands for the project. A `!` marks a folder whose change stops a run without overlays, and a `~` one for output. */
 test.for<[{ file?: string; exported?: string; start?: string; field?: string }, string]>([
   [{ file: 'DATA_DIR=./data' }, 'data!'],
   [{ file: 'ANY=data' }, 'data!'],
@@ -22,18 +25,30 @@ test.for<[{ file?: string; exported?: string; start?: string; field?: string }, 
   [{ exported: 'ANY=@@/data' }, 'data!'],
   [{ exported: 'KV_DIR=@@/../far' }, '../far!'],
   [{ start: 'ANY=data' }, 'data!'],
-  [{ exported: 'ANY=@@/../far' }, '../far'],
-  [{ file: 'LOG_DIR=data' }, 'data'],
-  [{ file: 'CACHE_DIR=data' }, ''],
+  [{ exported: 'ANY=@@/../far' }, ''],
+  [{ exported: 'ANY=@@/../data' }, '../data!'],
+  ...`LOG_DIR CACHE_DIR TMP_DIR TMPDIR tempDir RUN_DIR PID_DIR SOCKET_PATH LOCK_DIR TOKEN_DIR SCRATCH UPLOAD_TMP
+    TMP_UPLOAD_DIR DB_SOCKET_DIR STORE_CACHE_DIR`
+    .split(/\s+/)
+    .map((name): [{ file: string }, string] => [{ file: `${name}=data` }, 'data~']),
+  [{ file: 'KV_DIR=tmp' }, 'tmp~'],
+  [{ file: 'KV_DIR=empty' }, 'empty~'],
+  [{ file: 'DATA_DIR=empty' }, 'empty!'],
+  [{ file: 'DATA_DIR=tmp' }, 'tmp!'],
+  [{ file: 'DATA_DIR=data\nLOG_DIR=data' }, 'data!,data~'],
+  [{ file: 'DB_LOG_DIR=logs' }, 'logs~'],
+  [{ file: 'DB_LOG_DIR=own' }, 'src/own!'],
+  [{ file: 'WAL_LOG_DIR=logs' }, 'logs!'],
+  [{ file: 'CONFIG_DIR=data' }, ''],
   [{ file: 'CACHE_DATA_DIR=data' }, 'data!'],
   [{ file: 'MEMCACHED_DIR=data' }, 'data!'],
-  [{ file: 'MODE=test' }, 'test'],
+  [{ file: 'MODE=test' }, ''],
   [{ file: 'DATA_DIR=data', start: 'DATA_DIR={dir}' }, 'data'],
   [{ exported: 'DATA_DIR=data', start: 'DATA_DIR={dir}' }, ''],
   [{ file: 'DATA_DIR=data', field: 'allowOutside: [DATA_DIR]' }, ''],
   [{ start: 'DATA_DIR=@@/data' }, ''],
   [{ file: 'DATA_DIR=absent\nOURS=results' }, ''],
-  [{ file: 'HERE=.' }, 'src'],
+  [{ file: 'HERE=.' }, ''],
   [{ exported: 'PWD=@@/data OLDPWD=@@/data INIT_CWD=@@/data NODE_PATH=src HOME=@@/data TOP=@@/..' }, ''],
   [{ exported: 'GOCACHE=@@/../far XDG_DATA_HOME=@@/../far SSL_CERT_DIR=@@/../far' }, ''],
   [{ exported: 'TOOL_DIR=@@/../far PATH=@@/../far/bin' }, ''],
@@ -51,6 +66,10 @@ operations: { read: { request: GET /, value: v }, write: { request: PUT / } }`
   const definition = { ...templateDefinition(text, project), [definedIn]: project }
   const directory = join(project, 'results/nodes')
   const nodes = definedNodes({ definition, directory, ports: { n1: { http: 1 } }, shared: {}, options: {} })
-  const folders = userFilesOf(definition, nodes).folders.filter(({ path }) => isWithin(path, top))
-  expect(folders.map(({ isStrict, path }) => relative(project, path) + (isStrict() ? '!' : '')).join()).toBe(expected)
+  const { folders, outputs } = userFilesOf(definition, nodes)
+  const marked = [
+    ...folders.map(({ isOverridden, path }) => path + (isOverridden ? '' : '!')),
+    ...new Set(outputs.map((path) => `${path}~`)),
+  ]
+  expect(marked.flatMap((path) => (isWithin(path, top) ? relative(project, path) : [])).join()).toBe(expected)
 })

@@ -1,7 +1,7 @@
 /**
  * Finds the existing folders that the variables of a node name. `DATA_DIR=./data` is harmless if the store resolves it from its
  * working directory, and leads to the user's data if it resolves it from its own file. Only a run shows which, so such a
- * folder is protected instead of refused.
+ * folder is protected instead of refused. A protection can break a correct store, so only folders with data get one.
  */
 import { homedir } from 'node:os'
 import { basename, delimiter, dirname, isAbsolute, join, resolve } from 'node:path'
@@ -17,14 +17,17 @@ export interface NamedFolder {
   readonly variable: string
   /** Where the variable is set, such as `.env`. */
   readonly source: string
-  /** Whether a change stops the run if no overlay covers the folder. May list its files. */
-  isStrict(): boolean
+  /** `start` gives the variable another value, which most programs prefer. */
+  readonly isOverridden: boolean
 }
 
 /** All paths are free of links. */
 export interface UserFiles {
   readonly projects: readonly string[]
+  /** The folders with the user's data. */
   readonly folders: readonly NamedFolder[]
+  /** The named folders for temporary files, logs and the like. */
+  readonly outputs: readonly string[]
   /** The paths that the variables in `allowOutside` name. */
   readonly allowed: readonly string[]
 }
@@ -36,12 +39,15 @@ interface Variable extends Setting {
 const exported = 'your environment'
 /** These describe the user's session or configure faultline. */
 const ofSession = /^((OLD)?PWD$|XDG_|FAULTLINE_)/
+/** These files only keep an empty folder in version control. */
+const placeholder = /^(README.*|\.(git)?keep|\.DS_Store)$/i
 
 export function userFilesOf(definition: InProject, nodes: readonly DefinedNode[]): UserFiles {
   const all = definition[definedIn] === undefined ? [] : nodes.map((node) => userFilesOfNode(definition, node))
   return {
     projects: [...new Set(all.flatMap(({ projects }) => projects))],
     folders: [...new Map(all.flatMap(({ folders }) => folders).map((each) => [JSON.stringify(each), each])).values()],
+    outputs: all.flatMap(({ outputs }) => outputs),
     allowed: all.flatMap(({ allowed }) => allowed),
   }
 }
@@ -68,27 +74,25 @@ function userFilesOfNode(definition: InProject, node: DefinedNode): UserFiles {
   // A folder with a part of PATH is the installation of a tool.
   const tools = (process.env.PATH ?? '').split(delimiter).filter(isAbsolute)
   const needed = [...projects, dirname(node.dir), ...tools].map(realPathOf)
-  const folders = named.flatMap(({ name, path, source, value }): NamedFolder[] => {
+  const folders: NamedFolder[] = []
+  const outputs: string[] = []
+  for (const { name, path, source, value } of named) {
     const purpose = purposeOf(name)
-    if (purpose === 'tools' || ofManager.test(name) || ofSession.test(name) || allowed.includes(path)) return []
-    if (!statsOf(path)?.isDirectory() || isSharedFolder(path) || needed.some((each) => isWithin(each, path))) return []
+    if (purpose === 'tools' || ofManager.test(name) || ofSession.test(name) || allowed.includes(path)) continue
+    if (!statsOf(path)?.isDirectory() || isSharedFolder(path) || needed.some((each) => isWithin(each, path))) continue
     // A full path in the definition says that the nodes shall use the folder.
-    if (isAbsolute(value) && written.includes(value)) return []
-    // A program may remove its cache, which an overlay would prevent.
-    const isCache = /CACHE/i.test(name)
-    if (isCache && purpose === 'output') return []
+    if (isAbsolute(value) && written.includes(value)) continue
+    if (purpose !== 'data' && bases.includes(path)) continue
+    if (!isInProject(path) && /^\/(dev(?!\/shm)|proc|sys|run)(\/|$)/.test(path)) continue
+    // Most exported variables belong to other programs.
     const isOfMachine = source === exported && !isInProject(path)
-    if (isOfMachine && (purpose === 'input' || isCache || !isWritable(path))) return []
-    if (!isInProject(path) && /^\/(dev(?!\/shm)|proc|sys|run)(\/|$)/.test(path)) return []
-    const isOverridden = (inStart[name] ?? value) !== value
-    const isCode = purpose !== 'data' && bases.includes(path)
-    const isStrict = (): boolean =>
-      !isOverridden && !isCode && !(isOfMachine && purpose === undefined) && mayHoldData(name, path)
-    // A package manager builds at each start, and could not remove its old output under an overlay.
-    if (commands.some(({ managed }) => managed) && !mayHoldData(name, path)) return []
-    return [{ path, variable: name, source, isStrict }]
-  })
-  return { projects, folders, allowed }
+    const isUnnamed = purpose === undefined && purposeOf(basename(path)) !== 'data'
+    if (isOfMachine && (isUnnamed || /CACHE/i.test(name) || !isWritable(path))) continue
+    const use = useOf(name, path)
+    if (use === 'output') outputs.push(path)
+    if (use === 'data') folders.push({ path, variable: name, source, isOverridden: (inStart[name] ?? value) !== value })
+  }
+  return { projects, folders, outputs, allowed }
 }
 
 /** Includes the overridden values of files, because some programs let the file win. */
@@ -104,12 +108,16 @@ function variablesOf({ env = {}, words }: NodeCommand, envFiles: readonly string
   ]
 }
 
-/** False for logs and caches, and for a folder that people edit. `NODE_ENV=test` names such a folder by chance. */
-function mayHoldData(name: string, folder: string): boolean {
-  const purpose = purposeOf(name)
-  if (purpose !== undefined && purpose !== 'any folder') return purpose === 'data'
-  const files = [...listProjectFiles(folder).keys()]
-  return files.filter((path) => sourceFile.test(path)).length <= files.length / 2
+/**
+ * Asks the name of the variable, then that of the folder, and then its files. An empty folder has no data to lose. Sources
+ * are input, and `NODE_ENV=test` names their folder by chance.
+ */
+function useOf(variable: string, folder: string): ReturnType<typeof purposeOf> {
+  const suggested = [variable, basename(folder)].map(purposeOf).find((each) => each && each !== 'any folder')
+  if (suggested !== undefined) return suggested
+  const files = [...listProjectFiles(folder).keys()].filter((path) => !placeholder.test(basename(path)))
+  if (files.length === 0) return 'output'
+  return files.filter((path) => sourceFile.test(path)).length <= files.length / 2 ? 'data' : 'input'
 }
 
 function pathsIn(value: string, bases: readonly string[]): string[] {

@@ -17,8 +17,19 @@ export function unwatchedWarning(folder: NamedFolder, files: UserFiles): string 
   return `Your folder ${shown(folder.path, files)}, which ${namedBy(folder)}, could not be watched completely. The nodes may have changed it. Write ${remedyFor(folder)}.`
 }
 
-export function mountHint(folder: NamedFolder, files: UserFiles): string {
-  return `Hint from faultline: an overlay protects your folder ${shown(folder.path, files)}, so a node cannot remove it, or rename files into or out of it. Write ${remedyFor(folder)}.`
+/** `line` is the error of a node, and `folders` are those whose overlays may have caused it. */
+export function overlayError(line: string, folders: readonly NamedFolder[], files: UserFiles): string {
+  const names = folders.map((folder) => `your folder ${shown(folder.path, files)}, which ${namedBy(folder)}`)
+  return `faultline's overlay protects ${names.join(', and ')}. A node has failed on it, which says nothing about the store. Write ${remedyFor(...folders)}.\n${line}`
+}
+
+export function temporaryOverlayError(line: string): string {
+  return `faultline's overlay gives each node its own /tmp. A node has failed on it, which says nothing about the store. Keep the node's files in {dir}, for example with \`env TMPDIR={dir}\` before the command in \`start\`, or write \`hosts: false\`.\n${line}`
+}
+
+export function hiddenFilesHint(folders: readonly NamedFolder[], files: UserFiles): string {
+  const names = folders.map(({ path }) => path)
+  return `Hint from faultline: an overlay hides from the clients what the nodes wrote to your folder ${listed(names, files)}. If a client reads a file there, write ${remedyFor(...folders)}.`
 }
 
 /** The time of a file does not show which program has changed it. */
@@ -52,8 +63,10 @@ function namedBy({ source, variable }: NamedFolder): string {
   return `${variable} in ${source} names`
 }
 
-function remedyFor({ variable }: NamedFolder): string {
-  return `\`env ${variable}={dir}\` before the command in \`start\`, or \`allowOutside: [${variable}]\` if the nodes may change the folder`
+function remedyFor(...folders: readonly NamedFolder[]): string {
+  const variables = [...new Set(folders.map(({ variable }) => variable))]
+  const overrides = variables.map((each) => `${each}={dir}`).join(' ')
+  return `\`env ${overrides}\` before the command in \`start\`, or \`allowOutside: [${variables.join(', ')}]\` if the nodes may change the folder`
 }
 
 function listed(paths: readonly string[], files: UserFiles): string {
