@@ -6,6 +6,7 @@ import { join, relative, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { asOneCommand } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { realPathOf } from '../../../cluster/definitions/project/list-files.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { visible } from '../../../results/format/html.ts'
 import {
@@ -17,10 +18,12 @@ import {
   unbuiltCode,
 } from '../../investigate/bisect/checkout.ts'
 import { type JudgedCommit, judgeCommit } from '../../investigate/bisect/judge-commit.ts'
+import { runnablePlan } from '../../investigate/verify/options.ts'
 import { readReproducer } from '../../investigate/verify/reproducer-file.ts'
 import { allowUserModules } from '../../planning/inputs/user-modules.ts'
 import { storeCodeOf } from '../../run/code-fingerprint.ts'
 import { WaitInterrupted } from '../../run/project-turn.ts'
+import { checkSimulable, Interrupted, runSimulated } from '../../run/simulate/simulate.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { exitAfterOutput } from '../../terminal/streams.ts'
 import { handleUncaught } from '../../terminal/uncaught.ts'
@@ -76,18 +79,35 @@ async function step(): Promise<void> {
   if (!bisection || mark === 'skip' || !isOnlyMark(mark, bisection)) return answer(judged)
   const { files = [], programs = [] } = storeCodeOf(system) ?? {}
   const ofStore = files.filter((path) => !definitions.some((file) => resolve(file) === path))
-  const { module, program } = unbuiltCode({ files: ofStore, programs }, bisection)
+  const { modules, program } = unbuiltCode({ files: ofStore, programs }, bisection)
   const isLast = isLastStep(mark, bisection)
-  const unbuilt = program ?? (isLast ? module : undefined)
+  const loaded = program === undefined && isLast && modules.length > 0 ? await loadedFiles() : []
+  const unbuilt = program ?? modules.find((path) => loaded?.includes(path) ?? true)
   if (unbuilt === undefined) return answer(judged)
   console.log(
-    `warning: all steps ${program ? 'have' : 'may have'} run the same ${visible(relative('.', unbuilt))}, which git does not track and no build has written. ` +
+    `warning: all steps ${loaded ? 'have' : 'may have'} run the same ${visible(relative('.', unbuilt))}, which git does not track and no build has written. ` +
       "Put the whole build in quotes after the script, as in 'npm ci && npm run build'.",
   )
-  if (!isLast) return answer(judged)
+  if (!isLast || !loaded) return answer(judged)
+  const term = bisection.terms[mark]
   stop(
-    `each step was ${mark}, perhaps with the same code. Start again with a build. If none is needed, run git bisect ${mark}.`,
+    `each step was ${term}, perhaps with the same code. Start again with a build. If none is needed, run git bisect ${term}.`,
   )
+}
+
+/** The files that the nodes open in a simulation. Returns `undefined` if the store cannot be simulated. */
+async function loadedFiles(): Promise<string[] | undefined> {
+  const { mode, plan } = saved
+  // The faults of a real run may not exist in the simulation.
+  const { examination: _opening, scenarios: _scenarios, ...settings } = plan
+  try {
+    const simulated = runnablePlan(mode === 'sim' ? plan : { ...settings, faults: [] }, 'sim', {})
+    checkSimulable(simulated)
+    return (await runSimulated(simulated, { signal })).openedFiles?.map(realPathOf)
+  } catch (error) {
+    if (error instanceof UsageError || error instanceof Interrupted) return undefined
+    throw error
+  }
 }
 
 function stop(why: string): void {

@@ -62,6 +62,24 @@ describe('a store that is built, and older than its definition', { tags: ['slow'
     expect(all).not.toContain('first bad commit')
   })
 
+  test.each([
+    [
+      'stops for an untracked module that a node loads',
+      '"./unbuilt.mjs"',
+      /^stop: each step was new.* git bisect new\./m,
+    ],
+    ['is not stopped by an untracked script that no node loads', '"node:fs"', /is the first new commit/],
+  ])('%s', async (_title, imported, expected) => {
+    const { all } = await typedIn(
+      cwd,
+      `echo > unbuilt.mjs; git checkout -q --detach; git show built:source > journal.mjs; echo 'import ${imported}' >> journal.mjs
+      git add journal.mjs; for at in 1 2 3; do git commit -q --allow-empty -m tracked; done
+      git bisect start --term-old=old --term-new=new HEAD HEAD~2; git bisect run .git/bisect.sh || :
+      git bisect reset; git checkout -q built; rm unbuilt.mjs`,
+    )
+    expect(all).toMatch(expected)
+  })
+
   test('has no commit blamed in another checkout', async () => {
     const all = await bisected('../.git/bisect.sh', 'git clone -q . other; cd other')
     expect(all).toMatch(/^stop: .* does not have the commit to test/m)

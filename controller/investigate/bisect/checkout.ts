@@ -15,6 +15,8 @@ export interface Bisection {
   /** The branch or commit that was checked out before. */
   readonly origin: string
   readonly startedAtMs: number
+  /** The words of this bisection for both marks, such as `old` and `new`. */
+  readonly terms: Readonly<Record<'good' | 'bad', string>>
 }
 
 /** Returns `undefined` if the repository of this directory is not being bisected. */
@@ -25,7 +27,9 @@ export function bisectionIn(directory: string): Bisection | undefined {
   const start = join(parsed('--absolute-git-dir') ?? '', 'BISECT_START')
   const stats = statsOf(start)
   if (!top || !commit || !stats) return undefined
-  return { top, commit, origin: readFileSync(start, 'utf8').trim(), startedAtMs: stats.mtimeMs }
+  const termFor = (mark: string): string => git(top, 'bisect', 'terms', `--term-${mark}`)?.trim() || mark
+  const terms = { good: termFor('good'), bad: termFor('bad') }
+  return { top, commit, origin: readFileSync(start, 'utf8').trim(), startedAtMs: stats.mtimeMs, terms }
 }
 
 /** Whether the directory has another commit of the same history, as a second clone or work tree does. */
@@ -50,12 +54,12 @@ export function borrowFile(file: string, { origin, top }: Bisection): (() => voi
 
 /**
  * Code that no checkout changes, and that no build has written since the bisection began. The nodes surely run `program`.
- * They may load `module`, as a tracked `bin/kv.js` loads `dist/main.js`.
+ * They may load `modules`, as a tracked `bin/kv.js` loads `dist/main.js`.
  */
 export function unbuiltCode(
   { files, programs }: Pick<StoreCode, 'files' | 'programs'>,
   { startedAtMs, top }: Bisection,
-): Record<'program' | 'module', string | undefined> {
+): { readonly program: string | undefined; readonly modules: readonly string[] } {
   const names = git(top, 'ls-files', '-z', '--recurse-submodules')?.split('\0') ?? []
   const tracked = new Set(names.map((name) => join(top, name)))
   const built = files.filter((path) => !tracked.has(path) && (statsOf(path)?.ctimeMs ?? 0) > startedAtMs)
@@ -67,7 +71,7 @@ export function unbuiltCode(
     !tracked.has(path) && !outputs.some((each) => extname(each) === extname(path))
   const modules = files.filter((path) => isOwn(path) && (scripts.test(path) || compiled.test(path)))
   const hasBuilt = built.some((path) => modules.includes(path) || programs.includes(path))
-  return { program: candidates.find(isUnbuilt), module: hasBuilt ? undefined : modules.find(isUnbuilt) }
+  return { program: candidates.find(isUnbuilt), modules: hasBuilt ? [] : modules.filter(isUnbuilt) }
 
   function isOwn(path: string): boolean {
     return path.startsWith(`${top}/`) && !/\/(node_modules|site-packages)\//.test(path)
@@ -75,14 +79,15 @@ export function unbuiltCode(
 }
 
 /** Whether each step so far has had this mark. Git takes the marks of the ends on trust, and `start` may name several. */
-export function isOnlyMark(mark: 'good' | 'bad', { top }: Bisection): boolean {
-  const opposite = mark === 'good' ? /^# bad: /gm : /^# good: /gm
+export function isOnlyMark(mark: 'good' | 'bad', { terms, top }: Bisection): boolean {
+  const opposite = `# ${mark === 'good' ? terms.bad : terms.good}: `
+  const countIn = (log: string): number => log.split('\n').filter((line) => line.startsWith(opposite)).length
   const [ofStart = '', later = ''] = git(top, 'bisect', 'log')?.split(/^git bisect start/m) ?? []
-  return (later.match(opposite)?.length ?? 0) <= (ofStart.match(opposite) ? 0 : 1)
+  return countIn(later) <= (countIn(ofStart) > 0 ? 0 : 1)
 }
 
 /** Whether git would name a commit after this mark. */
-export function isLastStep(mark: 'good' | 'bad', { commit, top }: Bisection): boolean {
-  const range = mark === 'bad' ? [commit, '--not'] : ['refs/bisect/bad', '--not', commit]
-  return git(top, 'rev-list', '--count', ...range, '--glob=refs/bisect/good-*')?.trim() === '1'
+export function isLastStep(mark: 'good' | 'bad', { commit, terms, top }: Bisection): boolean {
+  const range = mark === 'bad' ? [commit, '--not'] : [`refs/bisect/${terms.bad}`, '--not', commit]
+  return git(top, 'rev-list', '--count', ...range, `--glob=refs/bisect/${terms.good}-*`)?.trim() === '1'
 }
