@@ -9,6 +9,7 @@ import { isolationNotes } from '../planning/inputs/expected-isolation.ts'
 import { judge } from './judge/judge.ts'
 import { withRawResponses } from './judge/responses.ts'
 import { checkRules } from './judge/rules/rules.ts'
+import { lostStateWarnings } from './lost-state.ts'
 import type { PreparedRun } from './prepare.ts'
 import type { Recording } from './record.ts'
 import { withHostGap, withSetupWarnings } from './setup-warnings.ts'
@@ -59,7 +60,11 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
     notes,
     ...(clientsBeganAt === undefined ? {} : { clientsBeganAt }),
   })
-  const ofRuntime = [...unrecordedWarnings(plan, kind, run.audit), ...(run.nodes.system.setupWarnings?.() ?? [])]
+  const ofRuntime = [
+    ...unrecordedWarnings(plan, kind, run.audit),
+    ...(run.nodes.system.setupWarnings?.() ?? []),
+    ...lostStateWarnings(run.parts, outcome, result.evidence),
+  ]
   return withSetupWarnings(withHostGap(outcome, run.nodes.system), run.parts, ofRuntime)
 }
 

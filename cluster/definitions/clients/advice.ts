@@ -122,6 +122,13 @@ export const advice = {
   retries: (at: Definition) => edit(at, [], { retries: 'true' }),
 }
 
+/** The whole field `exclude` of `vary`, on one line that is both YAML and TypeScript. A stored warning has only one line. */
+export function exclusionLine(reasons: Readonly<Record<string, string>>): string {
+  // The two languages escape a quote in different ways, except in JSON.
+  const fields = Object.entries(reasons).map(([name, why]) => [nameText(name), JSON.stringify(why)])
+  return `exclude: ${inBraces(Object.fromEntries(fields))}`
+}
+
 /** Whether a client program executes the operations of a definition in YAML. */
 export function hasClient({ written }: Definition): boolean {
   return written?.format === 'YAML' && Boolean(written.fields.client)

@@ -23,6 +23,7 @@ import { wireTo } from '../../run/wire.ts'
 import { requireConsent } from '../../terminal/consent.ts'
 import { addYes, durationOption, planOptionsFrom, type SetupOptions, setOption, whole } from '../options.ts'
 import { Checklist } from './checklist.ts'
+import { adviseExclusions } from './faults.ts'
 import { NodeJudge, repeatedErrors } from './nodes.ts'
 import { checkSimulated } from './simulation.ts'
 import { runSteps } from './steps.ts'
@@ -69,6 +70,7 @@ async function checkProcesses(
   const runtime = runtimeOf(name, kind, 'real')
   const version = asUsage(name, () => runtime.prepare?.(plan.system))
   checklist.pass(`the definition is complete${version === undefined ? '' : `; ${version}`}`)
+  adviseExclusions(checklist, plan, given)
   if (runtime.network) checklist.pass(runtime.network([]))
   await requireConsent(name, runtime.consent?.(plan.system.options), { isGiven: yes, mayAsk: true })
   const logDirectory = mkdtempSync(join(tmpdir(), 'faultline-check-'))

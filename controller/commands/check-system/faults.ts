@@ -4,9 +4,14 @@ import type { Clock } from '../../../cluster/base/clock.ts'
 import type { Fault } from '../../../cluster/interfaces/fault.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import { tryFault } from '../../../nemesis/trial.ts'
-import { isExcluded } from '../../planning/planner/ranges/candidates.ts'
+import type { PlanOptions } from '../../planning/inputs/options.ts'
+import { partsOf } from '../../planning/inputs/parts.ts'
+import { subjectOf } from '../../planning/inputs/subject.ts'
+import { faultCandidates, isExcluded } from '../../planning/planner/ranges/candidates.ts'
+import { lostStateAdvice } from '../../run/lost-state.ts'
 import { type CutCalls, cutMs } from '../../run/responses/experiments.ts'
 import type { Subject } from '../../run/responses/healthy.ts'
 import { callIsolated } from '../../run/responses/isolated.ts'
@@ -30,6 +35,13 @@ export function isRuledOut(
   const listed = vary.faults ?? (losesState ? defaults?.faults : undefined)
   if (defaults?.faults?.map(nameIn).includes(fault)) return false
   return isExcluded(vary, fault) || listed?.map(nameIn).includes(fault) === false
+}
+
+/** Says which faults of a campaign end a process, if the definition does not claim to survive that. */
+export function adviseExclusions(checklist: Checklist, plan: Plan, given: Omit<PlanOptions, 'seed'>): void {
+  const [parts, subject] = [partsOf(plan), subjectOf(given)]
+  const { usual } = faultCandidates(subject, parts.workload, { preset: subject.preset, vary: parts.system.vary ?? {} })
+  for (const text of lostStateAdvice(parts, usual)) checklist.advise(text)
 }
 
 /**

@@ -12,6 +12,7 @@ import { planOf } from '../../planning/planner/planner.ts'
 import { testResponsesIsolated } from '../../run/simulate/isolated.ts'
 import { trialOf, withRemedy } from '../../run/simulate/trial.ts'
 import type { Checklist } from './checklist.ts'
+import { adviseExclusions } from './faults.ts'
 import { tryPayloads } from './payloads.ts'
 
 /** Real runs do not need the simulation, so this step never fails the check. */
@@ -46,6 +47,7 @@ export async function checkSimulated(
   await checkPlan(checklist, plan).catch((error: unknown) => {
     throw asSimulationUsage(plan.system.name, error)
   })
+  adviseExclusions(checklist, plan, given)
   const unchecked = 'real processes, restarts, own faults, members, failover time and messages between nodes'
   checklist.note(`not checked: ${unchecked}\n  For these, ${obstacle.remedy}`)
   if (checklist.exitCode === 0) console.log(`\nRun a test: ${repeatCommand({ ...given, isSimulated: true })}`)
