@@ -14,6 +14,7 @@ const cases = [
   ['kv.yaml --set traits=elect --nodes 3 --seed v4-1', 'no progress', 'slow'],
   [`bare.yaml --set traits=resets ${restartOfAll} --seed v3-1`, 'hung node', 'slow'],
   [`kv.yaml --set traits=priority ${exile} --seed v3-4`, undefined, 'slow'],
+  ['kv.yaml --set traits=spares+no-failover --nodes 3 --seed v4-3', 'no progress', 'long'],
   ['kv.yaml --set traits=commit --seed v4-2', 'no progress', 'long'],
   ['kv.yaml --set traits=no-failover --seed v4-3', 'no progress', 'long'],
   ['bare.yaml --set traits=no-failover+forward --seed v4-4', 'no progress', 'long'],
@@ -33,6 +34,21 @@ for (const [options, problem, tag] of cases) {
     expect(problem ? names : outcome.outcome, explanationOf(outcome)).toEqual(problem ? [problem] : 'valid')
   })
 }
+
+test.each(['--audit', '--no-audit'])(
+  'nodes that never joined are no majority, with %s',
+  { tags: ['slow'] },
+  async (flag) => {
+    const [plan] = plansOf(`kv.yaml --set traits=spares --nodes 5 --faults none --time 2 --seed v4-plain-1 ${flag}`)
+    const examination = [{ task: 'followers-away', fault: 'kill', draw: 0, nodes: ['n2', 'n3'] }] as const
+    const { outcome } = await runSimulated(
+      { ...plan!, examination, hasBriefWaits: true },
+      { repeats: 'never', isDiscarded: true },
+    )
+    expect(outcome.problems).toEqual([])
+    expect(outcome.examinations?.[0]?.absences[0]?.excuse?.text).toContain('n4, n5 never exchanged a message of Raft')
+  },
+)
 
 test('a leader without heartbeats gives a hint', { tags: ['long'] }, async () => {
   const [plan] = plansOf(

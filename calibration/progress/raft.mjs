@@ -7,6 +7,7 @@
 //   witness        the last nodes, a minority, vote and never stand for election
 //   lazy-commit    the commit index travels only with the next entry
 //   forward        followers pass requests on to the leader
+//   spares         only n1 to n3 are members, and n1 leads the first term without an election
 // Broken:
 //   commit         a commit needs one node more than a majority
 //   elect          an election needs one vote more than a majority
@@ -25,8 +26,10 @@ const [id, address, peerList, directory, traits, election] = process.argv.slice(
 const has = (trait) => traits.split('+').includes(trait)
 /** An election begins after half of this time to all of it. */
 const electionMs = Number(election)
+const isSpare = has('spares') && Number(id.slice(1)) > 3
 const peers = peerList
   .split(',')
+  .slice(0, has('spares') ? 2 : undefined)
   .map((peer) => ({ address: peer, nextIndex: 1, matchIndex: 0, isBusy: false, backoffMs: 0, retryAt: 0 }))
 const majority = Math.floor((peers.length + 1) / 2) + 1
 const toCommit = has('commit') ? majority + 1 : majority
@@ -90,7 +93,7 @@ function observeTerm(other) {
 function startElection() {
   timeouts = role === 'leader' ? 0 : timeouts + 1
   resetElectionTimer()
-  if (role === 'leader' || isBroken || (has('no-failover') && hasFollowed)) return
+  if (role === 'leader' || isBroken || isSpare || (has('no-failover') && hasFollowed)) return
   if (has('witness') && Number(id.slice(1)) > majority) return
   if (has('priority') && !['n1', 'n2'].includes(id) && timeouts <= 21) return
   term++
@@ -233,3 +236,8 @@ createServer(async (request, response) => {
 const isDue = (peer) => !has('no-heartbeats') || peer.nextIndex < log.length
 setInterval(() => peers.filter(isDue).forEach(replicate), electionMs / 10)
 resetElectionTimer()
+if (has('spares') && id === 'n1' && term === 0) {
+  term = 1
+  votedFor = id
+  lead()
+}

@@ -136,6 +136,8 @@ export type ReportedEvent =
       readonly group?: string
       /** The event comes from a log line. Those of polls may arrive earlier or later. */
       readonly isLogged?: true
+      /** The log line names the term 0. A line without a term has 0 too, but not this flag. */
+      readonly isTermZero?: true
       /** The log of this leader will also show when it steps down. */
       readonly logsStepDown?: true
       /** The term cannot be compared with others: the tester has numbered the leader, or the node's shard is unknown. */

@@ -5,6 +5,7 @@ import { storedOptions } from '../../cluster/base/secrets.ts'
 import { warn } from '../../cluster/base/warnings.ts'
 import { realClock } from '../../cluster/machine/processes/clock.ts'
 import type { MessageAudit } from '../../cluster/messages/audit/audit.ts'
+import type { Participants } from '../../cluster/messages/raft/participants.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { setupOf } from '../../nemesis/setup.ts'
 import { lockDirectory } from '../../results/store/disk.ts'
@@ -22,7 +23,7 @@ import { type Display, showRun } from './phases.ts'
 import { revisionOf } from './revision.ts'
 import type { Ending } from './session/end-policy.ts'
 import { requireWatcher } from './session/watcher.ts'
-import { auditOf, RunWire, unrecordedWarnings } from './wire.ts'
+import { auditOf, participantsOf, RunWire, unrecordedWarnings } from './wire.ts'
 
 export interface RunOptions extends DirectoryOptions {
   /** Default: those that the plan names. */
@@ -54,6 +55,7 @@ export interface PreparedRun {
   readonly traffic: RunWire
   /** Present if the messages are audited. */
   readonly audit: MessageAudit | undefined
+  readonly participants: Participants | undefined
   readonly display: Display | undefined
   /** Releases the lock on the directory, which shows other processes that the run is in progress. */
   readonly unlock: (() => void) | undefined
@@ -77,6 +79,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
   const codeFingerprint = codeFingerprintOf(plan.system, 'real', kind)
   const definition = definitionOf(kind, plan.workload.name)
   const audit = auditOf(plan, kind)
+  const participants = participantsOf(plan, kind, audit)
   const recordsMessages = audit !== undefined
   const environment = {
     ...describeEnvironment('real', options.repeat),
@@ -95,13 +98,13 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
   try {
     const clock = realClock()
     unrecordedWarnings(plan, kind, audit).forEach(warn)
-    const traffic = new RunWire(kind, audit, { isSimulated: false })
+    const traffic = new RunWire(kind, audit ?? participants, { isSimulated: false })
     const places = { directory: stored.nodes, logDirectory: stored.logs }
     const system = await runtime.create({ ...setup, ...places, clock, recordsMessages, wire: traffic.wire })
     traffic.follow(system)
     const display = options.isShown ? showRun(plan, kind) : undefined
     const nodes = new Nodes(system, stored)
-    return { plan: probed, parts, environment, stored, clock, nodes, traffic, audit, display, unlock }
+    return { plan: probed, parts, environment, stored, clock, nodes, traffic, audit, participants, display, unlock }
   } catch (error) {
     unlock?.()
     throw error

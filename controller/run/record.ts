@@ -62,6 +62,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     system: run.nodes.system,
     ending,
     audit: run.audit,
+    participants: run.participants,
     comparesReplicas: true,
     onHistory: (event) => {
       recorder.addToHistory(event)

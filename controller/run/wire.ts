@@ -10,6 +10,7 @@ import type { Gap, Wire, WireListener } from '../../cluster/interfaces/wire.ts'
 import { MessageAudit } from '../../cluster/messages/audit/audit.ts'
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
 import { Batches } from '../../cluster/messages/raft/batches.ts'
+import { Participants } from '../../cluster/messages/raft/participants.ts'
 import { RaftReader } from '../../cluster/messages/raft/reader.ts'
 import { MessageRecorder, type Taping } from '../../cluster/messages/record/recorder.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
@@ -22,6 +23,12 @@ import type { SessionResult } from './judge/session-result.ts'
 export function auditOf({ isAudited, system }: Plan, { audit, protocol }: SystemKind): MessageAudit | undefined {
   const isOn = protocol === 'raft' && system.nodes > 1 && (isAudited ?? audit !== false)
   return isOn ? new MessageAudit(audit || {}) : undefined
+}
+
+/** `undefined` if the messages of this run are not read as Raft. The tester knows the members of the built-in store. */
+export function participantsOf({ system }: Plan, kind: SystemKind, audit?: MessageAudit): Participants | undefined {
+  const isNeeded = kind.protocol === 'raft' && kind.isBlackBox && system.nodes > 1
+  return audit?.participants ?? (isNeeded ? new Participants(new RaftReader(kind.audit || {})) : undefined)
 }
 
 /** Says that the audit of a real run gets no message. */
@@ -43,10 +50,10 @@ export class RunWire {
   readonly recorder: MessageRecorder
   readonly #kind: SystemKind
 
-  constructor(kind: SystemKind, audit?: MessageAudit, taping?: Taping) {
-    const recorder = new MessageRecorder(audit?.reader ?? new RaftReader(kind.audit || {}), undefined, taping)
-    audit?.subscribe(({ quoted }) => recorder.keep(quoted))
-    this.wire = wireTo(audit ? both(recorder, audit) : recorder, kind)
+  constructor(kind: SystemKind, listener?: MessageAudit | Participants, taping?: Taping) {
+    const recorder = new MessageRecorder(listener?.reader ?? new RaftReader(kind.audit || {}), undefined, taping)
+    if (listener instanceof MessageAudit) listener.subscribe(({ quoted }) => recorder.keep(quoted))
+    this.wire = wireTo(listener ? both(recorder, listener) : recorder, kind)
     this.recorder = recorder
     this.#kind = kind
   }
@@ -109,15 +116,15 @@ function onHistoryClock(tape: NodeTape | undefined, startUs: number): NodeTape {
 }
 
 /** The recorder comes first, so that it has a message when the audit quotes it. */
-function both(recorder: MessageRecorder, audit: MessageAudit): WireListener {
+function both(recorder: MessageRecorder, other: WireListener): WireListener {
   return {
     sent(message) {
       recorder.sent(message)
-      audit.sent(message)
+      other.sent(message)
     },
     delivered(message, timeUs, isHalfClosed) {
       recorder.delivered(message, timeUs, isHalfClosed)
-      audit.delivered(message, timeUs)
+      other.delivered(message, timeUs)
     },
     read: recorder.read,
     filtered: (...change) => recorder.filtered(...change),
@@ -125,7 +132,7 @@ function both(recorder: MessageRecorder, audit: MessageAudit): WireListener {
     rejected: (rejection) => recorder.rejected(rejection),
     gap(gap) {
       recorder.gap(gap)
-      audit.gap(gap)
+      other.gap(gap)
     },
   }
 }

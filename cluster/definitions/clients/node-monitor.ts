@@ -234,7 +234,9 @@ export function eventsInLine(line: string, logEvents: FollowedLog['logEvents'], 
   return (Object.entries(logEvents) as [LogEventName, RegExp][]).flatMap(([name, pattern]) => {
     const found = pattern.exec(line)
     if (!found) return []
-    const event = eventOf(name, Number(found.groups?.term ?? found.groups?.index ?? 0), hasGroups)
+    const { index, term } = found.groups ?? {}
+    const plain = eventOf(name, Number(term ?? index ?? 0), hasGroups)
+    const event = plain.type === 'role' && term && plain.term === 0 ? { ...plain, isTermZero: true as const } : plain
     return name === 'leader-elected' && logEvents['leader-deposed'] ? { ...event, logsStepDown: true as const } : event
   })
 }

@@ -127,7 +127,8 @@ export function leadsOf(fields: NonNullable<ClientFields['leads']>, methods: Met
       ? holdsFor(conditions, exchange, call.context)
       : extract(body, fields.value ?? '', call.context)
     if (isLeader !== true || termPath === undefined) return rounded(isLeader) as Leadership // The trial checks its type.
-    const term = Number(extract(body, termPath, call.context))
+    const found = extract(body, termPath, call.context)
+    const term = found === null || found === '' ? Number.NaN : Number(found)
     return Number.isSafeInteger(term) ? { term } : true
   }
 }

@@ -4,6 +4,7 @@ import { sampled } from '../../../scripts/case-count.ts'
 import { type MessageRule, messageRules } from '../../interfaces/audit-settings.ts'
 import { EncodedScript, type Encoding, encodings } from './encoded.fixture.ts'
 import { Ranges } from './ranges.ts'
+import { RenumberedScript } from './renumbered.fixture.ts'
 import { Script } from './script.fixture.ts'
 
 /** Each story follows `Script.begin`. It breaks its rule only if `isBroken`, and otherwise comes close to that. */
@@ -239,6 +240,42 @@ describe.each([
     expect(broken.audit.result().broken[0]).toMatchObject({ rule, sentence })
     expect(correct.audit.result()).toMatchObject({ broken: [], switchedOff: [] })
   })
+})
+
+describe.each([
+  { firstTerm: 0, firstIndex: 1 },
+  { firstTerm: -1, firstIndex: 1 },
+  { firstTerm: 1, firstIndex: 0 },
+  { firstTerm: 0, firstIndex: 0 },
+  { firstTerm: 0, firstIndex: 0, emptyTerm: 0 },
+])('with the numbers %j', (numbers) => {
+  test.each(stories)('%s: %s', (rule, _sentence, story) => {
+    for (const isPaired of [true, false]) {
+      const [broken, correct] = [true, false].map((isBroken) => {
+        const s = new RenumberedScript(isPaired, numbers).begin()
+        story(s, isBroken)
+        return s.audit.result()
+      })
+      expect(broken?.broken[0]?.rule).toBe(rule)
+      expect(correct).toMatchObject({ broken: [], switchedOff: [], understood: correct?.messages })
+    }
+  })
+})
+
+test('index 0 is audited if it is the first one', () => {
+  const s = new RenumberedScript(true, { firstTerm: 1, firstIndex: 0 })
+  elect(s, 'n1', 'n2', 1, '0/0')
+  s.answer(s.append('n1', 'n2', { term: 1, prev: '0/0', entries: [1] }))
+  s.answer(s.append('n1', 'n3', { term: 1, prev: '1/1', entries: [1] }))
+  expect(s.audit.result().broken).toMatchObject([{ rule: 'accepted-without-previous-entry', index: 0 }])
+})
+
+test('the term 0 may also stand for a compacted entry if it is the first term', () => {
+  const s = new RenumberedScript(true, { firstTerm: 0, firstIndex: 1 }).begin()
+  elect(s, 'n2', 'n3', 2, '12/1')
+  s.answer(s.append('n2', 'n3', { term: 2, prev: '12/1', entries: [2, 2], commit: 12 }))
+  s.answer(s.append('n2', 'n3', { term: 2, prev: '14/1', entries: [2], commit: 14 }))
+  expect(s.audit.result().broken).toEqual([])
 })
 
 describe.each<[string, (s: Script, node: string) => void]>([

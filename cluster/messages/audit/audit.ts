@@ -14,6 +14,7 @@ import type { BrokenInvariant, NodeId, QuotedLine, Reading } from '../../interfa
 import type { SystemEvent } from '../../interfaces/system-event.ts'
 import { datedUs, type Gap, type WireListener, type WireMessage } from '../../interfaces/wire.ts'
 import { typeOfEntry } from '../../messages/raft/facts.ts'
+import { Participants } from '../../messages/raft/participants.ts'
 import { none, termOf } from '../../messages/raft/positions.ts'
 import { type KindSummary, type RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
 import { rolesOfKind } from '../../messages/raft/roles.ts'
@@ -68,6 +69,7 @@ export type OnSuspicion = (suspicion: {
 
 export class MessageAudit implements WireListener {
   readonly reader: RaftReader
+  readonly participants: Participants
   readonly #settings: AuditSettings
   readonly #cluster = new Cluster((suspicion) => this.#suspect(suspicion))
   readonly #snapshots = new Snapshots(this.#cluster)
@@ -92,6 +94,7 @@ export class MessageAudit implements WireListener {
   constructor(settings: AuditSettings = {}) {
     this.#settings = settings
     this.reader = new RaftReader(settings)
+    this.participants = new Participants(this.reader)
     this.#understanding = new Understanding(this.#cluster, this.reader, settings)
     this.#events = new Events(this.#cluster, settings, (node) => this.#followers.wiped(node))
   }
@@ -122,6 +125,7 @@ export class MessageAudit implements WireListener {
     const failedAssumption = { why: `messages between ${from} and ${to} are missing`, fromUs: timeUs }
     if (detail !== undefined) this.#explainedGap ??= gap
     this.#understanding.missed()
+    this.participants.gap(gap)
     if (!isOtherProtocol) assumptions.end('capture', failedAssumption)
     else if (timeUs < (assumptions.otherProtocol?.fromUs ?? Infinity)) assumptions.otherProtocol = failedAssumption
   }
@@ -131,6 +135,7 @@ export class MessageAudit implements WireListener {
     this.#events.reach(wire.sentUs)
     const message = this.#understanding.sent(this.reader.read(wire))
     const { kind, fields } = message
+    this.participants.sent(wire)
     this.#situations.sent(message)
     if (!wire.library) this.#samples.sent(message)
     // A message from before a wipe does not bind the new node. Its delivery still exempts its receiver.
@@ -246,11 +251,11 @@ export class MessageAudit implements WireListener {
     }
   }
 
-  /** The nodes that have asked for a vote so far, and those that have asked for one or granted one. */
-  electorate(): { readonly candidates: readonly NodeId[]; readonly voters: readonly NodeId[] } {
+  /** The nodes that have asked for a vote so far. */
+  candidates(): NodeId[] {
     const parts = [...this.#cluster.terms.values()].flatMap((term) => [...term.parts])
     const candidates = parts.flatMap(([node, { hasCampaigned }]) => (hasCampaigned ? node : []))
-    return { candidates: [...new Set(candidates)], voters: [...this.#cluster.members.seenVoters] }
+    return [...new Set(candidates)]
   }
 
   /** `undefined` if the latest leader has no acknowledgement that was understood. */

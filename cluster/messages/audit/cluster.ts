@@ -40,6 +40,8 @@ export class Leader {
   readonly node: NodeId
   readonly term: number
   readonly log = new LeaderLog()
+  /** The highest index in its appends. */
+  end = none
   /** Another node has led the term too, so its entries are not known. */
   isAmbiguous = false
   /** By follower: the highest index that a delivered reply may acknowledge, and that reply. */
@@ -189,6 +191,8 @@ export class Cluster {
   /** The first commit index of the run. Every node may have it from the setup. */
   initialCommit = none
   firstFaultUs = Number.POSITIVE_INFINITY
+  /** The index of the first entry of a log: 1, unless an append had an entry with a lower one. */
+  firstIndex = 1
   /** For quotes: the request that fits a reply which the transport does not pair. */
   readonly likelyRequests = new MessageMap<RaftMessage>()
   readonly #nodes = new Map<NodeId, Node>()
@@ -251,6 +255,18 @@ export class Cluster {
     this.#forgotten = Math.min(...this.terms.keys())
     this.terms.delete(this.#forgotten)
     return this.terms.get(number)
+  }
+
+  /**
+   * Whether a position surely names an entry. Stores also send 0 or -1 for "no entry" and for "compacted". Such a term
+   * therefore needs a leader, and an index that this leader has sent, or that is not committed and so not compacted.
+   * Its index 0 may still be an empty log.
+   */
+  isEntry({ index, term }: Position): boolean {
+    if (term > 0) return index >= this.firstIndex
+    const leader = this.terms.get(term)?.leader
+    if (leader === undefined || index <= 0) return false
+    return index <= leader.end || [...this.#nodes.values()].every(({ knownCommit }) => index > knownCommit)
   }
 
   /** The term of the entry at `index` in the log of the leader of `term`, if messages show it. */

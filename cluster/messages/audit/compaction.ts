@@ -26,7 +26,7 @@ export function checkCompaction(
   const isChecked = (request: RaftMessage): boolean =>
     (request.fields.prevIndex ?? Infinity) <= broken.index &&
     (request.deliveredUs ?? none) > refusedUs &&
-    Math.min(request.fields.prevIndex ?? 0, request.fields.prevTerm ?? 0) > 0 &&
+    cluster.isEntry({ index: request.fields.prevIndex ?? none, term: request.fields.prevTerm ?? none }) &&
     endOf(request) > (acknowledgements.at(-1)?.index ?? none) &&
     refused.every((each) => endOf(each) >= Math.min(endOf(request), knownCommit))
   const accepted = requests.filter((request) => !refused.includes(request))

@@ -88,7 +88,7 @@ export class Followers {
       })
     }
     // Some stores send their snapshot within an append.
-    if (fields.snapshotIndex) {
+    if (fields.snapshotIndex !== undefined && fields.snapshotIndex >= cluster.firstIndex) {
       node.anyEntries.add(none, fields.snapshotIndex)
       part.reach.confirm(fields.snapshotIndex, request)
     }
@@ -147,7 +147,7 @@ export class Followers {
     if (leader?.node !== to || leader.isAmbiguous) return
     part.hasFollowed = true
     const match = matchOf(reply)
-    if (reply.request === undefined && match === undefined && part.covered > 0) {
+    if (reply.request === undefined && match === undefined && part.covered >= cluster.firstIndex) {
       const failedAssumption = {
         why: 'some replies did not say which entries they accept',
         fix: { roles: ['match'] },
@@ -288,7 +288,7 @@ export class Followers {
     // A node may refuse everything while it installs a snapshot.
     if (
       held === undefined ||
-      previous.term <= 0 ||
+      !cluster.isEntry(previous) ||
       !requests.every(isRight) ||
       node.lastSnapshotUs > held.reply.wire.sentUs
     )

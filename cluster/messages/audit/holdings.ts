@@ -25,7 +25,7 @@ export function mayHold(cluster: Cluster, id: NodeId, { index, term }: Position)
   const ofTerm = cluster.terms.get(term)
   const maker = ofTerm?.leader
   // Without a known leader, the entry may be from the setup, or from a leader that died before it sent anything.
-  if (maker === undefined || maker.isAmbiguous || index <= 0) return true
+  if (maker === undefined || maker.isAmbiguous || !cluster.isEntry({ index, term })) return true
   const node = cluster.node(id)
   // `led` begins again after a wipe.
   if (maker.node === id && node.led >= term) return true

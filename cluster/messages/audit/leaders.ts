@@ -28,6 +28,8 @@ export function leaderSent(cluster: Cluster, message: RaftMessage, term: Term): 
   // A wiped leader that wins its term again has another log.
   const leadsAgain = !isFirst && term.hasLostVote && node.led < leader.term
   node.led = Math.max(node.led, leader.term)
+  if (kind === 'append') leader.end = Math.max(leader.end, endOf(message))
+  if (realEntries(message) > 0) cluster.firstIndex = Math.min(cluster.firstIndex, (fields.prevIndex ?? 0) + 1)
   if (conflict || leadsAgain) leader.isAmbiguous = true
   if (conflict && !term.hasLostVote) {
     // A deposed leader that keeps sending has won no election.
@@ -67,7 +69,9 @@ export function revealAppend(cluster: Cluster, leader: Leader, append: RaftMessa
   habits.hasEntryTerms ||= entryTerms[0] !== undefined
   habits.lacksEntryTerms ||= entryTerms.length > 1 && entryTerms.includes(undefined)
   habits.omitsPreviousEntry ||= entryTerms[0] !== prevTerm
-  habits.hasLog ||= (prevTerm ?? 0) > 0 || append.fields.unread.some(({ shape }) => shape !== 'scalar')
+  habits.hasLog ||=
+    cluster.isEntry({ index: prevIndex ?? 1, term: prevTerm ?? none }) ||
+    append.fields.unread.some(({ shape }) => shape !== 'scalar')
   const count = realEntries(append)
   // If no follower looks at the position in a heartbeat, it may be anything.
   if (prevIndex === undefined || (count === 0 && !habits.checksHeartbeats)) return
@@ -87,8 +91,7 @@ function reveal(
   term: number | undefined,
   message: RaftMessage,
 ): void {
-  // Stores send 0 or -1 for "no entry" and for "compacted".
-  if (index === undefined || term === undefined || index <= 0 || term <= 0) return
+  if (index === undefined || term === undefined || !cluster.isEntry({ index, term })) return
   const other = leader.log.add(index, term, message)
   if (other === true && index <= cluster.committed) checkCommitted(cluster, leader, { index, term }, message)
   if (typeof other === 'boolean') return

@@ -116,7 +116,7 @@ export class Snapshots {
     if (!isLater || this.#hasRestarted(acknowledgement)) return
     transfer.isDisputed = true
     if (!this.#hadTime(acknowledgement, sentUs) || mayLackChunk(transfer)) return
-    const now = end.term > 0 ? `ended at ${entryText(end)}` : 'was empty'
+    const now = this.#cluster.isEntry(end) ? `ended at ${entryText(end)}` : 'was empty'
     const sentence = `${from} acknowledged a snapshot up to ${entryText(last)}, and later its log ${now}`
     const broken = { rule: 'acknowledged-entry-forgotten', term, index: last.index, sentence } as const
     this.#cluster.suspect(broken, [acknowledgement, request], ['disks', 'installs', 'last-position', 'real-votes'])

@@ -74,13 +74,13 @@ function formerTerm(cluster: Cluster, message: RaftMessage, shown: number): numb
  * request is no proof alone, because the term may have risen while the node wrote to its disk. So the node must have shown
  * a higher term before the request arrived: by a promise, or by an election of the same process.
  *
- * An acknowledgement of index 0 accepts nothing. With it, etcd and its ports tell a deposed leader of the new term.
+ * An acknowledgement of the index before the first entry accepts nothing. With it, etcd and its ports tell a deposed leader of the new term.
  */
 export function checkRequestTerm(cluster: Cluster, reply: RaftMessage, { assumes, first, highestTerm }: Asked): void {
   const { fields, isYes, kind, wire } = reply
   const { match = 1, term = none } = fields
   if (!isYes || term <= highestTerm || kind !== `${first.kind}-reply`) return
-  if (kind !== 'vote-reply' && (kind !== 'append-reply' || match <= 0)) return
+  if (kind !== 'vote-reply' && (kind !== 'append-reply' || match < cluster.firstIndex)) return
   const node = cluster.node(wire.from)
   const arrivedUs = first.deliveredUs ?? none
   const promise = node.promiseBefore(arrivedUs)

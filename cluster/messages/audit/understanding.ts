@@ -37,7 +37,7 @@ export class Understanding {
   #hasShortList = false
   /** By sender: where its last append with falling terms would end if it listed the newest entry first. */
   readonly #reversedEnds = new Map<string, Position>()
-  /** The nodes whose first vote request in term 1 came after they had followed its leader. */
+  /** The nodes whose first vote request in the first term came after they had followed its leader. */
   readonly #lateCandidates = new Set<string>()
 
   constructor(cluster: Cluster, reader: RaftReader, { fields }: AuditSettings) {
@@ -50,7 +50,7 @@ export class Understanding {
   sent(read: RaftMessage): RaftMessage {
     if (read.wire.library) return this.#ofLibrary(read)
     const message = read.kind === 'append' && !this.#isOfLeader(read) ? this.#reader.retract(read) : read
-    const { fields, isOpaque, isYes, kind, wire } = message
+    const { fields, firstTerm, isOpaque, isYes, kind, wire } = message
     if (isOpaque) this.#opaque(message)
     if (fields.hexadecimal !== undefined && (isOpaque || kind !== 'other')) {
       const why = `the numbers in ${fields.hexadecimal} are not decimal`
@@ -76,8 +76,8 @@ export class Understanding {
       })
     if (isYes) this.#saidYes(message)
     // In one group, such a request has only been delayed, and the voters refuse it.
-    if (isYes && kind === 'vote-reply' && termOf(message) === 1 && this.#lateCandidates.has(wire.to))
-      this.#cluster.habits.beginsTwice ||= this.#cluster.terms.get(1)?.election.votes.has(wire.from) === true
+    if (isYes && kind === 'vote-reply' && termOf(message) === firstTerm && this.#lateCandidates.has(wire.to))
+      this.#cluster.habits.beginsTwice ||= this.#cluster.terms.get(firstTerm)?.election.votes.has(wire.from) === true
     return message
   }
 
@@ -191,14 +191,14 @@ export class Understanding {
   }
 
   /** Falling terms mean a damaged log, unless the leader then continues after the first entry of the list. */
-  #compareOrder({ entryTerms, fields: { prevIndex = 0, prevTerm }, wire }: RaftMessage): void {
+  #compareOrder({ entryTerms, fields: { prevIndex = 0, prevTerm }, firstTerm, wire }: RaftMessage): void {
     const end = this.#reversedEnds.get(wire.from)
     if (end !== undefined && prevIndex === end.index && prevTerm === end.term) {
       const why = 'appends seem to list their newest entry first'
       this.#cluster.assumptions.end('positions', { why, fix: { decodes: true } })
     }
-    const [term = 0] = entryTerms
-    if (term > (entryTerms.at(-1) || term))
+    const [term = none, last = none] = [entryTerms[0], entryTerms.at(-1)]
+    if (term > last && last >= firstTerm)
       this.#reversedEnds.set(wire.from, { index: prevIndex + entryTerms.length, term })
   }
 
@@ -208,7 +208,7 @@ export class Understanding {
     this.#cluster.assumptions.end('one-group', { why, fix: { hasOneGroup: true } })
   }
 
-  #voteRequested({ fields, label, wire }: RaftMessage): void {
+  #voteRequested({ fields, firstTerm, label, wire }: RaftMessage): void {
     const { assumptions, firstFaultUs } = this.#cluster
     const name = nameOf(label.name)
     const first = this.#firstOf(`votes ${wire.from} ${wire.to}`, name)
@@ -218,7 +218,8 @@ export class Understanding {
     }
     // Groups without any visible mark may show when the second one holds its first election.
     const part = this.#cluster.terms.get(fields.term ?? none)?.parts.get(wire.from)
-    const beginsAgain = part?.hasFollowed && part.candidacy === undefined && fields.term === 1 && !fields.lastTerm
+    const beginsAgain =
+      part?.hasFollowed && part.candidacy === undefined && fields.term === firstTerm && (fields.lastTerm ?? 0) <= 0
     if (beginsAgain && this.#groups && wire.sentUs < firstFaultUs) this.#lateCandidates.add(wire.from)
   }
 

@@ -59,7 +59,7 @@ function checkLastPosition(cluster: Cluster, request: RaftMessage, term: number)
   const held = surelyHeld(cluster, from, { timeUs: node.startOf(request), term: isReal ? term : none })
   // A candidate may lose its new term in a crash, and then follow the old leader while its request is still on its way.
   if (held === undefined || !isBehind(last, held) || node.startOf(held.promise) > node.startOf(request)) return
-  const sentence = `${from} ${heldText(held)}, and ${node.since(held.promise, request)} its log ${last.term > 0 ? `ended at ${entryText(last)}` : 'was empty'}`
+  const sentence = `${from} ${heldText(held)}, and ${node.since(held.promise, request)} its log ${cluster.isEntry(last) ? `ended at ${entryText(last)}` : 'was empty'}`
   const broken = { rule: 'acknowledged-entry-forgotten', term, index: held.index, sentence } as const
   cluster.suspect(broken, [held.promise, request], ['last-position', 'real-votes', ...held.assumes])
 }
@@ -130,7 +130,7 @@ function checkCandidateLog(cluster: Cluster, vote: { request: RaftMessage; reply
   const { from, to } = reply.wire
   const [last, held] = [lastOf(request), surelyHeld(cluster, from, { timeUs: none, term })]
   if (last === undefined || held === undefined || !isBehind(last, held)) return
-  const end = last.term > 0 ? `ends at ${entryText(last)}` : 'is empty'
+  const end = cluster.isEntry(last) ? `ends at ${entryText(last)}` : 'is empty'
   const sentence = `${from} ${heldText(held)}, and ${cluster.node(from).since(held.promise, reply)} voted for ${to}, whose log ${end}`
   const broken = { rule: 'vote-for-stale-log', term, index: held.index, sentence } as const
   cluster.suspect(broken, [held.promise, request, reply], held.assumes)

@@ -146,7 +146,7 @@ class ActiveHold implements Held {
       case 'vote':
         return kind === wanted
       case 'next-term':
-        return kind === 'vote' && (fields.term ?? 0) > (this.#voteTerm ?? 0)
+        return kind === 'vote' && (fields.term ?? -Infinity) > (this.#voteTerm ?? -Infinity)
       case 'voted':
         return kind === 'vote-reply' && isYes
       case 'entries':

@@ -33,9 +33,9 @@ export function entryCount({ entries = [] }: RaftFacts): number {
 }
 
 /** The number of entries that a follower surely stores. A heartbeat may carry a placeholder. */
-export function realEntries({ entryTerms, fields: { entries = [] } }: RaftMessage): number {
+export function realEntries({ entryTerms, fields: { entries = [] }, firstTerm }: RaftMessage): number {
   if (entryTerms.length === 1 && /beat/i.test(typeOfEntry(entries[0]))) return 0
-  const unknown = entryTerms.findIndex((term) => term === undefined || term <= 0)
+  const unknown = entryTerms.findIndex((term) => term === undefined || term < firstTerm)
   return unknown < 0 ? entryTerms.length : unknown
 }
 

@@ -47,10 +47,9 @@ export function hasFlag({ granted, success }: Fields): boolean {
 
 /** Whether the message has content that its kind would ignore, or that no message of this kind can have. */
 export function contradicts(kind: MessageKind, label: Label, fields: Fields): boolean {
-  const { entries, granted, messageCount, snapshotIndex = 0, term } = fields
+  const { entries, granted, messageCount, snapshotIndex = 0 } = fields
   if (messageCount > 1 || (granted && !kind.endsWith('vote-reply'))) return true
-  // No election has the term 0. etcd-io/raft gives it to the proposals that followers forward.
-  if (kind === 'append') return term === 0
+  if (kind === 'append') return false
   // A snapshot may be the response to a follower's request, or have the label of an append.
   if (kind === 'snapshot-reply' && !hasFlag(fields) && hasData(fields)) return true
   if (kind === 'heartbeat' && label.topic !== 'heartbeat' && (snapshotIndex > 0 || hasData(fields))) return true
@@ -61,10 +60,14 @@ const ofClients = /^([^.]*\.)?(keys?|value|command|cmd|client_?id)$/i
 const ofTransfers = /transfer|state|join/i
 
 /** Whether a message of no known kind may still carry a vote, an acknowledgement, entries or a snapshot. */
-export function mayMatter({ isGiven, name = '', topic }: Label, fields: Fields, request?: Fields): boolean {
+export function mayMatter(
+  { isGiven, name = '', topic }: Label,
+  fields: Fields,
+  { isTermUnset, request }: { readonly isTermUnset: boolean; readonly request?: Fields },
+): boolean {
   const { entries, granted, match, messageCount, prevIndex, snapshotIndex, term } = fields
   if (isGiven) return topic !== 'other'
-  if (term === 0 && messageCount <= 1) return false
+  if (isTermUnset && messageCount <= 1) return false
   if (topic === 'snapshot' || topic === 'vote' || entries?.length || granted || match || prevIndex || snapshotIndex)
     return true
   // The response to a client's request may name a term, but is no vote or acknowledgement.

@@ -26,6 +26,8 @@ export interface RaftMessage {
   readonly isYes: boolean | undefined
   /** The terms of the entries of an `append`. */
   readonly entryTerms: readonly (number | undefined)[]
+  /** As in the reader when the message was read. An entry with a lower term is a placeholder. */
+  readonly firstTerm: number
   /** A message of the kind `other` that may still carry a vote, an acknowledgement or entries. */
   readonly isOpaque: boolean
   /** When it first reached its receiver. The audit sets this. */
@@ -83,6 +85,7 @@ export class RaftReader {
   readonly #replies = { vote: noReplies(), append: noReplies(), snapshot: noReplies(), heartbeat: noReplies() }
   /** A pair of the transport has been wrong, as in a mailbox whose responses carry any waiting message. */
   #hasWrongPairs = false
+  #firstTerm: number | undefined
   /** The roles that two fields have claimed with different values. */
   readonly rivals = new Map<FieldRole, Rivals['paths']>()
   /** Absent if the definition says where entries have their term. */
@@ -94,6 +97,14 @@ export class RaftReader {
     this.etcdPorts = new EtcdPorts(fields)
     this.#labels = new Labels(kinds)
     this.termPosition = fields?.entryTerm === undefined ? new TermPosition() : undefined
+  }
+
+  /**
+   * The lowest term that a leader can have: 1, unless a vote request or the first append of the run has a lower one.
+   * Stores use the numbers below it for "no term", so a term 0 means nothing in one store, and is real in another.
+   */
+  get firstTerm(): number {
+    return this.#firstTerm ?? 1
   }
 
   /** Messages must be read in the order in which they were sent. Reading one again gives the same result. */
@@ -138,14 +149,28 @@ export class RaftReader {
 
   #ofLibrary(wire: WireMessage, request: RaftMessage | undefined): RaftMessage {
     const { kind, fields, entryTerms } = this.#libraries.read(wire)
+    const { firstTerm } = this
+    this.#firstTerm = firstTerm
     const isYes = fields.granted ?? fields.success
-    return { wire, kind, label: {}, fields, request, isYes, entryTerms, isOpaque: false, deliveredUs: undefined }
+    return {
+      wire,
+      kind,
+      label: {},
+      fields,
+      request,
+      isYes,
+      entryTerms,
+      firstTerm,
+      isOpaque: false,
+      deliveredUs: undefined,
+    }
   }
 
   /** etcd's messages are one-way, so a response may carry any of them, and is paired with no request. */
   #ofPort(wire: WireMessage, label: Label, { kind, fields }: Pick<RaftMessage, 'kind' | 'fields'>): RaftMessage {
     const isYes = fields.granted ?? fields.success
     if (kind.endsWith('-reply')) for (const replies of Object.values(this.#replies)) replies.areSeparate = true
+    this.#firstTerm ??= 1
     const entryTerms = this.#entryTerms(kind, fields, wire)
     const topic = requestTopics[kind] ?? 'other'
     return {
@@ -156,6 +181,7 @@ export class RaftReader {
       request: undefined,
       isYes,
       entryTerms,
+      firstTerm: this.firstTerm,
       isOpaque: false,
       deliveredUs: undefined,
     }
@@ -171,16 +197,22 @@ export class RaftReader {
     const topic = request ? requestTopics[request.kind] : topicOf(label, fields)
     const isReceipt = request && topic && this.#replies[topic].areSeparate && !label.topic && isBare(fields)
     const kind = topic === undefined || isReceipt ? 'other' : kindOf(topic, label, fields, request)
-    if (topic === undefined || kind === 'other') {
-      const isOpaque = !isReceipt && isOpaqueOther(label, fields, request)
+    if (kind === 'vote' || (kind === 'append' && this.#firstTerm === undefined))
+      this.#firstTerm = Math.min(this.firstTerm, fields.term ?? 1)
+    const { firstTerm } = this
+    // etcd-io/raft gives the term 0 to the proposals that followers forward.
+    const isTermUnset = fields.term === 0 && firstTerm > 0
+    if (topic === undefined || kind === 'other' || (kind === 'append' && isTermUnset)) {
+      const isOpaque = !isReceipt && isOpaqueOther(label, fields, { request, isTermUnset })
       return {
         wire,
-        kind,
+        kind: 'other',
         label,
         fields,
         request,
         isYes: undefined,
         entryTerms: noTerms,
+        firstTerm,
         isOpaque,
         deliveredUs: undefined,
       }
@@ -199,13 +231,14 @@ export class RaftReader {
       request,
       isYes: kind.endsWith('-reply') ? this.#isYes(wire, fields, topic, paired !== undefined) : undefined,
       entryTerms: this.#entryTerms(kind, fields, wire),
+      firstTerm,
       isOpaque: false,
       deliveredUs: undefined,
     }
   }
 
   #entryTerms(kind: MessageKind, fields: Fields, { to }: WireMessage): RaftMessage['entryTerms'] {
-    const inArrays = kind === 'append' ? this.termPosition?.termsOf(fields, to) : undefined
+    const inArrays = kind === 'append' ? this.termPosition?.termsOf(fields, to, this.firstTerm) : undefined
     return inArrays ?? (fields.entries?.length ? fields.entries.map((each) => this.#finder.termOfEntry(each)) : noTerms)
   }
 
@@ -289,13 +322,17 @@ function kindOf(topic: Topic, label: Label, fields: Fields, request: RaftMessage
   return !isEcho && contradicts(kind, label, fields) ? 'other' : kind
 }
 
-function isOpaqueOther(label: Label, fields: Fields, request: RaftMessage | undefined): boolean {
+function isOpaqueOther(
+  label: Label,
+  fields: Fields,
+  { request, isTermUnset }: { readonly request: RaftMessage | undefined; readonly isTermUnset: boolean },
+): boolean {
   // A reply asks for nothing, so the response to it matters only by its own content.
-  if (request === undefined || request.kind.endsWith('-reply')) return mayMatter(label, fields)
+  if (request === undefined || request.kind.endsWith('-reply')) return mayMatter(label, fields, { isTermUnset })
   return (
     request.isOpaque ||
     request.kind !== 'other' ||
-    mayMatter(label.topic ? label : request.label, fields, request.fields)
+    mayMatter(label.topic ? label : request.label, fields, { isTermUnset, request: request.fields })
   )
 }
 

@@ -35,14 +35,16 @@ export class TermPosition {
   #candidates: readonly number[] = firstPositions
   /** The first two terms whose leader sent an entry that was read as its own. */
   readonly #ownTerms = new Set<number>()
+  #firstTerm = 1
   /** By follower. */
   readonly #ends = new Map<string, End>()
 
   /** Must see every append, in order. `undefined` unless it has entries, and all of them are arrays. */
-  termsOf(append: Fields, follower: string): (number | undefined)[] | undefined {
-    const { entries = [], prevIndex = 0, prevTerm = 0, term: leaderTerm = 0 } = append
+  termsOf(append: Fields, follower: string, firstTerm: number): (number | undefined)[] | undefined {
+    const { entries = [], prevIndex = 0, prevTerm = firstTerm - 1, term: leaderTerm = 0 } = append
+    this.#firstTerm = firstTerm
     const end = this.#ends.get(follower)
-    if (end?.leaderTerm === leaderTerm && end.index === prevIndex && prevTerm > 0)
+    if (end?.leaderTerm === leaderTerm && end.index === prevIndex && prevTerm >= firstTerm)
       this.isMisread ||= end.term !== prevTerm
     if (entries.length === 0 || !entries.every(Array.isArray)) return undefined
 
@@ -54,8 +56,8 @@ export class TermPosition {
     const terms = agreed.map((term) => (this.#isConfirmed || term === leaderTerm ? term : undefined))
     const isUnread = (entry: Entry, at: number) => terms[at] === undefined && !this.#isPlaceholder(entry)
     this.hasUnread ||= this.position !== undefined && entries.some(isUnread)
-    const term = terms.at(-1) ?? 0
-    if (term > 0) {
+    const term = terms.at(-1)
+    if (term !== undefined && term >= firstTerm) {
       this.position = this.#candidates[0]
       this.#ends.set(follower, { leaderTerm, index: prevIndex + entries.length, term })
     }
@@ -81,7 +83,10 @@ export class TermPosition {
 
   /** The placeholder of a heartbeat and a forwarded proposal have no term, so they rule out nothing. */
   #isPlaceholder(entry: Entry): boolean {
-    return this.#candidates.length > 0 && this.#candidates.every((at) => (wholeNumber(entry[at]) ?? 0) <= 0)
+    return (
+      this.#candidates.length > 0 &&
+      this.#candidates.every((at) => (wholeNumber(entry[at]) ?? -Infinity) < this.#firstTerm)
+    )
   }
 
   #agreedIn(entry: Entry): number | undefined {

@@ -5,6 +5,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { aimNotes, shownPlays } from '../../../results/analysis/coverage/scenario-aims.ts'
 import { originOf } from '../../../results/analysis/origin/origin.ts'
 import { moment, plural } from '../../../results/format/figures.ts'
+import { warningText } from '../../../results/headline/headline.ts'
 import { explain } from '../../../results/headline/why.ts'
 import { faultCounts } from '../../../results/store/counts.ts'
 import { hasNotBegun, type Outcome } from '../../../results/store/outcome.ts'
@@ -113,7 +114,7 @@ function withOrigins(problems: readonly Problem[], { conditions, outside, result
 }
 
 function allNotes(facts: Facts, reasons: readonly Reason[], problems: readonly Problem[]): string[] {
-  const { available, conditions, decided, plan, result } = facts
+  const { available, conditions, decided, liveness, plan, result } = facts
   const { counts, notes = [], verdict } = decided
   const [worst] = reasons
   const outcome = worst?.outcome ?? 'valid'
@@ -123,6 +124,8 @@ function allNotes(facts: Facts, reasons: readonly Reason[], problems: readonly P
     ...notes,
     ...payloadNotes(plan, problems, result.payloads),
     ...progressNotes(result),
+    // Only a valid run has warnings, but an exempt stall may be the reason why a run proves nothing.
+    ...(outcome === 'vacuous' ? liveness.warnings.filter(({ kind }) => kind === 'no-progress').map(warningText) : []),
     ...shortenedNotes(result, plan),
     ...(problems.length > 0 ? [...undoneNameNotes(problems, result.events), ...segmentNotes(plan, problems)] : []),
     ...reasons

@@ -13,6 +13,7 @@ import type { MemberState } from '../../../cluster/interfaces/members.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { promisedProgress } from '../../../cluster/interfaces/system-kind.ts'
 import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
+import type { Participants } from '../../../cluster/messages/raft/participants.ts'
 import type { Aftermath } from '../../../nemesis/due-liveness-checks.ts'
 import { stallMs } from '../../../nemesis/liveness/bound.ts'
 import { LivenessChecker } from '../../../nemesis/liveness/liveness-checker.ts'
@@ -49,6 +50,7 @@ export interface LivenessChecksOptions extends FinalReadsOptions {
   readonly events: readonly SystemEvent[]
   readonly baseline: Baseline | undefined
   readonly audit?: MessageAudit | undefined
+  readonly participants?: Participants | undefined
   endMain(reason: string): void
 }
 
@@ -203,8 +205,7 @@ export class LivenessChecks {
   }
 
   #exemptionFor(absence: Absence): Exemption | undefined {
-    const { audit, events, kind, system } = this.#options
-    const { candidates = [], voters = [] } = audit?.electorate() ?? {}
+    const { audit, events, kind, participants, system } = this.#options
     const reported = events.flatMap((each) =>
       each.type === 'trace' && each.event.type === 'role' && ['candidate', 'leader'].includes(each.event.role)
         ? each.node
@@ -213,11 +214,14 @@ export class LivenessChecks {
     const changes = events.filter((each) => each.type === 'member')
     const hasChangedMembers = changes.length > 0
     const has = (state: MemberState): boolean => changes.some((each) => each.state === state)
+    // A removed node has voted, and a new one may not have yet. The member list says which nodes are learners.
+    const { lacksElection = false, members = [], voters = [] } = (!hasChangedMembers && participants) || {}
     return exemptionFor(absence, {
       kind,
-      // A removed node has voted, and a new one may not have yet. The member list says which nodes are learners.
-      voters: hasChangedMembers ? [] : voters,
-      candidates: [...candidates, ...reported],
+      members,
+      voters,
+      lacksElection,
+      candidates: [...(audit?.candidates() ?? []), ...reported],
       mayHideLearners: system.controls.members?.promote !== undefined && has('joining') && !has('learner'),
       mayMissChange: hasChangedMembers && !knowsVoters(absence, this.#periods()),
       ...(this.#service.needsClients && { clientWrites: this.#changes() }),

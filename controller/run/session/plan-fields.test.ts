@@ -60,7 +60,7 @@ test.each<[string, Failure, boolean]>([
       keyUsed: () => undefined,
       subscribe: listeners.push.bind(listeners),
       observe() {},
-      electorate() {},
+      candidates: () => [],
     } as unknown as MessageAudit
     const { seconds } = runModel({
       audit,

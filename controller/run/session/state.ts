@@ -4,6 +4,7 @@ import type { Cancel } from '../../../cluster/base/clock.ts'
 import type { Random } from '../../../cluster/base/random.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
+import type { Participants } from '../../../cluster/messages/raft/participants.ts'
 import type { SessionResult } from '../judge/session-result.ts'
 import type { Ending } from './end-policy.ts'
 import type { FinalReadsOptions } from './final-reads.ts'
@@ -18,6 +19,7 @@ export interface SessionOptions extends FinalReadsOptions {
   readonly ending?: Ending | undefined
   /** Listens to the messages of the system. The session passes the events on to it, and may end at a violation. */
   readonly audit?: MessageAudit | undefined
+  readonly participants?: Participants | undefined
   readonly isSimulated?: boolean
   /** Draws the operations. Default: the stream of the plan's seed. */
   readonly random?: Random | undefined

@@ -19,11 +19,12 @@ import { logErrorsOf, simulatedLines } from '../judge/log-errors.ts'
 import { withResponders } from '../judge/responses.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 import type { SessionResult } from '../judge/session-result.ts'
+import { lostStateWarnings } from '../lost-state.ts'
 import type { Ending } from '../session/end-policy.ts'
 import { Session } from '../session/session.ts'
 import { requireWatcher } from '../session/watcher.ts'
 import { withHostGap, withSetupWarnings } from '../setup-warnings.ts'
-import { auditOf, RunWire, wireTo } from '../wire.ts'
+import { auditOf, participantsOf, RunWire, wireTo } from '../wire.ts'
 import { Branches } from './branches.ts'
 import { watchStall } from './costly-stall.ts'
 import { earlyFailureText } from './early-failure.ts'
@@ -139,15 +140,17 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   }
   const runtime = runtimeOf(plan.system.name, kind, 'sim')
   const audit = auditOf(plan, kind)
+  const participants = participantsOf(plan, kind, audit)
+  const listener = audit ?? participants
   const isRecorded = !isDiscarded && (keepsMessages || keepsMessagesAt !== undefined || runtime.isolation !== undefined)
   const isTaped = runtime.isolation ? observers.takesStacks : isRecorded
-  const traffic = isRecorded ? new RunWire(kind, audit, isTaped ? { isSimulated: true } : undefined) : undefined
+  const traffic = isRecorded ? new RunWire(kind, listener, isTaped ? { isSimulated: true } : undefined) : undefined
   for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', timeUs)
   const simulation: Simulation = await runtime.create({
     ...setupOf(plan, workload, parts.faults),
     seed,
     world,
-    wire: traffic?.wire ?? (audit && wireTo(audit, kind)),
+    wire: traffic?.wire ?? (listener && wireTo(listener, kind)),
     ...observers,
     takesStacks: isTaped,
     durationMs: plan.durationMs,
@@ -170,6 +173,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     system,
     clock,
     audit,
+    participants,
     isSimulated: true,
     ending,
     random: branches?.random(plan.seed),
@@ -246,11 +250,10 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     }
     return {
       ...ended,
-      outcome: withSetupWarnings(
-        withGrowth(withHostGap(noted, system), simulation.memoryGrowth?.()),
-        parts,
-        system.setupWarnings?.(),
-      ),
+      outcome: withSetupWarnings(withGrowth(withHostGap(noted, system), simulation.memoryGrowth?.()), parts, [
+        ...(system.setupWarnings?.() ?? []),
+        ...lostStateWarnings(parts, outcome, ended.evidence),
+      ]),
       seconds: clock.monotonicUs() / 1e6,
       steps,
       startUs: startUs ?? 0,

@@ -27,7 +27,7 @@ export function reignsOf(events: readonly SystemEvent[]): Reign[] {
       term === 0
         ? [previous].find((each) => each?.node === node)
         : reigns.find((each) => each.node === node && each.term === term)
-    const isKnown = term > 0 && !ambiguous.has(`${node} ${term}`)
+    const isKnown = term !== 0 && !ambiguous.has(`${node} ${term}`)
     const election = continued?.election ?? { node, ...(isKnown && { term }), timeUs: fromUs }
     reigns.push({ ...leadership, shard, election })
   }

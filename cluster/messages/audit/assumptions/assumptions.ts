@@ -113,7 +113,7 @@ export class Habits {
   /** The place in requests that may name a Raft group, and the roles that two fields claim. */
   groupMark: string | undefined
   rivals: ReadonlyMap<FieldRole, readonly string[]> = new Map()
-  /** A follower of term 1 has asked for a vote in that term and got it, with an empty log and before any fault. */
+  /** A follower of the first term has asked for a vote in that term and got it, with an empty log and before any fault. */
   beginsTwice = false
   hasAppends = false
   hasGrants = false

@@ -13,7 +13,16 @@ const absence: Absence = {
   toUs: 120e6,
   refusals: [],
 }
-const known: Known = { kind: { protocol: 'raft' }, voters: nodes, candidates: nodes, mayMissChange: false }
+const known: Known = {
+  kind: { protocol: 'raft' },
+  members: nodes,
+  voters: nodes,
+  candidates: nodes,
+  mayMissChange: false,
+}
+const five = [...nodes, 'n4', 'n5']
+const ofFive = { nodes: ['n2', 'n4', 'n5'], absent: ['n1', 'n3'], isCalm: true } as const
+const founded = { voters: [], lacksElection: true, candidates: ['n1'] }
 const promising = { promises: { progress: 'clean-partitions' } } as const
 
 /** One failed write at each of these nodes, late in the wait. */
@@ -41,9 +50,28 @@ test.each<[string, Partial<Absence>, Partial<Known>, string]>([
     { kind: { promises: { progress: 'partial-partitions' } } },
     'no exemption',
   ],
-  ['with a learner', { isCalm: true }, { voters: ['n1', 'n3'] }, 'learners'],
+  ['with a learner', { isCalm: true }, { voters: ['n1', 'n3'], candidates: ['n1'] }, 'learners'],
+  ['with nodes that never joined', ofFive, founded, 'n4, n5 never exchanged a message of Raft'],
+  ['the same against a promise', ofFive, { ...founded, kind: promising }, 'vary: { nodes: [3] }'],
+  [
+    'although it has two of three members',
+    { nodes: ['n2', 'n3', 'n4'], absent: ['n1', 'n5'], isCalm: true },
+    founded,
+    'no exemption',
+  ],
+  ['without the founder of three', { isCalm: true }, founded, 'no exemption'],
+  ['without two of five members that never voted', ofFive, { ...founded, members: five }, 'no election has shown'],
+  ['the same with a lone candidate', ofFive, { ...founded, members: five, voters: ['n2'] }, 'learners'],
+  ['the same if progress is promised', ofFive, { ...founded, members: five, kind: promising }, 'no exemption'],
+  [
+    'with a founder that never voted',
+    { nodes: ['n1', 'n2'], absent: ['n3'] },
+    { voters: ['n2', 'n3'] },
+    'no exemption',
+  ],
   ['with a list that marks no learner', { isCalm: true }, { mayHideLearners: true }, 'isLearner'],
-  ['with messages that are not understood', {}, { voters: [] }, 'no exemption'],
+  ['with five nodes whose messages are not understood', ofFive, { members: five, voters: [] }, 'no exemption'],
+  ['with messages that are not understood', {}, { members: [], voters: [] }, 'no exemption'],
   ['with a voter that never stood for election', {}, { candidates: ['n1', 'n2'] }, 'n3 never stood'],
   ['the same with equal logs', { isCalm: true }, { candidates: ['n1'] }, 'no exemption'],
   ['the same beside the leader', { leader: 'n2' }, { candidates: ['n2'] }, 'no exemption'],

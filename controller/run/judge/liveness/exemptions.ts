@@ -13,8 +13,12 @@ export type Promising = Pick<SystemKind, 'protocol' | 'promises' | 'audit'>
 /** What a run has shown so far. */
 export interface Known {
   readonly kind: Promising
+  /** The nodes that have exchanged messages of Raft. Empty if the messages do not show the members. */
+  readonly members: readonly NodeId[]
   /** The nodes that have asked for a vote or granted one. Empty if the messages are not understood. */
   readonly voters: readonly NodeId[]
+  /** The messages are understood, but show no election. Default: false. */
+  readonly lacksElection?: boolean
   /** The nodes that have stood for election, or led. */
   readonly candidates: readonly NodeId[]
   /** The definition promotes learners, and a node has joined, but no list has ever marked one. Default: false. */
@@ -26,7 +30,11 @@ export interface Known {
 }
 
 export function exemptionFor(absence: Absence, known: Known): Exemption | undefined {
-  const text = whyUnpromised(absence, known.kind) ?? lacksVoters(absence, known) ?? blamesClients(absence, known)
+  const text =
+    whyUnpromised(absence, known.kind) ??
+    lacksMembers(absence, known) ??
+    lacksVoters(absence, known) ??
+    blamesClients(absence, known)
   return text === undefined ? unequalLogs(absence, known) : { text }
 }
 
@@ -37,11 +45,31 @@ export function whyUnpromised({ isPartial }: Pick<Majority, 'isPartial'>, kind: 
   return `the definition has no \`promises: { progress: ${needed} }\``
 }
 
-function lacksVoters({ nodes }: Majority, { mayHideLearners, voters }: Known): string | undefined {
+/** A node may run without ever joining the cluster. */
+function lacksMembers({ nodes }: Majority, { members }: Known): string | undefined {
+  const strangers = nodes.filter((node) => !members.includes(node))
+  if (members.length === 0 || strangers.length === 0 || haveMajority(nodes, members)) return undefined
+  const [they, them] = strangers.length === 1 ? ['it may be no member', 'it'] : ['they may be no members', 'them']
+  return `${strangers.join(', ')} never exchanged a message of Raft, so ${they}. To run without ${them}, write \`vary: { nodes: [${members.length}] }\``
+}
+
+/**
+ * Only an election shows which members are learners. Without one, as under a founder that leads the first term, the
+ * cluster is taken to have at least three voters, so it must survive the loss of one member.
+ */
+function lacksVoters({ absent, nodes }: Majority, known: Known): string | undefined {
+  const { candidates, kind, lacksElection, mayHideLearners, members, voters } = known
   if (mayHideLearners)
     return 'a new member may still be a learner, as no list has marked one. Check `members.list.isLearner`'
-  const hasMajority = voters.filter((node) => nodes.includes(node)).length >= majorityOf(voters.length)
-  return voters.length === 0 || hasMajority ? undefined : 'some of these nodes never voted, and may be learners'
+  if (voters.length > 0 && !haveMajority(nodes, [...new Set([...voters, ...candidates])]))
+    return 'some of these nodes never voted, and may be learners'
+  const lost = absent.filter((node) => members.includes(node))
+  if (!lacksElection || lost.length <= 1 || kind.promises?.progress) return undefined
+  return 'no election has shown which nodes are voters, and the definition has no `promises: { progress: clean-partitions }`'
+}
+
+function haveMajority(nodes: readonly NodeId[], all: readonly NodeId[]): boolean {
+  return all.filter((node) => nodes.includes(node)).length >= majorityOf(all.length)
 }
 
 /** Other operations, such as transactions, may wait for a lock of a client at a lost node. */

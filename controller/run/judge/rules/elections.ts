@@ -9,6 +9,7 @@ import type { NodeId } from '../../../../cluster/interfaces/system.ts'
 import { isWipe, type SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
 import { Election, termWentBack } from '../../../../cluster/messages/audit/rules/elections.ts'
 import { factsOf } from '../../../../cluster/messages/audit/rules/rules.ts'
+import { wholeNumber } from '../../../../cluster/messages/raft/roles.ts'
 import type { Suspicion } from './suspicion.ts'
 
 /** A node has reported that it leads a term. It did so at some moment before `timeUs`. */
@@ -36,7 +37,7 @@ export function reportsTerms(events: readonly SystemEvent[]): boolean {
 function twoLeaders(events: readonly SystemEvent[]): Suspicion[] {
   const found: Suspicion[] = []
   const elections = new Map<string, Election>()
-  let highestTerm = 0
+  let highestTerm = Number.NEGATIVE_INFINITY
   let wipe: { readonly node: NodeId; readonly term: number } | undefined
   for (const event of events) {
     if (isWipe(event)) wipe = { node: event.node, term: highestTerm }
@@ -81,11 +82,12 @@ function termsThatWentBack(events: readonly SystemEvent[]): Suspicion[] {
   return found
 }
 
-/** Term 0 stands for a log line without a term. */
 function reignIn(event: SystemEvent): Reign | undefined {
   if (event.type !== 'trace' || event.event.type !== 'role') return undefined
-  const { group, isAmbiguous, isLogged = false, role, term } = event.event
-  if (role !== 'leader' || isAmbiguous || !Number.isSafeInteger(Number(term)) || term <= 0) return undefined
+  const { group, isAmbiguous, isLogged = false, isTermZero, role, term } = event.event
+  const isMissing = isLogged && term === 0 && !isTermZero
+  // `Number` would turn the `null` of a definition in JavaScript into 0.
+  if (role !== 'leader' || isAmbiguous || isMissing || wholeNumber(term) === undefined) return undefined
   // A definition in JavaScript may pass on the term as the string that its node has sent.
   return { node: event.node, timeUs: event.timeUs, term: Number(term), group, isLogged }
 }
