@@ -7,7 +7,7 @@
 //   split-character    each chunk of a request is decoded by itself
 //   raw-newline        the log does not escape the newlines of values
 //   empty-dropped      a snapshot leaves out empty values
-// TAKES limits the values of its API, which is no bug: any, numbers, one-word, 1kB, or ascii, which crashes on others.
+// TAKES limits the values of its API, which is no bug: any, numbers, one-word, 1kB, or ascii.
 // usage: node store.mjs ID HOST:PORT PEER,PEER DIRECTORY BUG SNAPSHOT_EVERY TAKES
 import { appendFileSync, closeSync, fsyncSync, openSync, readFileSync, renameSync, truncateSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -305,7 +305,7 @@ function serve({ f, key, value }, respond) {
   if (sizeOf({ f, key, value }) > maxCommandBytes) return respond(413, { error: 'the value is too large' })
   if (takes === 'numbers' && !/^\d+$/.test(value ?? 0)) return respond(400, { error: 'expected a number' })
   if (takes === '1kB' && Buffer.byteLength(value ?? '') > 1000) return respond(413, { error: 'the value is too large' })
-  if (takes === 'ascii' && /\P{ASCII}/u.test(value)) throw new Error('expected ASCII')
+  if (takes === 'ascii' && /\P{ASCII}/u.test(value)) return respond(400, { error: 'expected ASCII' })
   propose({ f, key, value: takes === 'one-word' ? value?.split(/\s/)[0] : value }, respond)
 }
 

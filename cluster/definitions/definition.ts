@@ -9,6 +9,7 @@ import type { DefinedNode } from '../interfaces/defined-node.ts'
 import type { Fault } from '../interfaces/fault.ts'
 import type { MessageFormats } from '../interfaces/message-formats.ts'
 import type { TxnPart } from '../interfaces/operation.ts'
+import type { PayloadLimit } from '../interfaces/payloads.ts'
 import type { PromisedIsolation, Promises, Protocol } from '../interfaces/system-kind.ts'
 import type { ReturnedBy, ValueOf, WorkloadSpec } from '../interfaces/workload-spec.ts'
 import type { StopSignal } from '../machine/processes/process-tree.ts'
@@ -165,6 +166,8 @@ export interface SystemDefinition<Client = unknown> {
    * one second. Default: none.
    */
   readonly expectedCrashes?: readonly string[]
+  /** The strings that runs must not write in place of numbers. Default: only those that the store refuses. */
+  readonly payloads?: PayloadLimit
   /** The second version, for the fault `upgrade`. What it leaves out stays as in the first one. */
   readonly upgrade?: {
     readonly start?: SystemDefinition['start']

@@ -4,6 +4,7 @@ import { described, isObject, object, oneOf, record, scalar, wholeAbove0 } from 
 import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
 import { type AuditSettings, fieldRoles, messageKinds, messageRules } from '../interfaces/audit-settings.ts'
 import type { MessageFormats } from '../interfaces/message-formats.ts'
+import { payloadKinds, smallSampleBytes } from '../interfaces/payloads.ts'
 import { stopSignals } from '../machine/processes/process-tree.ts'
 import type { LogEventName, MaelstromDefinition, Members, StartStep, SystemDefinition } from './definition.ts'
 
@@ -254,6 +255,23 @@ export const allowOutside = described(
   v.optional(v.array(v.string(), 'a list of names')),
 )
 
+export const payloadLimit = v.union(
+  [
+    v.literal('none'),
+    object({
+      without: described(
+        'Kinds of payloads that runs leave out.',
+        v.optional(v.array(oneOf(payloadKinds.filter((kind) => kind !== 'letters')), 'a list of kinds')),
+      ),
+      maxBytes: described(
+        'The size of the largest value.',
+        v.optional(v.pipe(wholeAbove0, v.minValue(smallSampleBytes, `at least ${smallSampleBytes}`))),
+      ),
+    }),
+  ],
+  'none, or an object such as { without: [unicode], maxBytes: 1000 }',
+)
+
 export const stopFields = {
   stopSignal: described('The signal that asks a node to shut down. Default: SIGTERM.', v.optional(oneOf(stopSignals))),
   stopTimeoutMs: described(
@@ -268,6 +286,7 @@ export const stopFields = {
     'Parts of the names or errors of crashes that are no failures. The node is started again.',
     v.optional(v.array(v.pipe(v.string(), v.regex(/\S/, 'a part of the name or error of a crash')))),
   ),
+  payloads: described('The strings that runs must not write in place of numbers.', v.optional(payloadLimit)),
 }
 
 /** The second version of a system. */

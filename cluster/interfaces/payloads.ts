@@ -14,19 +14,52 @@ export const payloadNouns: Readonly<Record<PayloadKind, string>> = {
   large: 'large values',
 }
 
+/** The size of the probe's values, except for the kind `large`. */
+export const smallSampleBytes = 60
+
+/** The field `payloads` of a definition: what the store need not take. No run writes it, whatever its options. */
+export type PayloadLimit =
+  | 'none'
+  | {
+      readonly without?: readonly Exclude<PayloadKind, 'letters'>[] | undefined
+      readonly maxBytes?: number | undefined
+    }
+
+/** A value that the probe tries. */
+export interface PayloadSample {
+  readonly kind: PayloadKind
+  readonly bytes: number
+}
+
+export function isWithin(limit: PayloadLimit | undefined, { bytes, kind }: PayloadSample): boolean {
+  if (limit === 'none') return false
+  return !limit?.without?.some((each) => each === kind) && bytes <= (limit?.maxBytes ?? bytes)
+}
+
 /** What the client of a system can carry. Only the probe shows what the store takes. */
 export interface PayloadSupport {
   /** Whether seeds draw payloads. Otherwise only the workload's option turns them on. */
   readonly isDrawn: boolean
   /** The operation that sends its value without escaping it, and therefore gets only letters and digits. Default: none. */
   readonly unescapedIn?: string | undefined
+  readonly limit?: PayloadLimit | undefined
 }
 
 /** The result of the probe. */
 export interface AcceptedPayloads {
+  /** The kinds that runs write. They include the fatal ones. */
   readonly kinds: readonly PayloadKind[]
   /** The size of the largest value that the store has returned. */
   readonly bytes: number
   /** A clause on each kind that it does not take. `large` has one too if only the largest sizes have failed. */
   readonly refused: { readonly [kind in PayloadKind]?: string }
+  /** The samples that have broken the cluster of the probe. Runs write them too, so that they fail. Default: none. */
+  readonly fatal?: readonly FatalSample[]
+  /** That of the definition. */
+  readonly limit?: PayloadLimit
+}
+
+export interface FatalSample extends PayloadSample {
+  /** The node that exited. Absent if the cluster stopped serving without a crash. */
+  readonly crashed?: string
 }

@@ -17,6 +17,7 @@ import {
   issueText,
   kindsText,
   otherTexts,
+  payloadLinesOf,
   seenText,
   statusWord,
   symptomsText,
@@ -296,6 +297,7 @@ function detailLines(row: FindingRow, layout: Layout, trail: readonly string[]):
   return [
     findingTitle(row),
     layout.cut(sentences, detailsLength),
+    ...payloadLinesOf(row),
     ...clueLines({ sources: cluesOf(row)?.sources.slice(0, 1) ?? [] }).map(({ text }) => text),
     ...trail.map((line) => `  ${line}`),
     ...firstOf('also', others, layout.isTerminal ? maxOthers : others.length),

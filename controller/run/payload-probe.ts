@@ -1,9 +1,17 @@
 /**
  * Finds the payloads that a store takes, so that no run accuses it for the limits of its API. One accepted value can block
- * replication for good, so the probe starts its own clusters, without faults. Nothing that happens there is a finding.
+ * replication for good, so the probe starts its own clusters, without faults. A refused value is a limit.
+ * A value that breaks the cluster is *fatal*: the runs write it too, and so give the failure a report and a reproducer.
  */
 import { UsageError } from '../../cluster/base/usage.ts'
-import { type AcceptedPayloads, type PayloadKind, payloadNouns } from '../../cluster/interfaces/payloads.ts'
+import {
+  type AcceptedPayloads,
+  isWithin,
+  type PayloadKind,
+  type PayloadLimit,
+  payloadNouns,
+  smallSampleBytes,
+} from '../../cluster/interfaces/payloads.ts'
 import { type Mode, SimulationRefused } from '../../cluster/interfaces/runtime.ts'
 import { type Plan, payloadsOf } from '../../nemesis/plan/plan.ts'
 import { askedKinds } from '../../workloads/payloads/payload.ts'
@@ -35,42 +43,53 @@ export interface ProbeOptions {
 
 /** The last one fits into the 100 kB that many servers accept. */
 const largeBytes = [200, 400, 800, 1500, 3000, 6000, 12_000, 24_000, 48_000, 90_000]
-const smallBytes = 60
 const shortestTimeoutMs = 2000
+const longestWatchMs = 3000
+const ruledOut = 'the definition rules them out'
 
 /** The results for each version of the code and its settings. */
-const probed = new Map<string, AcceptedPayloads>()
+const probed = new Map<string, readonly TriedSample[]>()
 
-/** Adds `acceptedPayloads` to a plan that asks for payloads, unless it has them. */
+/** Adds `acceptedPayloads` to a plan that asks for payloads. A stored plan keeps its own, within today's limit. */
 export async function withProbedPayloads(plan: Plan, options: ProbeOptions): Promise<Plan> {
-  if (plan.acceptedPayloads || askedKinds(plan.workload).length === 0) return plan
-  return { ...plan, acceptedPayloads: await probe(plan, options) }
+  if (askedKinds(plan.workload).length === 0) return plan
+  const { limit } = (options.parts ?? partsOf(plan)).system.payloads ?? {}
+  const accepted = plan.acceptedPayloads ?? acceptedOf(await probe(plan, options))
+  return { ...plan, acceptedPayloads: limit === undefined ? accepted : within(limit, accepted) }
 }
 
 /** Names the payloads of a stored plan that today's code does not take. Their writes fail, which fits every history. */
 export async function newlyRefused(plan: Plan, options: ProbeOptions): Promise<string | undefined> {
   const used = payloadsOf(plan)
   if (used === undefined) return undefined
-  const { bytes, kinds } = await probe(plan, options)
-  const lost = used.kinds.find((kind) =>
-    kind === 'large' ? bytes < used.bytes * shareOfAccepted : !kinds.includes(kind),
-  )
+  const { limit } = (options.parts ?? partsOf(plan)).system.payloads ?? {}
+  const { bytes, kinds } = acceptedOf(await probe(plan, options))
+  const lost = used.kinds.find((kind) => {
+    // An error in place of a crash is a fix, but a limit in the definition is not.
+    const fatal = used.fatal?.find((each) => each.kind === kind)
+    if (fatal) return !isWithin(limit, fatal)
+    return kind === 'large' ? bytes < used.bytes * shareOfAccepted : !kinds.includes(kind)
+  })
   return lost && payloadNouns[lost]
 }
 
-export async function probe(plan: Plan, options: ProbeOptions): Promise<AcceptedPayloads> {
+export async function probe(plan: Plan, options: ProbeOptions): Promise<readonly TriedSample[]> {
   const { parts = partsOf(plan), signal } = options
   const { mode } = options.prober
-  const { payloads: { unescapedIn } = {}, runtimes, source } = parts.system
+  const { payloads: { limit, unescapedIn } = {}, runtimes, source } = parts.system
   const all = askedKinds(plan.workload).flatMap((kind) =>
-    (kind === 'large' ? largeBytes : [smallBytes]).map((bytes) => ({ kind, bytes })),
+    (kind === 'large' ? largeBytes : [smallSampleBytes]).map((bytes) => ({ kind, bytes })),
   )
-  const samples = all.filter(({ kind }) => unescapedIn === undefined || kind === 'letters' || kind === 'large')
-  const refusal = `operations.${unescapedIn} does not escape its value`
-  const unsent = all.flatMap((sample) => (samples.includes(sample) ? [] : { ...sample, refusal }))
+  const whyUnsent = (sample: Sample): string | undefined => {
+    if (!isWithin(limit, sample)) return ruledOut
+    const isSafe = unescapedIn === undefined || sample.kind === 'letters' || sample.kind === 'large'
+    return isSafe ? undefined : `operations.${unescapedIn} does not escape its value`
+  }
+  const samples = all.filter((sample) => whyUnsent(sample) === undefined)
+  const unsent = all.flatMap((sample) => (samples.includes(sample) ? [] : { ...sample, refusal: whyUnsent(sample) }))
   const hasOwnCluster = mode === 'real' ? runtimes.real?.startsNodes : runtimes.sim?.isolation
   // The built-in stores take every payload. For a cluster that already runs, the user has said so.
-  if (source === 'faultline' || !hasOwnCluster) return acceptedOf([...samples, ...unsent])
+  if (source === 'faultline' || !hasOwnCluster || samples.length === 0) return [...samples, ...unsent]
 
   // The result must not depend on which run of a campaign has asked first.
   const calm = { ...plan, seed: 'payloads', opTimeoutMs: Math.max(shortestTimeoutMs, plan.opTimeoutMs) }
@@ -79,40 +98,75 @@ export async function probe(plan: Plan, options: ProbeOptions): Promise<Accepted
   try {
     return await inProjectTurn(plan, { kind: parts.system, signal }, async () => {
       const code = codeFingerprintOf(plan.system, mode, parts.system)
-      const key = JSON.stringify([mode, code, plan.system, calm.opTimeoutMs, plan.workload.options.cas === 0, all])
-      const accepted =
-        probed.get(key) ?? acceptedOf([...(await tryAll(calm, samples, { ...options, parts })), ...unsent])
-      if (!signal?.aborted && plan.inline === undefined) probed.set(key, accepted)
-      return accepted
+      const key = JSON.stringify([mode, code, plan.system, calm.opTimeoutMs, plan.workload.options.cas === 0, samples])
+      const tried = probed.get(key) ?? (await tryAll(calm, samples, { ...options, parts }))
+      // An interrupt looks like a cluster that has stopped serving.
+      if (signal?.aborted) return untried(samples)
+      if (plan.inline === undefined) probed.set(key, tried)
+      return [...tried, ...unsent]
     })
   } catch (error) {
     // The run itself reports these.
     if (![WaitInterrupted, SimulationRefused, UsageError].some((kind) => error instanceof kind)) throw error
-    return acceptedOf(untried(samples))
+    return untried(samples)
   } finally {
     stopIgnoring()
   }
 }
 
+export function acceptedOf(tried: readonly TriedSample[]): AcceptedPayloads {
+  const written = tried.filter(({ refusal }) => refusal === undefined)
+  const fatal = tried.flatMap(({ breakdown, bytes, kind }) =>
+    breakdown ? { kind, bytes, ...(breakdown.crash && { crashed: breakdown.crash.node }) } : [],
+  )
+  // Without letters, there is no need to name the other kinds.
+  const refused = written.length === 0 ? tried.slice(0, 1) : tried.filter((sample) => !written.includes(sample))
+  return {
+    kinds: [...new Set<PayloadKind>(written.map(({ kind }) => kind))],
+    bytes: Math.max(0, ...written.map(({ breakdown, bytes }) => (breakdown ? 0 : bytes))),
+    // The smallest size that has failed gives the reason.
+    refused: Object.fromEntries(
+      [...Map.groupBy(refused, ({ kind }) => kind)].map(([kind, [first]]) => [kind, first?.refusal]),
+    ),
+    ...(fatal.length > 0 && { fatal }),
+  }
+}
+
 /** Starts a new cluster after each sample that has broken one. */
 async function tryAll(plan: Plan, samples: readonly Sample[], options: ProbeOptions): Promise<TriedSample[]> {
-  const tried = await options.prober.trySamples(plan, samples, options)
-  if (tried.length === 0) return untried(samples)
+  const first = await options.prober.trySamples(plan, samples, options)
+  if (first.length === 0) return untried(samples)
+  const tried = await withCulprit(plan, first, options)
   const left = tried.some(endsProbe) ? [] : samples.slice(tried.length)
   return [...tried, ...(left.length > 0 ? await tryAll(plan, left, options) : [])]
+}
+
+/** A late breakdown seems to come from a later sample. So a new cluster gets the same samples, with a pause after each. */
+async function withCulprit(
+  plan: Plan,
+  tried: readonly TriedSample[],
+  options: ProbeOptions,
+): Promise<readonly TriedSample[]> {
+  const breakdown = tried.at(-1)?.breakdown
+  if (breakdown === undefined || tried.length === 1) return tried
+  const watchMs = Math.min(longestWatchMs, breakdown.afterMs * 1.5)
+  const samples = tried.map(({ bytes, kind }) => ({ kind, bytes, watchMs }))
+  const again = await options.prober.trySamples(plan, samples, options)
+  return again.at(-1)?.breakdown ? again : tried
 }
 
 function untried(samples: readonly Sample[]): TriedSample[] {
   return samples.map((sample) => ({ ...sample, refusal: 'the probe could not be completed' }))
 }
 
-function acceptedOf(tried: readonly TriedSample[]): AcceptedPayloads {
-  const taken = tried.filter(({ refusal }) => refusal === undefined)
-  // Without letters, there is no need to name the other kinds.
-  const refused = taken.length === 0 ? tried.slice(0, 1) : tried.filter((sample) => !taken.includes(sample))
-  return {
-    kinds: [...new Set<PayloadKind>(taken.map(({ kind }) => kind))],
-    bytes: Math.max(0, ...taken.map(({ bytes }) => bytes)),
-    refused: Object.fromEntries(refused.map(({ kind, refusal }) => [kind, refusal])),
-  }
+function within(limit: PayloadLimit, accepted: AcceptedPayloads): AcceptedPayloads {
+  const { fatal: all = [], ...others } = accepted
+  const fatal = all.filter((sample) => isWithin(limit, sample))
+  const kinds = accepted.kinds.filter((kind) => isWithin(limit, { kind, bytes: 0 }))
+  const bytes = limit === 'none' ? 0 : Math.min(accepted.bytes, limit.maxBytes ?? accepted.bytes)
+  const lost = accepted.kinds.filter(
+    (kind) => !kinds.includes(kind) || (kind === 'large' && (bytes < accepted.bytes || fatal.length < all.length)),
+  )
+  const refused = { ...accepted.refused, ...Object.fromEntries(lost.map((kind) => [kind, ruledOut])) }
+  return { ...others, kinds, bytes, refused, ...(fatal.length > 0 && { fatal }), limit }
 }

@@ -102,7 +102,7 @@ function toneOf(outcome: OutcomeName): (text: string) => string {
 /** Breaks long lines between words. Drawings, and commands that are copied, stay whole. */
 export function wrapped(text: string, width = process.stdout.columns ?? Number.POSITIVE_INFINITY): string {
   const isWhole = (line: string): boolean =>
-    line.length <= width || /│|^\s*(repeat|report|reproducer|shrink|npx) /.test(line)
+    line.length <= width || /│|^\s*(repeat|report|reproducer|shrink|npx|payloads:) /.test(line)
   const wrap = (line: string): string => {
     // The text goes on below its begin, after a label, a time or a sign.
     const [start = ''] = /^ *([\w.-]+ {2,}|\W )?/.exec(line) ?? []

@@ -11,6 +11,7 @@ import {
   unknownFields,
   wholeAbove0,
 } from '../../cluster/base/schema.ts'
+import { payloadLimit } from '../../cluster/definitions/schema.ts'
 import { directions, places } from '../../cluster/interfaces/fault-target.ts'
 import { holdExtents } from '../../cluster/interfaces/hold.ts'
 import { payloadKinds } from '../../cluster/interfaces/payloads.ts'
@@ -40,6 +41,7 @@ const above0 = v.pipe(v.number('a number above 0'), v.gtValue(0, 'a number above
 const withinWeek = v.maxValue<number, number, string>(longestMs, `at most a week (${longestMs} ms)`)
 const within32Bits = v.maxValue<number, number, string>(2 ** 32, `at most ${2 ** 32}`)
 const amount = v.pipe(atLeast0, within32Bits)
+const payloadBytes = v.pipe(v.number(), v.minValue(0), v.maxValue(10e6))
 const names = v.array(v.string(), 'a list of names')
 const options = record(v.unknown())
 
@@ -138,8 +140,12 @@ const plan = object({
   acceptedPayloads: v.optional(
     object({
       kinds: v.array(oneOf(payloadKinds)),
-      bytes: v.pipe(v.number(), v.minValue(0), v.maxValue(10e6)),
+      bytes: payloadBytes,
       refused: v.record(oneOf(payloadKinds), v.string()),
+      fatal: v.optional(
+        v.array(object({ kind: oneOf(payloadKinds), bytes: payloadBytes, crashed: v.optional(v.string()) })),
+      ),
+      limit: v.optional(payloadLimit),
     }),
   ),
   backlogBytes: v.optional(amount),

@@ -186,7 +186,9 @@ export function openingOf({
 /** The payloads that the clients write. `undefined` if they write numbers. */
 export function payloadsOf({ acceptedPayloads, workload }: Plan): Omit<AcceptedPayloads, 'refused'> | undefined {
   const kinds = askedKinds(workload).filter((kind) => acceptedPayloads?.kinds.includes(kind))
-  return acceptedPayloads && kinds.includes('letters') ? { kinds, bytes: acceptedPayloads.bytes } : undefined
+  if (acceptedPayloads === undefined || !kinds.includes('letters')) return undefined
+  const fatal = acceptedPayloads.fatal?.filter(({ kind }) => kinds.includes(kind)) ?? []
+  return { kinds, bytes: acceptedPayloads.bytes, ...(fatal.length > 0 && { fatal }) }
 }
 
 /** Sets the workload's option `payloads`. */

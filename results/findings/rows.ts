@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { count, plural } from '../format/figures.ts'
 import { outcomeTitles, type StoredHeadline, storedHeadlineOf } from '../headline/headline.ts'
+import { payloadLines } from '../headline/payloads.ts'
 import type { Clues } from '../store/clues.ts'
 import { amountsOf } from '../store/counts.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'
@@ -93,6 +94,12 @@ export function rowOf(finding: Finding, root: string): FindingRow {
     ...(issue === undefined ? {} : { issue: issue.name }),
     ...(unexplained.length === 0 ? {} : { unexplained }),
   }
+}
+
+/** What the run of a finding's reproducer says about its payloads. */
+export function payloadLinesOf({ dir }: Pick<FindingRow, 'dir'>): string[] {
+  const { outcome } = (dir !== undefined && storedRun(dir)) || {}
+  return outcome ? payloadLines(outcome) : []
 }
 
 /** The clues of a finding in the run of its reproducer. */

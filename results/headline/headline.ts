@@ -9,6 +9,7 @@ import type { Anomaly, Outcome, OutcomeName, SetupError, Warning } from '../stor
 import { isMembershipRule, logHeading, type Problem } from '../store/problems.ts'
 import type { Trail } from '../store/trail.ts'
 import { type ClueLine, clueLines, sourceLine } from './clues.ts'
+import { payloadLines } from './payloads.ts'
 
 export interface Headline {
   /** The name and the damage, short enough for a table cell: `Lost writes: 12 of 210 acknowledged appends (5.71 %)`. */
@@ -19,7 +20,7 @@ export interface Headline {
   readonly cause: string
   /** As in the outcome. */
   readonly isCircumstantial?: true
-  /** A line that the nodes kept logging. A run without a trail also has its quoted messages and stacks here. */
+  /** A line that the nodes kept logging, and the part of payloads. A run without a trail also has its quoted messages and stacks here. */
   readonly clues: readonly ClueLine[]
   readonly trail: Trail
   /** Lines that a program printed, such as the end of a crashed node's log. They may be many, so they come last. */
@@ -44,6 +45,8 @@ export type Judged = Pick<Outcome, 'outcome' | 'cause'> &
       | 'setupError'
       | 'warnings'
       | 'problems'
+      | 'payloadNeed'
+      | 'reproducer'
     >
   >
 
@@ -69,7 +72,7 @@ export function headlineOf(judged: Judged | undefined): Headline {
     example: asSentence(first),
     cause: why,
     ...(judged.isCircumstantial && { isCircumstantial: true }),
-    clues: clueLines(judged.clues),
+    clues: [...clueLines(judged.clues), ...payloadLines(judged).map((text) => ({ text }))],
     trail: judged.clues?.trail ?? [],
     output,
     ...(quote && { hasLogHeading: true }),

@@ -19,6 +19,7 @@ import type { ReproducerFacts } from './experiments.ts'
 import { isFields } from './fields.ts'
 import type { ShownOperation } from './operations.ts'
 import type { Origin } from './origin.ts'
+import type { PayloadNeed } from './payload-need.ts'
 import type { Gap } from './statistics.ts'
 import type { Trait } from './traits.ts'
 
@@ -283,6 +284,8 @@ export interface Outcome extends AuditResult {
    * of `tries` runs failed again. Ordered by time.
    */
   readonly rewinds?: readonly { readonly atUs: number; readonly hits: number; readonly tries: number }[]
+  /** Present if the run has failed with payloads, unless its plan is known to fail with numbers too. */
+  readonly payloadNeed?: PayloadNeed
   /** Present if a search has chosen this run as a reproducer. */
   readonly reproducer?: ReproducerFacts
   /** The simulation was played only once. A second play adds its trail. */

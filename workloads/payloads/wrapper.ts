@@ -5,7 +5,7 @@
 import { seededRandom, type Weighted, weighted } from '../../cluster/base/random.ts'
 import { masked } from '../../cluster/base/secrets.ts'
 import type { Json, Output, Request } from '../../cluster/interfaces/operation.ts'
-import type { AcceptedPayloads, PayloadKind } from '../../cluster/interfaces/payloads.ts'
+import type { AcceptedPayloads, PayloadKind, PayloadSample } from '../../cluster/interfaces/payloads.ts'
 import type { Connection } from '../../cluster/interfaces/system.ts'
 import { type Difference, differenceOf, numberIn, payloadOf } from './payload.ts'
 
@@ -13,6 +13,8 @@ import { type Difference, differenceOf, numberIn, payloadOf } from './payload.ts
 export interface PayloadFacts {
   /** The number that the empty string stands for, by key. */
   readonly empty: ReadonlyMap<string, number>
+  /** The kind and the greatest size of the string that stands for each number. */
+  readonly shapes: ReadonlyMap<number, PayloadSample & { readonly isNumber?: true }>
   /** By the string that the history has in place of the number. */
   readonly damaged: ReadonlyMap<string, Difference & { readonly number: number }>
 }
@@ -48,16 +50,22 @@ const firstLarge = 5
 /** Only a few values outside ASCII are cut within a character. */
 const kindWeights: { readonly [kind in PayloadKind]?: number } = { unicode: 3, empty: 0 }
 const emptyShare = 0.12
+/** One in so many values is like a fatal sample of the probe. The first value always is. */
+const fatalEvery = 4
 const longestUnknown = 100
 
 interface Shape {
   readonly kind: PayloadKind
   readonly bytes: number
   readonly mayBeEmpty: boolean
+  /** The number is sent as it is. */
+  readonly isNumber?: true
 }
 
+type Written = Pick<AcceptedPayloads, 'kinds' | 'bytes' | 'fatal'>
+
 export class PayloadWrapper {
-  readonly #accepted: Pick<AcceptedPayloads, 'kinds' | 'bytes'>
+  readonly #accepted: Written
   readonly #seed: string
   readonly #budgetBytes: Readonly<Record<Sender, number>>
   readonly #sentBytes = { ordinary: 0, cued: 0 }
@@ -66,14 +74,14 @@ export class PayloadWrapper {
   readonly #empty = new Map<string, number>()
   readonly #damaged = new Map<string, Difference & { readonly number: number }>()
 
-  constructor(accepted: Pick<AcceptedPayloads, 'kinds' | 'bytes'>, seed: string, cuedBytes = usualBudgetBytes.cued) {
+  constructor(accepted: Written, seed: string, cuedBytes = usualBudgetBytes.cued) {
     this.#budgetBytes = { ...usualBudgetBytes, cued: cuedBytes }
     this.#accepted = accepted
     this.#seed = seed
   }
 
   get facts(): PayloadFacts {
-    return { empty: this.#empty, damaged: this.#damaged }
+    return { empty: this.#empty, shapes: this.#shapes, damaged: this.#damaged }
   }
 
   around(connection: Connection, sender: Sender): Connection {
@@ -98,6 +106,7 @@ export class PayloadWrapper {
       if (typeof each !== 'number') return each
       const shape = this.#shapes.get(each) ?? this.#drawShape(each, sender)
       this.#shapes.set(each, shape)
+      if (shape.isNumber) return each
       // The empty string cannot hold a number, so it stands for only one number of each key.
       if (shape.mayBeEmpty && !this.#empty.has(key)) this.#empty.set(key, each)
       return this.#empty.get(key) === each ? '' : payloadOf(each, shape.kind, shape.bytes)
@@ -106,10 +115,17 @@ export class PayloadWrapper {
   }
 
   #drawShape(number: number, sender: Sender): Shape {
-    const { bytes, kinds } = this.#accepted
+    const { bytes, fatal = [] } = this.#accepted
     const random = seededRandom(`${this.#seed} payload ${number}`)
     const [sent, budget] = [this.#sentBytes[sender], this.#budgetBytes[sender]]
     const hasRoom = (random.fraction() < budget / usualBudgetBytes[sender] || sent < denseBytes) && sent < budget
+    const turn = this.#shapes.size / fatalEvery
+    const sample = Number.isInteger(turn) && sent < budget ? fatal[turn % fatal.length] : undefined
+    if (sample?.kind === 'empty') return { kind: 'letters', bytes: smallBytes, mayBeEmpty: true }
+    if (sample) return { kind: sample.kind, bytes: sample.bytes, mayBeEmpty: false }
+    // A fix may refuse the fatal values. The other values must then still give the run its successful writes.
+    const kinds = this.#accepted.kinds.filter((kind) => kind === 'large' || !fatal.some((each) => each.kind === kind))
+    if (!kinds.includes('letters')) return { kind: 'letters', bytes: 0, mayBeEmpty: false, isNumber: true }
     const mayBeLarge = kinds.includes('large') && number >= firstLarge && hasRoom
     const most = Math.min(weighted(random, sizes[sender]), mayBeLarge ? bytes * shareOfAccepted : smallBytes)
     return {
@@ -138,7 +154,7 @@ export class PayloadWrapper {
     const shape = number === undefined ? undefined : this.#shapes.get(number)
     if (number === undefined || shape === undefined)
       return read.length > longestUnknown ? `${masked(read).slice(0, longestUnknown)}…` : read
-    const written = payloadOf(number, shape.kind, shape.bytes)
+    const written = shape.isNumber ? String(number) : payloadOf(number, shape.kind, shape.bytes)
     if (read === written) return number
     // A cut could hide a secret from later masking.
     const difference = differenceOf({ written: masked(written), read: masked(read) })

@@ -77,6 +77,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
     ...(stopTimeoutMs && { stopTimeoutMs }),
     ...(workBudget && { workBudget }),
     ...(expectedCrashes && { expectedCrashes }),
+    ...(fields.payloads && { payloads: fields.payloads }),
     ...(upgrade && {
       upgrade: {
         ...(second && { start: (node) => fillWords(second, withLists(node, lists)) }),

@@ -1,15 +1,18 @@
 /** The step of `check-system` that says which payloads campaigns will write. */
+import { crashText } from '../../../cluster/interfaces/crashes.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { type Plan, withPayloads } from '../../../nemesis/plan/plan.ts'
 import { count } from '../../../results/format/figures.ts'
+import { fatalText, limitLines } from '../../../results/headline/payloads.ts'
+import { limitWithout } from '../../../results/store/payload-need.ts'
 import { payloadGap } from '../../../results/text/payload-gap.ts'
 import { askedKinds } from '../../../workloads/payloads/payload.ts'
 import { partsOf } from '../../planning/inputs/parts.ts'
-import { probe } from '../../run/payload-probe.ts'
+import { acceptedOf, probe } from '../../run/payload-probe.ts'
 import { probers } from '../../run/simulate/probers.ts'
 import type { Checklist } from './checklist.ts'
 
-/** The probe starts its own cluster, so no other one may hold the ports of the system. It never fails the check. */
+/** The probe starts its own cluster, so no other one may hold the ports of the system. */
 export async function tryPayloads(checklist: Checklist, plan: Plan, mode: Mode): Promise<void> {
   const { operations, payloads, vary } = partsOf(plan).system
   if (plan.workload.name !== 'register' || plan.workload.isOwn || !operations.includes('write')) return
@@ -19,9 +22,21 @@ export async function tryPayloads(checklist: Checklist, plan: Plan, mode: Mode):
     checklist.note('runs write only numbers. If the client takes strings, add --with payloads=all')
   const asking = plans.find(({ workload }) => askedKinds(workload).length > 0)
   if (asking === undefined) return
-  const accepted = await probe(asking, { prober: probers[mode] })
-  const { bytes, kinds } = accepted
+  const tried = await probe(asking, { prober: probers[mode] })
+  const accepted = acceptedOf(tried)
+  const { bytes, kinds } = acceptedOf(tried.filter(({ breakdown }) => breakdown === undefined))
   if (kinds.length > 0) checklist.pass(`it takes payloads of up to ${count(bytes)} bytes: ${kinds.join(', ')}`)
   const gap = payloadGap(accepted)
   if (gap) checklist.note(gap.text)
+  for (const { breakdown, ...sample } of tried) {
+    if (breakdown === undefined) continue
+    const { crash } = breakdown
+    const how = crash ? ` (${crashText(crash)})` : ''
+    const log = crash?.logEnd ? `. Its log ends with:\n${crash.logEnd}` : ''
+    checklist.failStore(`${fatalText({ ...sample, ...(crash && { crashed: crash.node }) })}${how}${log}`)
+  }
+  if (accepted.fatal === undefined) return
+  const limit = limitWithout([], { ...accepted, ...(payloads?.limit && { limit: payloads.limit }) })
+  const advice = { limit, definition: plan.system.name, hasLimit: payloads?.limit !== undefined }
+  checklist.note(limitLines(advice).join('\n  '))
 }

@@ -3,12 +3,13 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan, withPayloads } from '../../../nemesis/plan/plan.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { causeOf } from '../../../results/findings/causes.ts'
 import { validRun } from '../../../results/store/examples.fixture.ts'
 import { type Problem, ruleProblem } from '../../../results/store/problems.ts'
 import { readWithoutHistory } from '../../../results/store/store.ts'
+import { askedKinds } from '../../../workloads/payloads/payload.ts'
 import { run } from '../../library/run.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -301,6 +302,16 @@ test('nearby plans of all sources differ, and do not accuse a correct store', as
     if (faultsOf(plan).length > 0) expect(withoutSeed(nearby)).not.toEqual(withoutSeed(plan))
     expect(['valid', 'vacuous']).toContain((await runSimulated(nearby)).outcome.outcome)
   }
+})
+
+test.for([
+  ['none', []],
+  ['unicode', ['letters', 'unicode']],
+] as const)('nearby plans write no other payloads than the failed run: %s', { tags: ['slow'] }, ([payloads, kinds]) => {
+  const system = join(import.meta.dirname, '../../../calibration/payloads/fragile/kv.yaml')
+  const plan = withPayloads(planOf({ seed: 'v6-1', isSimulated: true, system }), payloads)
+  const plans = Array.from({ length: 40 }, (_none, at) => nearbyPlan({ mode: 'sim', plan }, nearbySeed(4, `s${at}`)))
+  expect([...new Set(plans.flatMap(({ workload }) => askedKinds(workload)))]).toEqual(kinds)
 })
 
 test('a scenario reads at a node just before and after its fault ends', () => {

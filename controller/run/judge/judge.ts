@@ -20,7 +20,7 @@ import { failoverOf } from './liveness/failover.ts'
 import { maelstromNotes } from './maelstrom-notes.ts'
 import { suspectsIn } from './misread/misread.ts'
 import { lagNotes, misreadNotes, notesOf, progressNotes, segmentNotes, shortenedNotes } from './notes.ts'
-import { payloadNotes } from './payloads.ts'
+import { payloadNeedOf, payloadNotes } from './payloads.ts'
 import { needlessFaults } from './reasons.ts'
 import { coverageOf } from './rules/message-notes.ts'
 import type { SessionResult } from './session-result.ts'
@@ -66,6 +66,7 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
   // The audit has recognized no append because there was none, so its advice on fields would mislead.
   const isLeaderless = result.startError !== undefined && rules?.messages?.leaderlessVotingMs !== undefined
   const tolerated = expectedCrashes(events).map(({ name }) => name)
+  const payloadNeed = headline && payloadNeedOf(plan, headline, result.payloads)
   return {
     ...verdict,
     ...(headline?.anomaly && anomalies.length === 0 && { anomaly: headline.anomaly }),
@@ -79,6 +80,7 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
     ...(tolerated.length > 0 && { expectedCrashes: tolerated }),
     traits: [],
     ...(headline && explain(headline)),
+    ...(payloadNeed && { payloadNeed }),
     ...(worst?.setupError?.kind === 'trial' && explainFailedTrial(facts)),
     ...(worst?.setupError && { setupError: worst.setupError }),
     ...(facts.misread && { misreadResponses: suspectsIn(facts.misread.splits).length }),

@@ -1,10 +1,14 @@
 /** Reports the reads of damaged payloads, and says what the numbers in the history of a run with payloads stand for. */
 import type { Matched } from 'porcupine-ts/formats'
 import { isObject } from '../../../cluster/base/schema.ts'
+import { type PayloadKind, type PayloadSample, smallSampleBytes } from '../../../cluster/interfaces/payloads.ts'
+import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { type Plan, payloadsOf } from '../../../nemesis/plan/plan.ts'
 import { writtenBy } from '../../../results/analysis/records/values.ts'
 import { count, moment, plural } from '../../../results/format/figures.ts'
+import { fatalText } from '../../../results/headline/payloads.ts'
 import { shownOperation } from '../../../results/store/operations.ts'
+import type { PayloadNeed } from '../../../results/store/payload-need.ts'
 import { anomalyProblem, type Problem } from '../../../results/store/problems.ts'
 import { payloadGap } from '../../../results/text/payload-gap.ts'
 import type { PayloadFacts } from '../../../workloads/payloads/wrapper.ts'
@@ -45,14 +49,35 @@ export function withDamagedValues(verdict: Verdict, recorded: readonly Matched[]
   return { ...verdict, verdict: 'illegal', anomaly, problems: [anomalyProblem(anomaly, timesUs), ...others] }
 }
 
+/** What a failed run alone shows. Only a definition can limit payloads, and the built-in stores take all of them. */
+export function payloadNeedOf(plan: Plan, { anomaly }: Problem, facts?: PayloadFacts): PayloadNeed | undefined {
+  const written = payloadsOf(plan)
+  const definition = plan.system.name
+  if (written === undefined || !isDefinitionFile(definition)) return undefined
+  const { limit } = plan.acceptedPayloads ?? {}
+  const number = Number(anomaly?.focus?.value)
+  const shape = facts?.shapes.get(number)
+  const isEmpty = anomaly !== undefined && facts?.empty.get(anomaly.key) === number
+  const value = shape && !shape.isNumber && { number, kinds: isEmpty ? ['empty' as const] : kindsOf(shape) }
+  return { definition, written: { ...written, ...(limit && { limit }) }, ...(value && { value }) }
+}
+
 export function payloadNotes(plan: Plan, problems: readonly Problem[], facts?: PayloadFacts): string[] {
-  const { kinds } = payloadsOf(plan) ?? {}
+  const { fatal = [], kinds } = payloadsOf(plan) ?? {}
   const gap = payloadGap(plan.acceptedPayloads)
   const keys = new Set(problems.flatMap(({ anomaly }) => anomaly?.key ?? []))
   const empty = [...(facts?.empty ?? [])].filter(([key]) => keys.has(key))
   return [
     ...(kinds ? [`the clients wrote payloads (${kinds.join(', ')}), and the history has their numbers`] : []),
+    // The headline of a failed run says it.
+    ...(problems.length > 0 ? [] : fatal).map((each) => `in the probe of this plan, ${fatalText(each)}`),
     ...empty.map(([key, number]) => `the value ${number} of key ${key} was the empty string`),
     ...(gap ? [gap.text] : []),
   ]
+}
+
+/** The size of a value is drawn apart from its characters. */
+function kindsOf({ bytes, kind }: PayloadSample): PayloadKind[] {
+  const characters = kind === 'large' ? 'letters' : kind
+  return bytes > smallSampleBytes ? [characters, 'large'] : [characters]
 }

@@ -4,7 +4,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Clock } from '../../../cluster/base/clock.ts'
+import type { EndlessLoop } from '../../../cluster/interfaces/runtime.ts'
 import type { System } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
@@ -20,6 +22,8 @@ export interface OwnCluster {
   readonly plan: Plan
   readonly system: System
   readonly clock: Clock
+  /** The events of the system since its start. The list grows. */
+  readonly events: readonly SystemEvent[]
   readonly signal?: AbortSignal | undefined
 }
 
@@ -50,14 +54,22 @@ export async function onProcesses<Result>(
   }
 }
 
-/** The same in the process that simulates Node.js programs, where the timers of the test use virtual time. */
-export async function inSimulation<Result>(plan: Plan, test: Test<Result>): Promise<Result[]> {
+/**
+ * The same in the process that simulates Node.js programs, where the timers of the test use virtual time. Without
+ * `onEndlessLoop`, which must end this process, such a loop refuses the simulation.
+ */
+export async function inSimulation<Result>(
+  plan: Plan,
+  test: Test<Result>,
+  onEndlessLoop?: (loop: EndlessLoop | undefined) => void,
+): Promise<Result[]> {
   const { faults, system: kind, workload } = partsOf(plan)
   const simulation = await runtimeOf(plan.system.name, kind, 'sim').create({
     ...setupOf(plan, workload, faults),
     usedControls: [],
     world: {},
     durationMs: plan.durationMs,
+    ...(onEndlessLoop && { ending: { onInterrupt: () => undefined, onAbandoned: ({ loop }) => onEndlessLoop(loop) } }),
   })
   const { clock, system } = simulation
   let ended: PromiseSettledResult<Result[]> | undefined
@@ -85,7 +97,9 @@ export async function testResponses({ clock, plan, signal, system }: OwnCluster)
   return isolated ? [...findings, isolated] : findings
 }
 
-async function startAndTest<Result>(cluster: OwnCluster, test: Test<Result>): Promise<Result[]> {
+async function startAndTest<Result>(cluster: Omit<OwnCluster, 'events'>, test: Test<Result>): Promise<Result[]> {
+  const events: SystemEvent[] = []
+  cluster.system.subscribe((event) => events.push(event))
   const error = await new Promise<Error | undefined>((done) => cluster.system.start(done))
-  return error || cluster.signal?.aborted ? [] : test(cluster)
+  return error || cluster.signal?.aborted ? [] : test({ ...cluster, events })
 }

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { expect, test } from 'vitest'
 import type { Json, Reply, Request } from '../../../cluster/interfaces/operation.ts'
 import type { Connection } from '../../../cluster/interfaces/system.ts'
@@ -22,6 +23,7 @@ function clusterWith(create: Create): OwnCluster {
   return {
     plan: { opTimeoutMs: 1000, workload: { options: {} } },
     system: { nodes: ['n1'], connect: () => connection },
+    events: [],
     clock: { monotonicUs: () => 0 },
   } as unknown as OwnCluster
 }

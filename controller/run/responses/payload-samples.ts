@@ -1,45 +1,70 @@
 /** Tries sample payloads on a healthy cluster, which may not survive them. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { crashesIn, type Death } from '../../../cluster/interfaces/crashes.ts'
 import { type Json, type Reply, type Request, resultOf } from '../../../cluster/interfaces/operation.ts'
-import type { PayloadKind } from '../../../cluster/interfaces/payloads.ts'
+import type { PayloadSample } from '../../../cluster/interfaces/payloads.ts'
 import { type NodeId, servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import { payloadOf } from '../../../workloads/payloads/payload.ts'
 import type { OwnCluster } from './own-cluster.ts'
 
-export interface Sample {
-  readonly kind: PayloadKind
-  readonly bytes: number
+export interface Sample extends PayloadSample {
+  /** How long to wait for a late crash after this sample. Default: the next one follows at once. */
+  readonly watchMs?: number
 }
 
-export interface TriedSample extends Sample {
-  /** What went wrong, as a clause. Absent if the store has taken the sample. */
+export interface TriedSample extends PayloadSample {
+  /** How the store has refused or changed the sample, as a clause. */
   readonly refusal?: string | undefined
+  /** Present if a node has crashed, or if the cluster has stopped serving. */
+  readonly breakdown?: {
+    readonly crash?: Death | undefined
+    /** The time since the first sample on this cluster. */
+    readonly afterMs: number
+  }
 }
 
 /** Whether the later samples would fail too: all contain letters, and the sizes rise. */
-export function endsProbe({ kind, refusal }: TriedSample): boolean {
-  return refusal !== undefined && (kind === 'letters' || kind === 'large')
+export function endsProbe({ breakdown, kind, refusal }: TriedSample): boolean {
+  return (refusal ?? breakdown) !== undefined && (kind === 'letters' || kind === 'large')
 }
 
-/** Ends early if the cluster stops serving. The result is empty if it has never served. */
-export async function trySamples(cluster: OwnCluster, samples: readonly Sample[]): Promise<TriedSample[]> {
+/**
+ * Ends early if the cluster breaks down. The result is empty if it has never served. A simulated node in an endless loop
+ * also stops this function, so `onSample` gets a function that gives the result in that case.
+ */
+export async function trySamples(
+  cluster: OwnCluster,
+  samples: readonly Sample[],
+  onSample?: (ifBroken: () => TriedSample[]) => void,
+): Promise<TriedSample[]> {
   const client = new SampleClient(cluster)
   const tried: TriedSample[] = []
   let node = await client.findWriter()
-  for (const sample of samples) {
+  const beganUs = cluster.clock.monotonicUs()
+  for (const [at, { watchMs = 0, ...sample }] of samples.entries()) {
     if (node === undefined || tried.some(endsProbe)) break
+    onSample?.(() => [...tried, { ...sample, breakdown: { afterMs: (cluster.clock.monotonicUs() - beganUs) / 1000 } }])
     let refusal: string | undefined
+    let lastUs = beganUs
     // An election may have spoiled the first attempt.
     for (let attempt = 0; node !== undefined && attempt < (refusal === undefined ? 1 : 2); attempt++) {
       refusal = await client.refusalOf(sample, node)
+      const isLast = at === samples.length - 1 || endsProbe({ ...sample, refusal })
+      await client.watch(Math.max(watchMs, isLast && attempt === 0 ? lastWatchMs : 0))
+      lastUs = cluster.clock.monotonicUs()
       node = await client.findWriter(node)
     }
-    tried.push({ ...sample, refusal: node === undefined ? 'the cluster stopped serving after such a write' : refusal })
+    const afterMs = ((client.crash?.timeUs ?? lastUs) - beganUs) / 1000
+    // A runaway node has not exited by itself.
+    const crash = client.crash?.cause === 'runaway' ? undefined : client.crash
+    tried.push({ ...sample, ...(node === undefined ? { breakdown: { crash, afterMs } } : { refusal }) })
   }
   return tried
 }
 
+/** A store may flush or compact a value some time after its write. */
+const lastWatchMs = 1200
 const pauseMs = 200
 /** A store may apply a write some heartbeats after it has acknowledged it. */
 const mostReads = 6
@@ -55,14 +80,23 @@ class SampleClient {
     this.#cluster = cluster
   }
 
-  /** Returns a node that acknowledges the write of a number. */
+  get crash(): Death | undefined {
+    return crashesIn(this.#cluster.events)[0]
+  }
+
+  async watch(forMs: number): Promise<void> {
+    for (let leftMs = forMs; leftMs > 0 && !this.crash && !this.#cluster.signal?.aborted; leftMs -= pauseMs)
+      await sleep(pauseMs)
+  }
+
+  /** Returns a node that acknowledges the write of a number, unless any node has crashed. */
   async findWriter(likely?: NodeId): Promise<NodeId | undefined> {
     const { clock, plan, signal, system } = this.#cluster
     const untilUs = clock.monotonicUs() + electionTimeouts * plan.opTimeoutMs * 1000
-    for (; clock.monotonicUs() < untilUs && !signal?.aborted; await sleep(pauseMs)) {
+    for (; clock.monotonicUs() < untilUs && !signal?.aborted && !this.crash; await sleep(pauseMs)) {
       for (const node of new Set([likely ?? [], servingNodesOf(system)].flat())) {
         const reply = await this.#call(node, { f: 'write', key: 'faultline-check', value: this.#number++ })
-        if (reply.type === 'ok') return node
+        if (reply.type === 'ok') return this.crash ? undefined : node
       }
     }
     return undefined

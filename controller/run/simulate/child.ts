@@ -7,6 +7,7 @@ import { masked } from '../../../cluster/base/secrets.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import { setKnownLoops, startWatchdog } from '../../../cluster/runtimes/nodejs/budget/watchdog.ts'
+import type { TriedSample } from '../responses/payload-samples.ts'
 import {
   channelFd,
   frameOf,
@@ -64,10 +65,19 @@ function afterFirstJob(): void {
 
 async function perform(request: Request): Promise<Response> {
   if ('plan' in request) return simulate(request)
-  const { responsesOf: plan, samples } = request
-  return samples
-    ? { tried: await inSimulation(plan, (cluster) => trySamples(cluster, samples)) }
-    : { findings: await inSimulation(plan, testResponses) }
+  const { knownLoops = [], responsesOf: plan, samples } = request
+  if (samples === undefined) return { findings: await inSimulation(plan, testResponses) }
+  setKnownLoops(knownLoops)
+  let ifBroken = (): TriedSample[] => []
+  const tried = await inSimulation(
+    plan,
+    (cluster) =>
+      trySamples(cluster, samples, (result) => {
+        ifBroken = result
+      }),
+    (loop) => sendAndDie({ tried: ifBroken(), isLast: true, loop }),
+  )
+  return { tried, isLast: false }
 }
 
 async function simulate({ plan, announcesFailure, isObserved, knownLoops, ...options }: Job): Promise<Response> {

@@ -30,7 +30,9 @@ export interface Job {
 export const [channelFd, watchdogFd] = [3, 4]
 
 /** A run, or a test of what the responses of a plan's system mean. With `samples`, it is the probe of payloads. */
-export type Request = Job | { readonly responsesOf: Plan; readonly samples?: readonly Sample[] }
+export type Request =
+  | Job
+  | { readonly responsesOf: Plan; readonly samples?: readonly Sample[]; readonly knownLoops?: readonly EndlessLoop[] }
 
 export type ObserverCall =
   | { readonly trace: readonly [timeUs: number, node: string, what: string] }
@@ -45,7 +47,7 @@ export type Response =
       readonly loop?: EndlessLoop | undefined
     }
   | { readonly findings: readonly Finding[] }
-  | { readonly tried: readonly TriedSample[] }
+  | { readonly tried: readonly TriedSample[]; readonly isLast: boolean; readonly loop?: EndlessLoop | undefined }
   | { readonly refusal: string; readonly facts?: Omit<Refusal, 'why'> }
   | { readonly usage: UsageFacts }
 
@@ -56,7 +58,7 @@ export interface Notice {
 
 /** Whether the process exits after this response. */
 export function isLast(response: Response): boolean {
-  return 'run' in response ? response.isLast : 'refusal' in response || 'usage' in response
+  return 'isLast' in response ? response.isLast : 'refusal' in response || 'usage' in response
 }
 
 const headerBytes = 4

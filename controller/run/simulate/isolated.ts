@@ -121,10 +121,9 @@ export async function trySamplesIsolated(
   signal?: AbortSignal,
 ): Promise<readonly TriedSample[]> {
   const simulator = takeSimulator(flags)
-  const response = await simulator.send({ responsesOf: plan, samples }, { signal })
+  const tried = await simulator.trySamples(plan, samples, { signal })
   simulator.release()
-  assert('tried' in response)
-  return response.tried
+  return tried
 }
 
 /** Endless loops and leaks are measured, and a tape would change their measurements. Their reports have their lines already. */

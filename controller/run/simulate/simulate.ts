@@ -7,6 +7,7 @@ import { codeFingerprintOf, fingerprintOfRun } from '../code-fingerprint.ts'
 import { withProbedPayloads } from '../payload-probe.ts'
 import { inProjectTurn, WaitInterrupted } from '../project-turn.ts'
 import { Interrupted, simulateIsolated } from './isolated.ts'
+import { withPayloadTests } from './payload-tests.ts'
 import { probers } from './probers.ts'
 import { type SimulatedRun, type SimulateOptions, simulateHere } from './simulate-here.ts'
 
@@ -65,7 +66,15 @@ async function simulateNow(given: Plan, options: SimulateOptions): Promise<Simul
     if (isolation && !run.history.some(({ type }) => type === 'ok')) await checkNodeSupport(plan, options)
     const codeFingerprint = fingerprintOfRun(atStart, codeFingerprintOf(plan.system, 'sim'))
     const { acceptedPayloads } = plan
-    return { ...run, ...(codeFingerprint && { codeFingerprint }), ...(acceptedPayloads && { acceptedPayloads }) }
+    const outcome = isolation
+      ? await withPayloadTests(run.outcome, { plan, flags: isolation.flags, codeFingerprint }, options)
+      : run.outcome
+    return {
+      ...run,
+      outcome,
+      ...(codeFingerprint && { codeFingerprint }),
+      ...(acceptedPayloads && { acceptedPayloads }),
+    }
   } catch (error) {
     if (error instanceof SimulationRefused)
       await checkNodeSupport(plan, { signal: options.signal, refusal: error.refusal })

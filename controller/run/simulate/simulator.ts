@@ -9,6 +9,8 @@ import { fileURLToPath } from 'node:url'
 import { scratchVariables } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { type EndlessLoop, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { Sample, TriedSample } from '../responses/payload-samples.ts'
 import {
   channelFd,
   frameOf,
@@ -113,8 +115,13 @@ export class Simulator {
     this.#showsErrors = job.inspect !== undefined // Node.js prints the address for the debugger there.
     const response = await this.send({ ...job, knownLoops: [...knownLoops.values()] }, watching)
     assert('run' in response)
-    if (response.loop) knownLoops.set(`${response.loop.file} ${response.loop.line}`, response.loop)
     return response
+  }
+
+  async trySamples(plan: Plan, samples: readonly Sample[], watching: Watching): Promise<readonly TriedSample[]> {
+    const response = await this.send({ responsesOf: plan, samples, knownLoops: [...knownLoops.values()] }, watching)
+    assert('tried' in response)
+    return response.tried
   }
 
   /** Lets this process wait for another plan. */
@@ -145,6 +152,8 @@ export class Simulator {
     clearTimeout(timer)
     this.#watching = {}
     if (isLast(response) || timer !== undefined) this.close()
+    if ('loop' in response && response.loop)
+      knownLoops.set(`${response.loop.file} ${response.loop.line}`, response.loop)
     if ('run' in response || 'findings' in response || 'tried' in response) return response
     if (signal?.aborted) throw new Interrupted()
     if ('usage' in response) throw new UsageError(response.usage)

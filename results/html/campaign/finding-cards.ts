@@ -13,6 +13,7 @@ import {
   type FindingRow,
   isOpen,
   issueText,
+  payloadLinesOf,
   retestText,
   statusWord,
 } from '../../findings/rows.ts'
@@ -29,8 +30,10 @@ export const sightingsAtMost = 14
 export function findingCard(finding: ShownFinding, { root, links }: Place): Html {
   const { row } = finding
   const steps = nextSteps(row, root).slice(0, row.status === 'not seen' ? undefined : 1)
-  const [source] =
-    (hasDirectory(root, runName(row)) && cluesOf({ ...row, dir: join(root, runName(row)) })?.sources) || []
+  const stored = hasDirectory(root, runName(row)) ? { ...row, dir: join(root, runName(row)) } : undefined
+  const clues = stored
+    ? [...payloadLinesOf(stored), ...(cluesOf(stored)?.sources.slice(0, 1).map(sourceLine) ?? [])]
+    : []
   const facts = definitions({
     seen: [seenSince(finding, links), issueText(row)],
     back: backText(row),
@@ -42,7 +45,7 @@ export function findingCard(finding: ShownFinding, { root, links }: Place): Html
   return card(
     finding,
     links,
-    html`<p class="story">${withoutOutput(row)}</p>${source && html`<p class="output clues">${sourceLine(source)}</p>`}${facts}`,
+    html`<p class="story">${withoutOutput(row)}</p>${clues.map((text) => html`<p class="output clues">${text}</p>`)}${facts}`,
   )
 }
 

@@ -7,6 +7,7 @@ import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
 import { faultTitle, faultTotalsOf } from '../../analysis/coverage/fault-kinds.ts'
 import { count, plural } from '../../format/figures.ts'
 import { quoted } from '../../format/shell.ts'
+import { fatalText } from '../../headline/payloads.ts'
 import { hostGap } from '../host-gap.ts'
 import { payloadGap } from '../payload-gap.ts'
 import { neverRanTexts } from './functions.ts'
@@ -24,6 +25,7 @@ type Finder = (summary: CampaignSummary) => Gap | undefined
 const finders: readonly Finder[] = [
   noFaults,
   openWait,
+  unrepeatedBreakdown,
   ({ untestedInHost }) => hostGap(untestedInHost),
   noRuleChecked,
   (summary) => rulesUnchecked(summary, (share) => share < 0.5),
@@ -219,4 +221,14 @@ function runLine(summary: CampaignSummary, flags: string): string {
   const options = String(firstCommand).match(/--(set|bug|root)[= ]('[^']*'|\S)+|--audit\b/g) ?? []
   const name = mode === 'sim' ? 'simulate' : mode === 'real' || flags.includes('--faults') ? 'campaign' : 'nightly'
   return `Run \`${['npx faultline', name, ...(system ? [`--system ${quoted(system)}`] : []), ...options, flags].join(' ')}\``
+}
+
+/** Runs write the values that have broken the cluster of the probe, but those may do so only now and then. */
+function unrepeatedBreakdown({ acceptedPayloads, findings = [] }: CampaignSummary): Gap | undefined {
+  const [fatal] = acceptedPayloads?.fatal ?? []
+  if (fatal === undefined || findings.some(({ hits }) => hits > 0)) return undefined
+  return {
+    text: `In the probe of payloads, ${fatalText(fatal)}, but no run has repeated that.`,
+    fix: 'Run more seeds with `--with payloads=all`.',
+  }
 }

@@ -5,10 +5,11 @@
 import type { Random } from '../../../../cluster/base/random.ts'
 import { UsageError } from '../../../../cluster/base/usage.ts'
 import type { Mode } from '../../../../cluster/interfaces/runtime.ts'
-import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan, payloadsOf, withPayloads } from '../../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
 import { builtInFaults, changes, diskHarmOf, restartFaults, traitsOf } from '../../../../nemesis/registry.ts'
 import type { Layer } from '../../../../results/findings/relation.ts'
+import { askedKinds } from '../../../../workloads/payloads/payload.ts'
 import { withoutKind } from '../../../planning/inputs/fewer-faults.ts'
 import type { PlanOptions } from '../../../planning/inputs/options.ts'
 import { seedText } from '../../../planning/inputs/seed.ts'
@@ -66,7 +67,7 @@ export function drawnPlan(reproducer: Reproduced, random: Random, scope: Scope):
   const { durationMs, hasDrawnFaults, hasOpenPace, hasOpenRecovery, recoveryMs, scenarios, without } =
     originalOf(reproducer)
   const { calmMs, failoverMs } = scenarios ?? drawn.scenarios
-  const { hasDrawnFaults: _hasDrawnFaults, ...plan } = drawn
+  const { hasDrawnFaults: _hasDrawnFaults, ...plan } = withOwnPayloads(drawn, reproducer)
   return {
     ...plan,
     durationMs: Math.max(shortestMs[reproducer.mode], durationMs),
@@ -78,6 +79,15 @@ export function drawnPlan(reproducer: Reproduced, random: Random, scope: Scope):
     faults: [],
     scenarios: { ...drawn.scenarios, failoverMs, ...(calmMs !== undefined && { calmMs }), list },
   }
+}
+
+/** One seed in ten draws payloads. A store that has only been tested with numbers need not take them. */
+function withOwnPayloads(drawn: Plan, { otherPlans = [], plan }: Reproduced): Plan {
+  if (askedKinds(drawn.workload).length === 0) return drawn
+  const kinds = [plan, ...otherPlans].flatMap((each) =>
+    each.acceptedPayloads ? (payloadsOf(each)?.kinds ?? []) : askedKinds(each.workload),
+  )
+  return withPayloads(drawn, [...new Set(kinds)].join('+') || 'none')
 }
 
 function originalOf({ otherPlans, plan }: Reproduced): Plan {
