@@ -37,7 +37,7 @@ import {
   type PassedRun,
   readCampaign,
 } from '../../results/text/campaign/of-campaign.ts'
-import { excludedFaultsOf, type SetAside, setAside } from '../investigate/set-aside.ts'
+import { excludedFaultsOf, type SetAside, setAside } from '../investigate/verify/set-aside.ts'
 import { hasForeignLabel, withLabel } from '../planning/inputs/labels.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'

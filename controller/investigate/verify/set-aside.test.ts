@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import type { Finding } from '../../results/findings/finding.ts'
-import { planOf } from '../planning/planner/planner.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
+import { planOf } from '../../planning/planner/planner.ts'
 import { excludedFaultsOf, setAside } from './set-aside.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'set-aside-'))

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { projectWith } from '../../cluster/definitions/project/project.fixture.ts'
-import { typedIn } from '../commands/investigate/bisect.fixture.ts'
+import { projectWith } from '../../../cluster/definitions/project/project.fixture.ts'
+import { typedIn } from '../../commands/investigate/bisect.fixture.ts'
 
 const definition = `nodes: 1
 ports: { http: clients }
