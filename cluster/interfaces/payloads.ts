@@ -62,4 +62,6 @@ export interface AcceptedPayloads {
 export interface FatalSample extends PayloadSample {
   /** The node that exited. Absent if the cluster stopped serving without a crash. */
   readonly crashed?: string
+  /** A new cluster has survived this sample alone, so the cause may be another, such as the number of writes. */
+  readonly isUnconfirmed?: boolean
 }

@@ -6,6 +6,7 @@
 import { UsageError } from '../../cluster/base/usage.ts'
 import {
   type AcceptedPayloads,
+  type FatalSample,
   isWithin,
   type PayloadKind,
   type PayloadLimit,
@@ -116,9 +117,7 @@ export async function probe(plan: Plan, options: ProbeOptions): Promise<readonly
 
 export function acceptedOf(tried: readonly TriedSample[]): AcceptedPayloads {
   const written = tried.filter(({ refusal }) => refusal === undefined)
-  const fatal = tried.flatMap(({ breakdown, bytes, kind }) =>
-    breakdown ? { kind, bytes, ...(breakdown.crash && { crashed: breakdown.crash.node }) } : [],
-  )
+  const fatal = tried.filter(({ breakdown }) => breakdown).map(fatalOf)
   // Without letters, there is no need to name the other kinds.
   const refused = written.length === 0 ? tried.slice(0, 1) : tried.filter((sample) => !written.includes(sample))
   return {
@@ -132,6 +131,11 @@ export function acceptedOf(tried: readonly TriedSample[]): AcceptedPayloads {
   }
 }
 
+export function fatalOf({ breakdown, bytes, kind }: TriedSample): FatalSample {
+  const { crash, isUnconfirmed } = breakdown ?? {}
+  return { kind, bytes, ...(crash && { crashed: crash.node }), ...(isUnconfirmed && { isUnconfirmed }) }
+}
+
 /** Starts a new cluster after each sample that has broken one. */
 async function tryAll(plan: Plan, samples: readonly Sample[], options: ProbeOptions): Promise<TriedSample[]> {
   const first = await options.prober.trySamples(plan, samples, options)
@@ -141,7 +145,10 @@ async function tryAll(plan: Plan, samples: readonly Sample[], options: ProbeOpti
   return [...tried, ...(left.length > 0 ? await tryAll(plan, left, options) : [])]
 }
 
-/** A late breakdown seems to come from a later sample. So a new cluster gets the same samples, with a pause after each. */
+/**
+ * A late breakdown seems to come from a later sample. So a new cluster gets the same samples, with a pause after each.
+ * A third one gets only the sample that is left as the cause.
+ */
 async function withCulprit(
   plan: Plan,
   tried: readonly TriedSample[],
@@ -152,7 +159,11 @@ async function withCulprit(
   const watchMs = Math.min(longestWatchMs, breakdown.afterMs * 1.5)
   const samples = tried.map(({ bytes, kind }) => ({ kind, bytes, watchMs }))
   const again = await options.prober.trySamples(plan, samples, options)
-  return again.at(-1)?.breakdown ? again : tried
+  const found = again.at(-1)?.breakdown ? again : tried
+  const last = found.at(-1)
+  if (last?.breakdown === undefined || found.length === 1) return found
+  const [alone] = await options.prober.trySamples(plan, [{ kind: last.kind, bytes: last.bytes, watchMs }], options)
+  return alone?.breakdown ? found : found.with(-1, { ...last, breakdown: { ...last.breakdown, isUnconfirmed: true } })
 }
 
 function untried(samples: readonly Sample[]): TriedSample[] {

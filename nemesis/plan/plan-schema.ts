@@ -143,7 +143,14 @@ const plan = object({
       bytes: payloadBytes,
       refused: v.record(oneOf(payloadKinds), v.string()),
       fatal: v.optional(
-        v.array(object({ kind: oneOf(payloadKinds), bytes: payloadBytes, crashed: v.optional(v.string()) })),
+        v.array(
+          object({
+            kind: oneOf(payloadKinds),
+            bytes: payloadBytes,
+            crashed: v.optional(v.string()),
+            isUnconfirmed: v.optional(v.boolean()),
+          }),
+        ),
       ),
       limit: v.optional(payloadLimit),
     }),

@@ -7,7 +7,7 @@ import {
 } from '../../cluster/interfaces/payloads.ts'
 import { count } from '../format/figures.ts'
 import type { Outcome } from '../store/outcome.ts'
-import { limitWithout, type PayloadNeed } from '../store/payload-need.ts'
+import { confirmedKinds, limitWithout, type PayloadNeed } from '../store/payload-need.ts'
 
 export function payloadLines({ payloadNeed, reproducer }: Pick<Outcome, 'payloadNeed' | 'reproducer'>): string[] {
   if (payloadNeed === undefined) return []
@@ -20,20 +20,19 @@ export function payloadLines({ payloadNeed, reproducer }: Pick<Outcome, 'payload
     withNumbers && isNeeded && kind !== 'letters' ? kind : [],
   )
   const kinds = failsWith?.length ? failsWith : needed
+  const isConfirmed = confirmedKinds(written).length > 0
   const sentences = [
     ...fatal.map((each) => `In the probe of payloads, ${fatalText(each)}. So this run wrote such values.`),
-    ...(fatal.length > 0 && !failsWith && !withNumbers
-      ? []
-      : [needSentence(payloadNeed, kinds, withNumbers !== undefined)]),
+    ...(isConfirmed && !failsWith && !withNumbers ? [] : [needSentence(payloadNeed, kinds, withNumbers !== undefined)]),
   ]
-  const limit = kinds.length + fatal.length > 0 ? limitWithout(kinds, written) : 'none'
+  const limit = kinds.length > 0 || isConfirmed ? limitWithout(kinds, written) : 'none'
   return [...sentences, ...limitLines({ definition, limit, hasLimit: written.limit !== undefined })]
 }
 
 /** A clause such as `n1 exited after a write of 200 bytes`. */
-export function fatalText({ bytes, crashed, kind }: FatalSample): string {
+export function fatalText({ bytes, crashed, isUnconfirmed, kind }: FatalSample): string {
   const what = kind === 'large' ? `a write of ${count(bytes)} bytes` : `writes of ${nameOf(kind)}`
-  return `${crashed === undefined ? 'the cluster stopped serving' : `${crashed} exited`} after ${what}`
+  return `${crashed === undefined ? 'the cluster stopped serving' : `${crashed} exited`} after ${what}${isUnconfirmed ? ', but not when a new cluster got only that' : ''}`
 }
 
 interface LimitAdvice {

@@ -11,10 +11,10 @@ export interface PayloadNeed {
   readonly failsWith?: readonly PayloadKind[]
 }
 
-/** The limit that rules out these kinds and the fatal samples, in addition to the definition's limit. */
+/** The limit that rules out these kinds and the confirmed fatal samples, in addition to the definition's limit. */
 export function limitWithout(kinds: readonly PayloadKind[], written: PayloadNeed['written']): PayloadLimit {
-  const { bytes, fatal = [], limit = {} } = written
-  const fatalKinds = fatal.map(({ kind }) => kind)
+  const { bytes, limit = {} } = written
+  const fatalKinds = confirmedKinds(written)
   const all = [...kinds, ...fatalKinds]
   if (limit === 'none' || all.includes('letters')) return 'none'
   // Only the probe knows a size that works.
@@ -22,4 +22,9 @@ export function limitWithout(kinds: readonly PayloadKind[], written: PayloadNeed
   const added = all.filter((kind) => kind !== 'letters').filter((kind) => kind !== 'large' || !hasSize)
   const without = [...new Set([...(limit.without ?? []), ...added])]
   return { ...limit, ...(without.length > 0 && { without }), ...(hasSize && { maxBytes: bytes }) }
+}
+
+/** The kinds of the samples that break a new cluster by themselves. */
+export function confirmedKinds({ fatal = [] }: Pick<AcceptedPayloads, 'fatal'>): PayloadKind[] {
+  return fatal.flatMap(({ isUnconfirmed, kind }) => (isUnconfirmed ? [] : kind))
 }

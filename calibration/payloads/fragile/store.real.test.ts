@@ -64,6 +64,17 @@ test.for(['letters', 'large'])('an error in place of a crash on %s values is a f
   expect(await newlyRefused(fixed, options)).toBeUndefined()
 })
 
+test('a crash at the 30th write is not blamed on the payload of that write', async () => {
+  const system = join(import.meta.dirname, '../../../controller/tests/fixtures/stores/crashing.yaml')
+  const lines: string[] = []
+  await tryPayloads(
+    new Checklist((line) => lines.push(line)),
+    planOf({ system, seed: 'v6-3', isSimulated: true }),
+    'sim',
+  )
+  expect(lines.at(-1)).toMatch(/n1 exited after .*, but not when a new cluster got only that/)
+})
+
 test('check-system shows the last lines of a real node that a payload has crashed', async () => {
   const lines: string[] = []
   const checklist = new Checklist((line) => lines.push(line))

@@ -4,11 +4,11 @@ import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { type Plan, withPayloads } from '../../../nemesis/plan/plan.ts'
 import { count } from '../../../results/format/figures.ts'
 import { fatalText, limitLines } from '../../../results/headline/payloads.ts'
-import { limitWithout } from '../../../results/store/payload-need.ts'
+import { confirmedKinds, limitWithout } from '../../../results/store/payload-need.ts'
 import { payloadGap } from '../../../results/text/payload-gap.ts'
 import { askedKinds } from '../../../workloads/payloads/payload.ts'
 import { partsOf } from '../../planning/inputs/parts.ts'
-import { acceptedOf, probe } from '../../run/payload-probe.ts'
+import { acceptedOf, fatalOf, probe } from '../../run/payload-probe.ts'
 import { probers } from '../../run/simulate/probers.ts'
 import type { Checklist } from './checklist.ts'
 
@@ -28,14 +28,14 @@ export async function tryPayloads(checklist: Checklist, plan: Plan, mode: Mode):
   if (kinds.length > 0) checklist.pass(`it takes payloads of up to ${count(bytes)} bytes: ${kinds.join(', ')}`)
   const gap = payloadGap(accepted)
   if (gap) checklist.note(gap.text)
-  for (const { breakdown, ...sample } of tried) {
-    if (breakdown === undefined) continue
-    const { crash } = breakdown
+  for (const sample of tried) {
+    if (sample.breakdown === undefined) continue
+    const { crash } = sample.breakdown
     const how = crash ? ` (${crashText(crash)})` : ''
     const log = crash?.logEnd ? `. Its log ends with:\n${crash.logEnd}` : ''
-    checklist.failStore(`${fatalText({ ...sample, ...(crash && { crashed: crash.node }) })}${how}${log}`)
+    checklist.failStore(`${fatalText(fatalOf(sample))}${how}${log}`)
   }
-  if (accepted.fatal === undefined) return
+  if (confirmedKinds(accepted).length === 0) return
   const limit = limitWithout([], { ...accepted, ...(payloads?.limit && { limit: payloads.limit }) })
   const advice = { limit, definition: plan.system.name, hasLimit: payloads?.limit !== undefined }
   checklist.note(limitLines(advice).join('\n  '))

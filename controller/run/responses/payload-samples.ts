@@ -21,6 +21,8 @@ export interface TriedSample extends PayloadSample {
     readonly crash?: Death | undefined
     /** The time since the first sample on this cluster. */
     readonly afterMs: number
+    /** See `FatalSample`. */
+    readonly isUnconfirmed?: true
   }
 }
 
