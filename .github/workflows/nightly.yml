@@ -20,6 +20,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+          fetch-depth: 0 # A test runs the released versions.
       - uses: actions/setup-node@v7
         with:
           node-version: 24

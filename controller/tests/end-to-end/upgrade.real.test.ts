@@ -1,0 +1,152 @@
+/**
+ * Ordinary projects get the same exit codes from released versions and from this code. The releases come from the git
+ * history. FAULTLINE_CURRENT names a commit to test instead of this code. With a018906, the test must fail.
+ *
+ * @module-tag slow
+ */
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { delimiter, dirname, join } from 'node:path'
+import { execa } from 'execa'
+import { afterAll, beforeAll, type TestContext, test, vi } from 'vitest'
+import { fixDrawsIn } from '../fixtures/fixed-draws.ts'
+import { killAll, launch } from '../fixtures/launch.ts'
+
+const commits = { '0.7.0': '977253b', '0.8.0': 'a018906' }
+
+type Release = keyof typeof commits
+
+interface Case {
+  readonly title: string
+  /** A folder in `fixtures/projects`. */
+  readonly project: string
+  /** A file of the project that is left out. */
+  readonly without?: string
+  readonly command: string
+  readonly exitCode: number
+  /** The releases that give this exit code. The others lack a feature of the case, or have a bug that it shows. */
+  readonly releases: readonly Release[]
+}
+
+/** Each of many clients waits for its first operation, so a busy machine cannot make the run vacuous. */
+const patientRun = '--seed v5-plain-1 --clients 60 --with rate=5 --op-timeout 10000'
+
+const cases: readonly Case[] = [
+  {
+    title: 'a store whose .env names folders for temporary files and logs',
+    project: 'env-folders',
+    command: `run --system ./kv.yaml ${patientRun}`,
+    exitCode: 0,
+    releases: ['0.7.0'],
+  },
+  {
+    title: 'a store whose clients read a token from a folder in its .env',
+    project: 'token',
+    command: `run --system ./system.mjs ${patientRun}`,
+    exitCode: 0,
+    releases: ['0.7.0'],
+  },
+  {
+    // These are the seeds that 0.7.0 printed. Those of v6 also write strings, which this store acknowledges and loses.
+    title: 'a store of integers',
+    project: 'integers',
+    command: 'simulate --system ./kv.yaml --first-seed v5-1 --runs 10 --jobs 1',
+    exitCode: 0,
+    releases: ['0.7.0', '0.8.0'],
+  },
+  {
+    title: 'a store of integers that turns payloads off',
+    project: 'integers',
+    command: 'simulate --system ./kv.yaml --first-seed v6-1 --runs 4 --with payloads=none --jobs 1',
+    exitCode: 0,
+    releases: ['0.8.0'],
+  },
+  {
+    title: 'a reproducer that 0.7.0 saved for a bug that is fixed',
+    project: 'integers',
+    command: 'verify lost-write.yaml --jobs 1',
+    exitCode: 0,
+    releases: ['0.7.0'],
+  },
+  {
+    title: 'a bug that is listed as a known issue under its name of 0.7.0',
+    project: 'known-issue',
+    command: 'simulate --system ./kv.yaml --first-seed v5-plain-2 --runs 1 --jobs 1',
+    exitCode: 0,
+    releases: ['0.7.0'],
+  },
+  {
+    title: 'a bug that is not listed',
+    project: 'known-issue',
+    command: 'simulate --system ./kv.yaml --first-seed v5-plain-2 --runs 1 --jobs 1',
+    without: 'faultline-known-issues.yaml',
+    exitCode: 1,
+    releases: ['0.7.0', '0.8.0'],
+  },
+]
+
+/** With these draws, `verify` of 0.8.0 gives payloads to a plan near the saved reproducer. */
+const draws = '6'
+
+const root = join(import.meta.dirname, '../../..')
+// Users' projects are not in /tmp, which faultline treats differently.
+const folder = mkdtempSync('/var/tmp/faultline-upgrade-')
+
+// Without `nft`, all versions use proxies. On its own host, a node has its data directory mounted separately, so no
+// release lets it rename a file into that directory.
+beforeAll(() => {
+  symlinkSync('/bin/false', join(folder, 'nft'))
+  vi.stubEnv('PATH', `${folder}${delimiter}${process.env.PATH}`)
+})
+afterAll(() => {
+  vi.unstubAllEnvs()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+for (const { title, releases, ...given } of cases) {
+  test(`${title} exits with ${given.exitCode}, as in ${releases.join(' and ')}`, {
+    timeout: 600_000,
+  }, async (context) => {
+    const current = process.env.FAULTLINE_CURRENT
+    const launchers = new Map<string, string>()
+    for (const release of releases) launchers.set(release, await launcherOf(commits[release], context))
+    launchers.set('the current code', current ? await launcherOf(current, context) : join(root, 'controller/launch.js'))
+
+    for (const [version, launcher] of launchers) {
+      const cwd = mkdtempSync(join(folder, 'project-'))
+      context.onTestFinished(() => killAll(cwd))
+      cpSync(join(import.meta.dirname, '../fixtures/projects', given.project), cwd, { recursive: true })
+      if (given.without !== undefined) rmSync(join(cwd, given.without))
+      const { exitCode, stdout, stderr } = await launch(given.command.split(' '), { cwd, draws, launcher })
+      context.expect(exitCode, `the exit code of ${version}, after:\n${stdout}\n${stderr}\n`).toBe(given.exitCode)
+    }
+  })
+}
+
+const unpacked = new Set<string>()
+
+/** Unpacks a commit once. Skips the test if git does not have it. */
+async function launcherOf(commit: string, { skip }: TestContext): Promise<string> {
+  const copy = join(folder, commit)
+  if (!unpacked.has(commit)) {
+    const { failed } = await execa('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root, reject: false })
+    skip(failed, `needs git and the commit ${commit}; in a shallow clone, run \`git fetch --unshallow\``)
+    mkdirSync(copy)
+    await execa('git', ['archive', '--output', `${copy}.tar`, commit], { cwd: root })
+    await execa('tar', ['-xf', `${copy}.tar`, '-C', copy])
+    linkDependencies(copy)
+    fixDrawsIn(copy) // 0.8.0 reads the draws itself, and 0.7.0 draws at random.
+    unpacked.add(commit)
+  }
+  return join(copy, 'controller/launch.js')
+}
+
+/** A release gets its own checker, and the other dependencies of this clone. */
+function linkDependencies(copy: string): void {
+  const { dependencies } = JSON.parse(readFileSync(join(copy, 'package.json'), 'utf8'))
+  for (const name of Object.keys(dependencies)) {
+    const link = join(copy, 'node_modules', name)
+    mkdirSync(dirname(link), { recursive: true })
+    symlinkSync(join(root, 'node_modules', name), link)
+  }
+  symlinkSync('../checker', join(copy, 'node_modules/porcupine-ts'))
+}
