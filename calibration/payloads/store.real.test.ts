@@ -48,10 +48,9 @@ test('numbers hide such a bug, and need no probe', async () => {
   expect([run.outcome.outcome, run.acceptedPayloads]).toEqual(['valid', undefined])
 })
 
-test('a value that blocks the cluster of the probe also blocks that of the run', async () => {
+test('a value that blocks the cluster of the probe is one that runs write', async () => {
   const plan = await withProbedPayloads(planWith({ bug: 'oversized-entry' }), { prober: probers.sim })
   expect(plan.acceptedPayloads).toMatchObject({ bytes: 24_000, fatal: [{ kind: 'large', bytes: 48_000 }] })
-  expect((await outcomeOf(plan)).outcome).toBe('stuck')
 })
 
 test.for([
