@@ -81,6 +81,8 @@ export interface Refusal {
   readonly remedy?: string | undefined
   /** The obstacle is the operating system or Node.js, and not the program. */
   readonly isOfPlatform?: true
+  /** The reason is an error of the setup, which real processes may have too. */
+  readonly isOfSetup?: boolean
   /** Describes a failure that the run had shown before its repetition was refused. A clause. */
   readonly unrepeatedFailure?: string | undefined
 }

@@ -22,6 +22,7 @@ import { visible } from '../../results/format/html.ts'
 import { SiteWriter } from '../../results/html/campaign/write.ts'
 import { reasonOf, StoreError, wrapStoreError } from '../../results/store/disk.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
+import { setupErrorRuns } from '../../results/text/campaign/notable-runs.ts'
 import { type CampaignSummary, type Canary, notSimulatedText } from '../../results/text/campaign/of-campaign.ts'
 import { summaryFiles } from '../../results/text/run/of-run.ts'
 import { longestTimerMs, nowOf, withTimeLimit } from '../investigate/try-plans.ts'
@@ -75,10 +76,14 @@ export class Campaign {
   readonly #queue: WorkQueue
   /** Results that could not be repeated or stored. */
   readonly #problems = new Set<string>()
+  /** The titles of the errors of the setup that have been printed. */
+  readonly #setupErrors = new Set<string | undefined>()
   readonly #responses: ResponseTests
   readonly #validExamples: ValidExamples
   readonly #site: SiteWriter
   readonly #disk: DiskLimit | undefined
+  /** Waits for the first real run, which may print the same error. */
+  #simulatedSetupError: string | undefined
   #isDiskFull = false
   #crash: unknown
   #writtenMs = 0
@@ -330,7 +335,9 @@ export class Campaign {
     this.results.notSimulated = why
     this.results.hasDroppedSimulation = !isExpected
     if (!isExpected) annotate('warning', 'The simulation was dropped', why)
-    console.log(pc.yellow(notSimulatedText(why).split('\n').map(visible).join('\n')))
+    const text = pc.yellow(notSimulatedText(why).split('\n').map(visible).join('\n'))
+    if (refusal.isOfSetup) this.#simulatedSetupError = text
+    else console.log(text)
   }
 
   /** Returns the line to print: one for each real run, and one for the first simulated failure of each kind. */
@@ -347,8 +354,13 @@ export class Campaign {
     const isKept = keepsValid || this.#validExamples.needs(run.id)
     if (!isKept && run.outcome === 'valid' && run.dir !== undefined && existsSync(run.dir))
       removeRun(root, readRow(root, basename(run.dir)))
-    if (run.mode === 'sim' && !isFirst) return undefined
-    const cause = run.outcome === 'valid' && run.title === undefined ? '' : `\n  ${run.cause}`
+    if (this.#simulatedSetupError && !run.setupErrorKind) console.log(this.#simulatedSetupError)
+    this.#simulatedSetupError = undefined
+    const isNewError = run.setupErrorKind !== undefined && !this.#setupErrors.has(run.title)
+    if (run.mode === 'sim' && !isFirst && !isNewError) return undefined
+    if (isNewError) this.#setupErrors.add(run.title)
+    const text = run.setupErrorKind === undefined || isNewError ? run.cause : run.title
+    const cause = run.outcome === 'valid' && run.title === undefined ? '' : `\n  ${text}`
     return (
       `${idOf(run).padEnd(48)} ${run.outcome.padEnd(10)} ${run.seconds.toFixed(1)} s  ${run.dir ?? ''}`.trimEnd() +
       cause
@@ -372,6 +384,7 @@ export class Campaign {
     const findings = this.results.findings().map((finding) => rowOf(finding, root))
     for (const row of findings.filter(({ hits }) => hits > 0 && isOnGitHub()))
       annotate(isOpen(row) ? 'error' : 'notice', row.signature, `${statusText(row)}: ${row.cause}`, cluesOf(row))
+    for (const { cause, title = '' } of setupErrorRuns(summary)) annotate('error', title, cause)
     for (const problem of this.#problems) console.log(pc.red(problem))
     if (this.#responses.mistake) console.log(pc.yellow(this.#responses.mistake.text))
     const ending = {

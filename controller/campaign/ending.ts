@@ -31,7 +31,7 @@ import { blindSpotLines } from '../../results/text/campaign/blind-spots.ts'
 import { caveatsOf } from '../../results/text/campaign/caveats.ts'
 import { missingText } from '../../results/text/campaign/coverage-table.ts'
 import { hintText, isAboutSetup } from '../../results/text/campaign/hints.ts'
-import { unstoredText } from '../../results/text/campaign/notable-runs.ts'
+import { hasSetupError, setupErrorRuns, unstoredText } from '../../results/text/campaign/notable-runs.ts'
 import { type CampaignSummary, isStillOpen, noFailoverText } from '../../results/text/campaign/of-campaign.ts'
 import { gapsAtMost, overviewOf } from '../../results/text/campaign/overview.ts'
 import { summaryFiles } from '../../results/text/run/of-run.ts'
@@ -201,7 +201,9 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
   return [
     // The terminal shows an error itself.
     ...caveatsOf(summary).flatMap(({ kind, text }) =>
-      kind === 'error' ? [] : { text: layout.oneLine(text, maxColumns), colour: pc.yellow },
+      kind === 'error' || (kind === 'dropped' && hasOnlySetupErrors(summary))
+        ? []
+        : { text: layout.oneLine(text, maxColumns), colour: pc.yellow },
     ),
     ...(continuation === undefined ? [] : [{ text: continuation }]),
     {
@@ -211,11 +213,24 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
     ...(summary.findings ?? []).flatMap((row) =>
       row.listedIssue && row.relatedIssue ? { text: relatedIssueText(row), colour: pc.yellow } : [],
     ),
+    ...setupErrorLines(summary),
     ...vacuousLines(summary, layout),
     ...(unstored
       ? layout.paragraph(`${unstored}; to get one, run its command from ${join(dir, summaryFiles.markdown)}`)
       : []),
   ]
+}
+
+function hasOnlySetupErrors({ finished, runs }: CampaignSummary): boolean {
+  return finished > 0 && runs.filter(hasSetupError).length === finished
+}
+
+/** The error itself was printed with its run. */
+function setupErrorLines(summary: CampaignSummary): Line[] {
+  return setupErrorRuns(summary).flatMap(({ repeat, title }) => [
+    { text: labelled('setup', `${title}, as described above. This is no finding.`), colour: pc.yellow },
+    ...(repeat === undefined ? [] : [{ text: labelled('repeat', repeat) }]),
+  ])
 }
 
 /** One example of the runs that have kept the campaign from passing. An open finding needs the room more. */
@@ -243,7 +258,7 @@ function unauditedLines({ blindSpots }: CampaignSummary, layout: Layout): Line[]
 function overviewLines(summary: CampaignSummary, layout: Layout, most: number): Line[] {
   const isOver = summary.incomplete === undefined
   const { amounts, comparison, faultsText, gaps, hasSurvived, subject } = overviewOf(summary, { isOver })
-  if (summary.coverage === undefined) return []
+  if (summary.coverage === undefined || hasOnlySetupErrors(summary)) return []
   const row = (label: string, text: string, minLength = 0): Line[] =>
     text === '' ? [] : [{ text: layout.oneLine(labelled(label, text), minLength) }]
   const [shown, others] = [gaps.slice(0, most), gaps.slice(most, gapsAtMost)]

@@ -10,7 +10,7 @@ import { missingRows } from '../../results/analysis/coverage/coverage.ts'
 import { findingNamed, withOutcome } from '../../results/findings/causes.ts'
 import { type CampaignRun, type Finding, isPlanned } from '../../results/findings/finding.ts'
 import { type CampaignRuns, findingsOf, isSeen } from '../../results/findings/findings.ts'
-import { findingOf } from '../../results/findings/grouping.ts'
+import { findingOf, isSetupError } from '../../results/findings/grouping.ts'
 import { type ListedIssues, listingOf, unexplainedIn } from '../../results/findings/known-issues.ts'
 import { withFailures } from '../../results/findings/older-releases.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
@@ -458,8 +458,13 @@ function outcomeBeside(run: CampaignRun, findings: readonly Finding[]): OutcomeN
 
 /** A summary lists each run under the names of its findings, which may have a worse outcome than the run. */
 function withNamesOfFindings(run: CampaignRun, findings: readonly Finding[]): CampaignRun {
-  const names = run.failures.map((failure) => (findingOf(failure, findings) ?? failure).signature)
-  return names[0] === undefined ? run : { ...run, signature: names[0], findings: [...new Set(names)] }
+  const { signature: _ofFailure, ...unnamed } = run
+  const names = run.failures.map(
+    (failure) =>
+      findingOf(failure, findings)?.signature ?? (isSetupError(failure, run) ? undefined : failure.signature),
+  )
+  const all = [...new Set(names.flatMap((name) => name ?? []))]
+  return { ...unnamed, ...(names[0] && { signature: names[0] }), ...(all.length > 0 && { findings: all }) }
 }
 
 /** A run as the summary of an earlier process lists it. Older versions listed neither its finding nor what it tested. */

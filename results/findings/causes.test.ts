@@ -98,3 +98,12 @@ test.each([
   const causeOfError = (text: string): string => causeOf(`kv/node-crash/syntaxerror-${text}`)
   expect(causeOfError(error) === causeOfError('unexpected-end-of-json-input-in-recover')).toBe(isSame)
 })
+
+test('an error of the setup is no finding, unless a known issue names it', () => {
+  const older = campaign('a', 'x/harness')
+  const now = { ...older, name: 'b', runs: older.runs.map((run) => ({ ...run, setupErrorKind: 'start' as const })) }
+  expect(findingsOf(now, [])).toEqual([])
+  expect(findingsOf(now, findingsOf(older, []))).toEqual([])
+  const listed = findingsOf({ ...now, issues: new Map([[causeOf('x/harness'), '12']]) }, [])
+  expect(now.runs.map((run) => isExplained(run, listed))).toEqual([true])
+})

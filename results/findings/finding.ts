@@ -8,7 +8,7 @@ import type { Tally } from '../analysis/coverage/tally.ts'
 import type { TimeSpent } from '../analysis/coverage/time-spent.ts'
 import type { StoredHeadline } from '../headline/headline.ts'
 import type { BranchFacts, Experiment } from '../store/experiments.ts'
-import type { AuditLimit, OutcomeName } from '../store/outcome.ts'
+import type { AuditLimit, OutcomeName, SetupError } from '../store/outcome.ts'
 import type { Environment, Revision } from '../store/run.ts'
 import type { Trait } from '../store/traits.ts'
 import type { RunFailure } from './failures.ts'
@@ -209,7 +209,7 @@ export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemNa
   readonly cause: string
   /** The traits of its outcome. Absent if the run is valid. */
   readonly traits?: readonly Trait[]
-  /** Names the finding that its headline belongs to; absent if the run is valid or vacuous. */
+  /** Names the finding that its headline belongs to; absent if the run is valid or vacuous. See also `setupErrorKind`. */
   readonly signature?: string
   /** Empty if the run is valid or vacuous. */
   readonly failures: readonly RunFailure[]
@@ -222,6 +222,8 @@ export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemNa
   /** As in its outcome. */
   readonly hasFailedOver?: boolean
   readonly isDiskFull?: true
+  /** As in its outcome. Such an error is no finding, so a summary lists the run without a `signature`. */
+  readonly setupErrorKind?: SetupError['kind']
   /** The known bug of the nodes. */
   readonly bug?: string
   /** The version of a third-party system, as its program prints it. */

@@ -5,7 +5,7 @@ import { causeOf, findingNamed, isWorse, worstFirst } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import { figuresOf } from './figures.ts'
 import type { CampaignRun, Example, Finding, FindingStatus, Rate, Sighting } from './finding.ts'
-import { type Group, groupsOf } from './grouping.ts'
+import { type Group, groupsOf, isSetupError } from './grouping.ts'
 import { type ListedIssues, listingOf } from './known-issues.ts'
 import { hasName } from './relation.ts'
 import { lastPassOf, type PassedCampaign } from './revisions.ts'
@@ -41,6 +41,8 @@ export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): 
     failureNamed(finding).system === systemWord(system) &&
     modes.includes(finding.example.mode) &&
     !isProvisional(finding, name) &&
+    // Older releases stored errors of the setup as findings. While one occurs, such a finding is neither seen nor missed.
+    !(finding.outcome === 'harness' && campaign.runs.some((run) => isSetupError(finding, run))) &&
     statusOf(withoutCampaign(finding, name)) !== 'gone'
   const missed = known
     .filter((finding) => isExpected(finding) && !findingNamed(seen, finding.signature))

@@ -57,6 +57,11 @@ const rareRatio = 3
 /** With fewer runs of a cause, a campaign keeps the join that an earlier one has made. */
 const enoughRuns = 10
 
+/** A mistake in the setup says nothing about the system, so it starts no finding. Other failures of its run do. */
+export function isSetupError({ outcome }: Pick<RunFailure, 'outcome'>, { setupErrorKind }: CampaignRun): boolean {
+  return outcome === 'harness' && setupErrorKind !== undefined
+}
+
 /**
  * `known` are the findings of earlier campaigns. They keep their causes, and are never joined to another finding. `listed`
  * are the causes in the user's file of known issues.
@@ -66,8 +71,11 @@ export function groupsOf(
   known: readonly Finding[],
   listed: readonly string[] = [],
 ): Group[] {
+  // A known issue exempts runs only through a finding.
+  const withIssues = [...listed, ...known.flatMap(({ issue, signature }) => (issue ? signature : []))]
   const all = runs.flatMap((run) =>
-    run.failures.map((failure) => {
+    run.failures.flatMap((failure) => {
+      if (isSetupError(failure, run) && !hasName(failure.signature, ...withIssues)) return []
       const { signature } = known.find((finding) => takesOver(failure, finding)) ?? failure
       return { run, failure, cause: causeOf(signature) }
     }),

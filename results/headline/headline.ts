@@ -240,6 +240,7 @@ const setupTitles: Readonly<Record<SetupError['kind'], string>> = {
   definition: 'Error in the system definition',
   workload: 'Error in the workload',
   fault: 'Error in a custom fault',
+  overlay: "A node failed on faultline's overlay",
 }
 
 function outcomeTitle({ outcome, invariant, setupError, warnings }: Judged): string {

@@ -85,7 +85,7 @@ async function nightly(options: NightlyOptions): Promise<number> {
     const modes: Mode[] = isSimulated ? ['sim', 'real'] : ['real']
     const night = await beginNight(real, { ...place, modes, maxBytes: options.limit })
     night.results.unrepeatedFailure = trial.unrepeatedFailure
-    if (trial.why !== undefined) night.giveUpSimulation({ why: trial.why, remedy: trial.remedy }, trial)
+    if (trial.why !== undefined) night.giveUpSimulation({ ...trial, why: trial.why }, trial)
     if (isSimulated && !signal.aborted) {
       const firstRealMs = real.at(0).plan.durationMs + realOverheadMs
       await night.run(seeds, { forMs: Math.max(leftMs() / 10, Math.min(leftMs() / 2, leftMs() - firstRealMs)) })

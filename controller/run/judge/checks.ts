@@ -59,7 +59,7 @@ export function nodeReasonsOf(result: NodeResult): Reason[] {
 /** Any failure may follow from an error of faultline's overlays. A store that handles the error still passes. */
 function withProtectionError(reasons: Reason[], { protectionError }: NodeResult): Reason[] {
   if (protectionError === undefined || reasons.length === 0) return reasons
-  const reason = { ...reasonFor('harness', protectionError), title: "A node failed on faultline's overlay" }
+  const reason = setupReason('overlay', protectionError)
   return reasons.some(isProblem) ? [reason] : [...reasons, reason]
 }
 

@@ -161,6 +161,7 @@ export function finishedRun(
     ...(outcome.audited?.blindSpots?.length ? { blindSpots: outcome.audited.blindSpots } : {}),
     ...(outcome.audited?.limits && { auditLimits: outcome.audited.limits }),
     ...(outcome.isDiskFull && { isDiskFull: true }),
+    ...(outcome.setupError && { setupErrorKind: outcome.setupError.kind }),
     ...(outcome.setupWarnings && { setupWarnings: outcome.setupWarnings }),
     ...(outcome.untestedInHost && { untestedInHost: outcome.untestedInHost }),
     ...(plan.acceptedPayloads && { acceptedPayloads: plan.acceptedPayloads }),

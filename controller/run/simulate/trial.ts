@@ -25,7 +25,8 @@ export async function trialOf({ scenarios, sweep, ...plan }: Plan, signal?: Abor
     if (runaway) return { runaway: readable(runaway.cause, 3000) }
     // A store that needs a server outside its definition starts, but serves nothing.
     const works = outcome.outcome !== 'harness' && history.some(({ type }) => type === 'ok')
-    return works ? { unrepeatedFailure } : { why: `in simulation, ${readable(outcome.cause, 3000)}` }
+    if (works) return { unrepeatedFailure }
+    return { why: `in simulation, ${readable(outcome.cause, 3000)}`, ...(outcome.setupError && { isOfSetup: true }) }
   } catch (error) {
     if (error instanceof NotSimulated) return error.refusal
     if (error instanceof Interrupted) return {}

@@ -11,6 +11,7 @@ import { type Caveat, caveatsOf } from '../../text/campaign/caveats.ts'
 import { missingText, scenarioHeads, scenarioRows, tableHeads, tableRows } from '../../text/campaign/coverage-table.ts'
 import { functionsHeading, lcovFile, neverRanTexts } from '../../text/campaign/functions.ts'
 import { hintText } from '../../text/campaign/hints.ts'
+import { setupErrorRuns } from '../../text/campaign/notable-runs.ts'
 import {
   type CampaignSummary,
   isStillOpen,
@@ -122,6 +123,8 @@ function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly 
   if (summary.finished === 0) return 'No run has finished'
   // The oldest summaries have no findings.
   if (summary.exitCode === 1) return 'Some runs have failed'
+  const [broken] = setupErrorRuns(summary)
+  if (broken?.title) return broken.title
   const clear = findings.length === 0 ? `No findings${inSystem}` : `No finding${inSystem} needs attention`
   const text = (summary.stillOpen ?? summary.setAside) ? `No new finding${inSystem}` : clear
   if (state !== 'ended') return `${text} so far`
@@ -145,6 +148,7 @@ function notices({ summary, state }: ShownCampaign): string[] {
       `The campaign is still running, or was killed. This page is from ${timeText(endedAt)} UTC.`,
     ...shownCaveats(summary).map(({ text }) => text),
     mistake,
+    ...setupErrorRuns(summary).map(({ cause }) => cause),
     ...setupWarningLines(summary),
     summary.lacksFailover && noFailoverText,
     canary?.isCaught === false && `Canary: ${canary.text}.`,

@@ -31,7 +31,7 @@ import { caveatsOf } from './caveats.ts'
 import { missingText, scenarioHeads, scenarioRows, tableHeads, tableRows } from './coverage-table.ts'
 import { type FunctionSummary, functionsHeading, neverRanTexts } from './functions.ts'
 import { type HintRow, hintsHeading, hintText } from './hints.ts'
-import { notableRunsMarkdown } from './notable-runs.ts'
+import { notableRunsMarkdown, setupErrorsMarkdown } from './notable-runs.ts'
 import {
   type CampaignSummary,
   isStillOpen,
@@ -69,6 +69,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...(summary.lacksFailover ? ['', escapeAroundCode(noFailoverText)] : []),
     ...(canary === undefined ? [] : ['', `${canary.isCaught ? '✓' : '✕'} canary: ${escapeMarkdown(canary.text)}`]),
     ...(summary.mistake === undefined ? [] : ['', `✕ ${escapeMarkdown(summary.mistake)}`]),
+    ...setupErrorsMarkdown(summary),
     ...(summary.notSimulated === undefined || summary.hasDroppedSimulation
       ? []
       : ['', escapeMarkdown(notSimulatedText(summary.notSimulated))]),

@@ -31,6 +31,29 @@ export function unstoredText(summary: Listed): string | undefined {
   return `${count(length)} of ${plural(plannedFailures(summary.runs).length, 'failed run')} ${length === 1 ? 'is' : 'are'} not stored`
 }
 
+/** The first run with each error of the setup. These errors are no findings. */
+export function setupErrorRuns({ runs }: Listed): CampaignRun[] {
+  return [...Map.groupBy(runs.filter(hasSetupError), ({ title }) => title).values()].flatMap(([first]) => first ?? [])
+}
+
+/** With a known issue, the error has a finding instead. */
+export function hasSetupError({ setupErrorKind, signature }: CampaignRun): boolean {
+  return setupErrorKind !== undefined && signature === undefined
+}
+
+/** The lines of `summary.md` about errors of the setup. An indented block keeps the lines of a log. */
+export function setupErrorsMarkdown(summary: Listed): string[] {
+  return setupErrorRuns(summary).flatMap(({ cause, repeat }) => {
+    const [sentences = '', ...output] = cause.split('\n')
+    return [
+      '',
+      `✕ ${escapeMarkdown(sentences)}`,
+      ...(output.length === 0 ? [] : ['', ...output.map((line) => `    ${visible(line)}`)]),
+      ...(repeat === undefined ? [] : commandBlock([repeat])),
+    ]
+  })
+}
+
 /** The lines of `summary.md` about the failed runs without files, the vacuous runs, and the valid runs with a warning. */
 export function notableRunsMarkdown(summary: Listed): string[] {
   const weak = Object.entries({
@@ -63,7 +86,7 @@ function unstoredMarkdown(summary: Listed): string[] {
 }
 
 function plannedFailures(runs: readonly CampaignRun[]): CampaignRun[] {
-  return runs.filter((run) => isPlanned(run) && isFailure(run.outcome))
+  return runs.filter((run) => isPlanned(run) && isFailure(run.outcome) && !hasSetupError(run))
 }
 
 function commandBlock(lines: readonly string[]): string[] {
