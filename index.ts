@@ -1,6 +1,8 @@
 /** The package `faultline`: what definitions and tests import. */
+import type { TestResult } from './controller/campaign/loop/result.ts'
 import type { RunOptions } from './controller/library/options.ts'
 import type { RunResult } from './controller/library/run.ts'
+import type { TestOptions } from './controller/library/test.ts'
 import type { VerifyOptions, VerifyResult } from './controller/library/verify.ts'
 
 export type { OptionSpec } from './cluster/base/settings.ts'
@@ -37,7 +39,7 @@ export type { Fault } from './cluster/interfaces/fault.ts'
 export { AttemptFailed, type FaultContext } from './cluster/interfaces/fault-code.ts'
 export type { Decode, DecodeContext, Decoded, MessageFormats } from './cluster/interfaces/message-formats.ts'
 export { type ClusterDefinition, defineCluster } from './cluster/runtimes/already-running/definition.ts'
-export type { RunOptions, RunResult, VerifyOptions, VerifyResult }
+export type { RunOptions, RunResult, TestOptions, TestResult, VerifyOptions, VerifyResult }
 
 /**
  * Starts a system, runs a workload under faults, checks the history and writes a report. Prints nothing. Rejects only for
@@ -46,6 +48,14 @@ export type { RunOptions, RunResult, VerifyOptions, VerifyResult }
 export async function run(options?: RunOptions): Promise<RunResult> {
   // Each definition imports this file, and most processes that load one never need the runner.
   return (await import('./controller/library/run.ts')).run(options)
+}
+
+/**
+ * One call of `faultline test`: reruns the plans that failed before, searches with new seeds, and stops at the first failure.
+ * Prints nothing, and rejects only for wrong input. See docs/library.md.
+ */
+export async function test(options?: TestOptions): Promise<TestResult> {
+  return (await import('./controller/library/test.ts')).test(options)
 }
 
 /**

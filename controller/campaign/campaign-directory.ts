@@ -33,10 +33,10 @@ export type Place = Pick<
 >
 
 /** Calls `run` with the locked directory of a campaign, and with the workers of its database if there is one. */
-export async function inCampaign(
+export async function inCampaign<Result>(
   { root, system = defaults.system, workload, name, resume, database, jobs }: PlaceOptions,
-  run: (place: Place) => Promise<number>,
-): Promise<number> {
+  run: (place: Place) => Promise<Result>,
+): Promise<Result> {
   campaignDirectory(root, name) // Reports an invalid name before anything is created.
   const issues = readIssues()
   createRoot(root)

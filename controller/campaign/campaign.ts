@@ -13,6 +13,7 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import { removeRun } from '../../results/catalog/prune.ts'
 import { readRow } from '../../results/catalog/run-list.ts'
 import { type CampaignRun, idOf, isPlanned } from '../../results/findings/finding.ts'
+import { findingOf } from '../../results/findings/grouping.ts'
 import { isExplained } from '../../results/findings/known-issues.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { cluesOf, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
@@ -30,7 +31,7 @@ import { NotSimulated } from '../planning/inputs/parts.ts'
 import { type DoRuns, doRuns, doRunsHere } from '../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
 import type { PlannedRun, PlannedRuns } from '../run/parallel/planned-run.ts'
-import { clustersAtOnce } from '../run/parallel/real-runs.ts'
+import { clustersAtOnce, type RealOptions } from '../run/parallel/real-runs.ts'
 import { WaitInterrupted } from '../run/project-turn.ts'
 import type { Ending } from '../run/session/end-policy.ts'
 import { stallCpuMs } from '../run/simulate/costly-stall.ts'
@@ -38,7 +39,7 @@ import { isIsolated } from '../run/simulate/simulate.ts'
 import { withRemedy } from '../run/simulate/trial.ts'
 import { annotate, isOnGitHub, showProgress } from '../terminal/display.ts'
 import { DiskLimit } from './disk-limit.ts'
-import { endingText } from './ending.ts'
+import { type Ending as CampaignEnding, endingText } from './ending.ts'
 import { ResponseTests } from './first-anomaly.ts'
 import { LongRuns } from './long-runs.ts'
 import { MajorityWaits } from './majority-waits.ts'
@@ -57,6 +58,7 @@ export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, QueueOpt
   /** Limits the size of all runs and nightly campaigns. Default: no limit. */
   readonly maxBytes?: number
   readonly canary?: Canary
+  readonly consent?: RealOptions['consent']
 }
 
 export interface PartOptions {
@@ -136,7 +138,8 @@ export class Campaign {
     const { left } = this.results
     const first = `from ${this.results.firstOpenId}`
     const what = Number.isFinite(left) ? `${left} of ${planned.count} runs left, ${first}` : `starting ${first}`
-    console.log(`${what}; the campaign is in ${this.#options.dir}`)
+    const search = `Searching${mode === 'sim' ? ' in simulation' : ''} for ${Math.round(forMs / 1000)} s, ${first}.`
+    console.log(this.#options.isLoop ? search : `${what}; the campaign is in ${this.#options.dir}`)
     this.#write()
     // The findings may need less than the time that was reserved for them. Further runs then get the rest.
     for (let isFirst = true, mayGoOn = true; mayGoOn; isFirst = false) {
@@ -163,7 +166,7 @@ export class Campaign {
     budget: Budget,
     round: { isFirst: boolean; waits: MajorityWaits },
   ): Promise<boolean> {
-    const { root, keepGoing = true } = this.#options
+    const { consent, isLoop, root, keepGoing = true } = this.#options
     const { mode } = planned
     const timeUp = new AbortController()
     const signal = AbortSignal.any([this.#options.signal, timeUp.signal])
@@ -194,6 +197,8 @@ export class Campaign {
         root,
         signal,
         jobs: this.#options.jobs,
+        ...(isLoop && { removesInterrupted: true }),
+        ...(consent && { consent }),
         // The first run always begins, so that a short campaign has a result.
         next: () => {
           const mayBegin = !isOver && (hasTime() || (round.isFirst && given === 0 && !signal.aborted))
@@ -215,6 +220,8 @@ export class Campaign {
         onCutShort: (finished) => (mode === 'real' ? this.#addOpenWait(finished) : longRuns.cutShort(finished)),
         onFinished: async (finished) => {
           longRuns.end(finished.run.id)
+          // A real run that the first failure has interrupted lacks its final reads.
+          if (isOver && isLoop && finished.outcome.isInterrupted) return
           // With workers, this machine may be unable to start the nodes.
           const mayTest = mode === 'sim' || this.#options.doRuns === undefined
           const isDiscredited =
@@ -239,12 +246,14 @@ export class Campaign {
           this.#hasFoundBug ||= outcomes[run.outcome].exitCode === 1
           planned.learn?.(finished.plan, finished.outcome)
           const text = this.#add(finished)
-          if (text !== undefined) print(text)
+          // The end of the screen describes the failure of the loop.
+          if (text !== undefined) print(isLoop ? (text.split('\n')[0] ?? '') : text)
           // Only a run that gets a line can change the findings that are pending.
           if (text !== undefined) pending = this.#queue.pending(budget)
           broken = run.outcome === 'harness' ? broken + 1 : 0
           isOver ||= broken >= mostBrokenRuns && !Number.isFinite(planned.count)
           isOver ||= !keepGoing && isFailure(run.outcome) && !isExplained(run, this.results.findings())
+          if (isOver && isLoop) timeUp.abort()
           if (text !== undefined && isFailure(run.outcome)) {
             await this.#queue.save(budget)
             this.#write() // A campaign that is killed now still shows the reproducer.
@@ -254,7 +263,7 @@ export class Campaign {
         },
       })
       const isFirst = this.results.finished === 0 && timeUp.signal.aborted
-      if (signal.aborted) for (const line of longRuns.stoppedLines({ isFirst })) print(line)
+      if (signal.aborted && !(isOver && isLoop)) for (const line of longRuns.stoppedLines({ isFirst })) print(line)
       return !isOver && ended > 0 && !hasTime() && this.results.left > 0
     } catch (error) {
       // A part that never got its turn must not pass.
@@ -272,19 +281,39 @@ export class Campaign {
    * simulation ends early only if any failure ends the campaign, which one with a known issue does not.
    */
   #endingOf({ mode, plan }: PlannedRun, budget: Budget): Ending {
-    const { doRuns: workers, issues, keepGoing = true, modes } = this.#options
-    if (this.#hasFoundBug) return {}
+    const { doRuns: workers, isLoop, keepGoing = true, modes } = this.#options
+    if (this.#hasFoundBug || (isLoop && mode === 'real' && this.hasKnownIssues)) return {}
     if (mode === 'real') return budget.cutsRuns && mayBeCut(plan) ? { atFailure: 'heal' } : {}
     if (workers || !isIsolated(plan.system.name)) return {}
     // A nightly campaign runs unattended, and spares its runs the monitor.
     if (modes.includes('real')) return { stallCpuMs }
+    return { atFailure: keepGoing || this.hasKnownIssues ? 'note' : 'heal', stallCpuMs }
+  }
+
+  get hasKnownIssues(): boolean {
     const { earlier, label } = this.results
     const withIssues = [
-      ...(issues?.keys() ?? []),
+      ...(this.#options.issues?.keys() ?? []),
       ...earlier.flatMap(({ issue, signature }) => (issue ? signature : [])),
     ]
-    const hasKnownIssues = withIssues.some((signature) => failureNamed({ signature }).system === label)
-    return { atFailure: keepGoing || hasKnownIssues ? 'note' : 'heal', stallCpuMs }
+    return withIssues.some((signature) => failureNamed({ signature }).system === label)
+  }
+
+  /** Adds a failed run of an earlier plan. Returns whether it ends the campaign, which a known issue does not. */
+  async addRerun(finished: FinishedRun, print: (line: string) => void): Promise<boolean> {
+    const { mode = 'real' } = finished.run
+    // The definition was tested when its finding was new.
+    const isTested = finished.run.failures.every((failure) => findingOf(failure, this.results.earlier))
+    if (
+      this.#responses.isMisread(finished) ||
+      (!isTested && (await this.#responses.discredits(finished, mode, print)))
+    ) {
+      this.results.mistake = this.#responses.mistake?.text
+      return true
+    }
+    this.#add({ ...finished, run: { ...finished.run, isRerun: true } })
+    await this.#queue.save({ leftMs: Number.POSITIVE_INFINITY })
+    return !isExplained(finished.run, this.results.findings())
   }
 
   /** A run without a verdict does not count, but a pass must not hide that its cluster seemed to be stuck. */
@@ -372,6 +401,20 @@ export class Campaign {
    * came from the disk. `next` are the options that continue the campaign.
    */
   end(next?: string): number {
+    const ending = this.#closed(next)
+    console.log(endingText(ending))
+    if (this.#crash !== undefined) throw this.#crash
+    return ending.summary.exitCode
+  }
+
+  /** Like `end`, for a caller that prints the results itself. */
+  close(): CampaignEnding {
+    const ending = this.#closed()
+    if (this.#crash !== undefined) throw this.#crash
+    return ending
+  }
+
+  #closed(next?: string): CampaignEnding {
     const { root, signal, dir } = this.#options
     signal.removeEventListener('abort', this.#onInterrupt)
     const { left } = this.results
@@ -387,7 +430,7 @@ export class Campaign {
     for (const { cause, title = '' } of setupErrorRuns(summary)) annotate('error', title, cause)
     for (const problem of this.#problems) console.log(pc.red(problem))
     if (this.#responses.mistake) console.log(pc.yellow(this.#responses.mistake.text))
-    const ending = {
+    return {
       summary: { ...summary, findings },
       dir,
       root,
@@ -395,9 +438,6 @@ export class Campaign {
       problems: this.#problems.size,
       diskWarning: this.#disk?.warning(),
     }
-    console.log(endingText(ending))
-    if (this.#crash !== undefined) throw this.#crash
-    return summary.exitCode
   }
 
   /** Lists real runs in `finished.jsonl`, which other programs can follow. An error is only reported. */

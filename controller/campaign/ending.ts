@@ -19,6 +19,7 @@ import {
   otherTexts,
   payloadLinesOf,
   seenText,
+  shownDir,
   statusWord,
   symptomsText,
 } from '../../results/findings/rows.ts'
@@ -27,6 +28,7 @@ import { visible } from '../../results/format/html.ts'
 import { clueLines } from '../../results/headline/clues.ts'
 import { trailLines } from '../../results/headline/trail.ts'
 import { siteFiles } from '../../results/html/campaign/files.ts'
+import { files } from '../../results/store/run.ts'
 import { blindSpotLines } from '../../results/text/campaign/blind-spots.ts'
 import { caveatsOf } from '../../results/text/campaign/caveats.ts'
 import { missingText } from '../../results/text/campaign/coverage-table.ts'
@@ -48,6 +50,10 @@ export interface Ending {
   /** The number of problems outside of the runs. They are printed in full before these lines. */
   readonly problems: number
   readonly diskWarning?: string | undefined
+  /** `faultline test` describes only one failure, by its newest run, and prints the next commands itself. Default: false. */
+  readonly isLoop?: boolean
+  /** Whether the trail is followed by an excerpt of the user's code. Default: only in a terminal. */
+  readonly showsCode?: boolean
 }
 
 interface Line {
@@ -91,7 +97,7 @@ function linesWithoutFindings(ending: Ending, layout: Layout): Line[] {
     ...findings.slice(0, listed).map((row) => layout.heading(row)),
     ...omittedLines(findings.slice(listed), summary),
     { text: labelled('page', join(dir, siteFiles.index)) },
-    ...commandLines(stillOpen ? nextSteps(stillOpen, ending.root) : []),
+    ...commandLines(stillOpen && !ending.isLoop ? nextSteps(stillOpen, ending.root) : []),
   ]
   const fits = (lines: readonly Line[]): boolean =>
     layout.heightOf(lines) <= (summary.passed && !summary.stillOpen ? maxLinesOfPass : maxLines)
@@ -103,17 +109,22 @@ function linesWithoutFindings(ending: Ending, layout: Layout): Line[] {
   )
 }
 
+/** The first one is described in full. */
+export function openFindingsIn({ findings = [] }: CampaignSummary): FindingRow[] {
+  return findings.filter(isOpen).sort((a, b) => Number(a.status === 'known') - Number(b.status === 'known'))
+}
+
 function linesWithFindings(ending: Ending, layout: Layout): Line[] {
   const { summary, root } = ending
   const { findings = [] } = summary
-  const open = findings.filter(isOpen).sort((a, b) => Number(a.status === 'known') - Number(b.status === 'known'))
+  const open = openFindingsIn(summary)
   const [first] = open
   const closed = findings.filter((row) => !isOpen(row))
   const head = [...resultLines(ending, layout), ...unauditedLines(summary, layout), ...hintLines(summary, layout, true)]
   const foot = [
     { text: '' },
     { text: labelled('page', join(ending.dir, siteFiles.index)) },
-    ...commandLines(first ? nextSteps(first, root).slice(0, 1) : []),
+    ...commandLines(first && !ending.isLoop ? nextSteps(first, root).slice(0, 1) : []),
   ]
   const room = maxLines - layout.heightOf([...head, ...foot])
   const shown = [...open, ...closed.slice(0, maxClosed)]
@@ -124,15 +135,17 @@ function linesWithFindings(ending: Ending, layout: Layout): Line[] {
       .slice(0, listed)
       .flatMap((row, at) => [
         layout.heading(row),
-        ...(at < detailed ? detailLines(row, layout, at === 0 ? trail : []) : []),
+        ...(at < detailed ? detailLines(row, layout, { ...ending, trail: at === 0 ? trail : [] }) : []),
       ]),
     ...omittedLines([...open, ...closed].slice(listed), summary),
   ]
   // Naming each finding matters more than describing one.
   const listed = mostThatFit(shown.length, (each) => layout.heightOf(bodyWith(each, 0)) <= room)
-  const detailed = mostThatFit(open.length, (each) => layout.heightOf(bodyWith(listed, each)) <= room)
+  const detailed = ending.isLoop
+    ? 1
+    : mostThatFit(open.length, (each) => layout.heightOf(bodyWith(listed, each)) <= room)
   const clues = first && cluesOf(first)
-  const trail = [...trailLines(clues?.trail ?? []), ...printedCode(first?.dir, clues)]
+  const trail = [...trailLines(clues?.trail ?? []), ...printedCode(first && shownDir(first), clues, ending.showsCode)]
   return [...head, ...bodyWith(listed, detailed, trail), ...foot]
 }
 
@@ -296,7 +309,12 @@ function firstOf(label: string, texts: readonly string[], most: number): string[
   return [...texts.slice(0, most), ...more].map((text, at) => labelled(at === 0 ? label : '', text))
 }
 
-function detailLines(row: FindingRow, layout: Layout, trail: readonly string[]): Line[] {
+function detailLines(
+  row: FindingRow,
+  layout: Layout,
+  { isLoop, trail }: Ending & { trail: readonly string[] },
+): Line[] {
+  const dir = shownDir(row)
   const others = otherTexts(row)
   // The output of a program is the whole error of a setup. For other failures it is left to the report.
   const [sentences = ''] = row.outcome === 'harness' ? [detailsOf(row)] : detailsOf(row).split('\n')
@@ -306,8 +324,9 @@ function detailLines(row: FindingRow, layout: Layout, trail: readonly string[]):
     back: backText(row),
     revision: revisionsText(row),
     simulated: row.confirmation && confirmationText(row.confirmation),
-    reproducer: row.dir && `${row.dir}: ${exampleText(row)}`,
-    repeat: row.repeat,
+    ...(isLoop
+      ? { report: dir && join(dir, files.page) }
+      : { newest: row.newestDir, reproducer: row.dir && `${row.dir}: ${exampleText(row)}`, repeat: row.repeat }),
   })
   return [
     findingTitle(row),

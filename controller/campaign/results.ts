@@ -9,14 +9,14 @@ import { nameIn } from '../../nemesis/registry.ts'
 import { missingRows } from '../../results/analysis/coverage/coverage.ts'
 import { findingNamed, withOutcome } from '../../results/findings/causes.ts'
 import { type CampaignRun, type Finding, isPlanned } from '../../results/findings/finding.ts'
-import { type CampaignRuns, findingsOf, isSeen } from '../../results/findings/findings.ts'
+import { type CampaignRuns, findingsOf, isSeen, statusOf } from '../../results/findings/findings.ts'
 import { findingOf, isSetupError } from '../../results/findings/grouping.ts'
 import { type ListedIssues, listingOf, unexplainedIn } from '../../results/findings/known-issues.ts'
 import { withFailures } from '../../results/findings/older-releases.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { type PassedCampaign, readPasses, recordPass } from '../../results/findings/revisions.ts'
 import { rowOf } from '../../results/findings/rows.ts'
-import { formerSignatureOf, labelOf, systemWord } from '../../results/findings/signatures.ts'
+import { failureNamed, formerSignatureOf, labelOf, systemWord } from '../../results/findings/signatures.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
 import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import { type Revision, versionText } from '../../results/store/run.ts'
@@ -313,14 +313,31 @@ export class CampaignResults implements Results {
     return faults.some((fault) => !this.#overridden.has(nameIn(fault)))
   }
 
+  /** The earlier failures of this system that no proof has closed. */
+  unfixed(): Finding[] {
+    return this.earlier.filter(
+      (finding) =>
+        failureNamed(finding).system === this.label &&
+        statusOf(finding) !== 'gone' &&
+        outcomes[finding.outcome].exitCode === 1,
+    )
+  }
+
+  /** The name of its issue, from `issue --known` or from the user's file as it is now. */
+  issueOf(finding: Finding): string | undefined {
+    const last = finding.sightings.at(-1)
+    const { issues = new Map(), known } = this.#options
+    const listed = last && listingOf(finding, last, { issues, known: known(), members: [] }).listedIssue
+    return (finding.issue ?? listed)?.name
+  }
+
   /** Includes the findings that the campaign does not look for, unless their bugs were planted. */
   #unseen(listed: readonly Finding[]): Pick<CampaignSummary, 'setAside' | 'stillOpen'> {
     const unseen = this.#findingsIn(['sim', 'real']).flatMap((finding) => {
-      const { example, issue, outcome, sightings, signature } = finding
+      const { example, outcome, sightings, signature } = finding
       const last = sightings.at(-1)
       if (last?.status !== 'not seen' || outcomes[outcome].exitCode !== 1) return []
-      const { issues = new Map(), known } = this.#options
-      if (issue ?? listingOf(finding, last, { issues, known: known(), members: [] }).listedIssue) return []
+      if (this.issueOf(finding) !== undefined) return []
       if (example.plan?.system.bug !== undefined && !findingNamed(listed, signature)) return []
       return { signature, hasSameCode: last.hasSameCode, faults: this.setAside(finding)?.faults }
     })

@@ -17,6 +17,12 @@ export interface Entry {
 
 export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = {
   'Run tests': {
+    test: {
+      summary: 'find a failure, and run again after each edit',
+      common: '--for --watch --json --set',
+      examples: ['./my-store.yaml', '--watch'],
+      load: async () => (await import('./test/command.ts')).testCommand(),
+    },
     run: {
       summary: 'test a system once, on real processes',
       common: '--system --workload --faults --time --nodes --set --seed',

@@ -4,6 +4,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander'
 import pc from 'picocolors'
 import { readDuration } from 'porcupine-ts/cli'
 import { storedOptions } from '../../cluster/base/secrets.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { longestMs } from '../../nemesis/plan/plan-schema.ts'
 import { storedScenarioName } from '../../results/analysis/coverage/scenario-texts.ts'
 import { defaultRoot } from '../../results/store/store.ts'
@@ -45,7 +46,7 @@ export interface SetupOptions {
 type Drawing = 'never' | 'always' | 'with --for' | 'without --plain'
 
 /** Adds the settings of a run, except workload, faults and seed. If an option is not given, a bug may set its own value. */
-export function addSetup(command: Command, drawing: Drawing = 'never'): Command {
+export function addSetup(command: Command, drawing: Drawing = 'never', usualSystem: string = defaults.system): Command {
   /** `drawn` describes the values that a campaign draws instead of the `plain` default. */
   const usually = (plain: string, drawn?: string): string => {
     if (drawing === 'without --plain') return `(default: random; with --plain, ${plain})`
@@ -54,7 +55,7 @@ export function addSetup(command: Command, drawing: Drawing = 'never'): Command 
     return `(default: ${plain}; with --for, random, ${drawn})`
   }
   return command
-    .option('--system <name>', `system under test: a built-in name or a definition file (default: ${defaults.system})`)
+    .option('--system <name>', `system under test: a built-in name or a definition file (default: ${usualSystem})`)
     .option(
       '--nodes <n>',
       `number of nodes ${usually('set by the system or bug; 5 for raft-kv', 'usually 3 or 5')}`,
@@ -110,6 +111,12 @@ export function addSetup(command: Command, drawing: Drawing = 'never'): Command 
     )
     .option('--no-audit', 'do not check the messages between the nodes (default: see --audit)')
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
+}
+
+/** A command takes its definition as an argument or with `--system`. Throws a `UsageError` if the two differ. */
+export function systemGiven(argument: string | undefined, flag: string | undefined): string | undefined {
+  if (argument === undefined || flag === undefined || argument === flag) return argument ?? flag
+  throw new UsageError({ given: `both ${argument} and --system ${flag}`, expected: 'one system' })
 }
 
 /** A flag of an earlier release, which still works but is not in the help. */

@@ -21,6 +21,6 @@ export function heartbeatStreamOf(command: Command): 'stdout' | 'stderr' | undef
   // `check` parses its own flags.
   const has = (flag: string): boolean => Boolean(command.getOptionValue(flag)) || command.args.includes(`--${flag}`)
   const { isServer, printsData } = commands[command.name()] ?? {}
-  if (isServer || ['json', 'quiet', 'inspect'].some(has)) return undefined
+  if (isServer || ['json', 'quiet', 'inspect', 'watch'].some(has)) return undefined
   return printsData || has('trace') ? 'stderr' : 'stdout'
 }

@@ -11,6 +11,21 @@ import { writeAtomically } from '../store/store.ts'
 const definitionsFile = 'definitions.json'
 const lockMs = 10_000
 
+const testedSchema = v.object({
+  /** The start of the last call, in ISO 8601. */
+  at: v.string(),
+  /** The last check of the definition: a hash of its fields and options, the runtime that was checked, and the result. `begun`: its first steps have passed. */
+  checked: v.optional(
+    v.object({
+      definition: v.string(),
+      mode: v.picklist(['sim', 'real']),
+      result: v.picklist(['begun', 'failed', 'passed']),
+    }),
+  ),
+  /** The first seed that no simulated search has used. */
+  nextSeed: v.optional(v.string()),
+})
+
 const entrySchema = v.object({
   label: v.string(),
   /** The paths as they were typed, which plans contain. */
@@ -22,10 +37,13 @@ const entrySchema = v.object({
   links: v.optional(v.array(v.object({ path: v.string(), fromRoot: v.string() }))),
   /** The path in its repository, a commit of that, and a hash of its remote. */
   git: v.optional(v.object({ path: v.string(), commit: v.pipe(v.string(), v.hexadecimal()), remote: v.string() })),
+  tested: v.optional(testedSchema),
 })
 const fileSchema = v.pipe(v.string(), v.parseJson(), v.object({ definitions: v.array(entrySchema) }))
 
 export type LabelledDefinition = v.InferOutput<typeof entrySchema>
+/** What `faultline test` remembers between its calls. */
+export type Tested = v.InferOutput<typeof testedSchema>
 
 /** Empty if the file is missing or damaged. The plans of the findings then say which definitions they belong to. */
 export function readDefinitions(root: string): LabelledDefinition[] {
@@ -38,11 +56,23 @@ export function readDefinitions(root: string): LabelledDefinition[] {
 export function storeDefinition(root: string, choose: () => LabelledDefinition): LabelledDefinition {
   const unlock = lockDirectory(root, lockMs)
   try {
-    const own = choose()
+    const chosen = choose()
+    const own = { tested: testedOf(root, chosen.label), ...chosen }
     const definitions = [...readDefinitions(root).filter(({ label }) => label !== own.label), own]
     writeAtomically(root, definitionsFile, `${JSON.stringify({ definitions }, undefined, 2)}\n`)
     return own
   } finally {
     unlock?.()
   }
+}
+
+export function testedOf(root: string, label: string): Tested | undefined {
+  return readDefinitions(root).find((each) => each.label === label)?.tested
+}
+
+/** Does nothing for a built-in system, which has no entry. Throws a `StoreError`. */
+export function noteTested(root: string, label: string, facts: Omit<Tested, 'at'>): void {
+  const known = readDefinitions(root).find((each) => each.label === label)
+  const tested = (): Tested => ({ ...testedOf(root, label), ...facts, at: new Date().toISOString() })
+  if (known) storeDefinition(root, () => ({ ...known, tested: tested() }))
 }

@@ -29,7 +29,10 @@ export interface Finding {
   readonly originalSignature?: string
   /** The campaigns that looked for it, oldest first. */
   readonly sightings: readonly Sighting[]
+  /** Its reproducer, which proves its fix. */
   readonly example: Example
+  /** The last runs that showed it with different plans, the newest first. They have no `plan`. Read them with `shownRunOf`. */
+  readonly recent?: readonly Example[]
   /** The name of a stored run for each other kind of failure in its runs. Its own signature has an outdated reproducer. */
   readonly otherRuns?: Readonly<Record<string, string>>
   /** The hashes of the fields of the definition with which it occurred last. */
@@ -88,6 +91,8 @@ export interface Sighting {
   readonly runs: number
   /** The first of these runs, such as `seed 7`. */
   readonly first?: string
+  /** These runs only repeated plans that had failed, so `hits` says nothing about how rare the failure is. */
+  readonly isFromReruns?: true
   /** A search for a smaller plan has found that run. */
   readonly isFirstFromShrinking?: boolean
   /** Number of these runs for each workload and fault set, and for each known bug of the nodes. */
@@ -217,6 +222,8 @@ export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemNa
   readonly findings?: readonly string[]
   /** The run was not planned. A search for a smaller plan has found it. */
   readonly isFromShrinking?: boolean
+  /** The run was not planned. It had a plan that failed before, or one near it. */
+  readonly isRerun?: true
   /** The campaign has added options, so only `repeat` gives its plan. */
   readonly isSteered?: boolean
   /** As in its outcome. */

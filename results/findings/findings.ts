@@ -94,6 +94,7 @@ function seenFinding(group: Group, known: readonly Finding[], campaign: Campaign
     hits,
     runs: finished,
     ...figuresOf(group.members, found),
+    ...(group.members.every(({ run }) => run.isRerun) && { isFromReruns: true }),
     ...(named === undefined && { hasOnlyJoined: true }),
     ...(revision && { revision }),
     ...(failedCode && { failedCode }),
@@ -124,7 +125,7 @@ function continued(
   // A campaign that only counts its failures from before the fix again does not bring the finding back.
   const isBack = statusOf(stored) === 'gone' && statusOf(others) === 'gone' && hits > counted
   if (!isBack) return isWorse(now, stored) ? { ...stored, ...now } : stored
-  const { issue: _issue, confirmation: _confirmation, otherRuns: _runs, ...history } = others
+  const { issue: _issue, confirmation: _confirmation, otherRuns: _runs, recent: _recent, ...history } = others
   return { ...history, ...now }
 }
 

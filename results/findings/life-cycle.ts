@@ -14,6 +14,7 @@
  * 6. A finding that is back may be another bug. It starts without reproducer, issue and confirmation.
  * 7. If its old reproducer still passes, it is another bug, and new. The fixed finding moves to `NAME/fixed-1`.
  * 8. An event for a finding that was deleted or joined meanwhile changes nothing.
+ * 9. The newest failure describes a finding, but does not replace its reproducer, whose rate a proof needs.
  */
 
 import { causeOf, findingNamed } from './causes.ts'
@@ -46,6 +47,8 @@ type Change =
   | { readonly type: 'illustrated'; readonly kind: string; readonly run: string }
   /** `replaces`: the stored reproducer is of no use, even if it is better. */
   | { readonly type: 'reproduced'; readonly example: Example; readonly replaces?: boolean }
+  /** A stored run shows the failure with today's code. `replaces` names the recent runs that have the same plan. */
+  | { readonly type: 'shown'; readonly example: Example; readonly replaces: readonly string[] }
   /** The ledger has further tries of the reproducer with this run. */
   | {
       readonly type: 'measured'
@@ -63,6 +66,9 @@ export type Observer = Pick<
   Sighting,
   'campaign' | 'isFromCommand' | 'runs' | 'retest' | 'hasSameCode' | 'assumedCode' | 'lacksRate' | 'provedCode'
 >
+
+/** Each of these runs is repeated by each call of `faultline test`. */
+const mostRecent = 3
 
 export function apply(findings: readonly Finding[], event: FindingEvent): readonly Finding[] {
   if (event.type === 'failed') return withFailures(findings, event.campaign)
@@ -124,6 +130,11 @@ function changed(finding: Finding, event: Change & { readonly signature: string 
       const isRenamed = event.signature !== finding.signature
       const isTaken = event.replaces || isBetter(event.example, finding.example)
       return !isRenamed && isTaken ? { ...finding, example: event.example } : finding
+    }
+    case 'shown': {
+      const { plan: _plan, ...shown } = event.example
+      const older = (finding.recent ?? []).filter(({ run = '' }) => run !== shown.run && !event.replaces.includes(run))
+      return { ...finding, recent: [shown, ...older].slice(0, mostRecent) }
     }
     case 'measured': {
       const { isShrunk = false, rate, secondsPerFailure, ...example } = finding.example

@@ -96,9 +96,10 @@ export function withRates(
   return { ...run, outcome: { ...outcome, reproducer: { experiments: [], ...outcome.reproducer, ...rates } } }
 }
 
-/** The names of the stored runs that findings need: reproducers, confirmations, and the runs of their other failures. */
+/** The names of the stored runs that findings need: reproducers, recent failures, confirmations, and other failures. */
 export function runsOf(findings: readonly Finding[]): string[] {
-  return findings.flatMap(({ example, confirmation, otherRuns = {} }) =>
-    [example.run ?? [], confirmation?.run ?? [], Object.values(otherRuns)].flat(),
-  )
+  return findings.flatMap(({ example, recent = [], confirmation, otherRuns = {} }) => [
+    ...[example, ...recent, { ...confirmation }].flatMap(({ run }) => run ?? []),
+    ...Object.values(otherRuns),
+  ])
 }

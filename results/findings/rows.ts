@@ -7,7 +7,6 @@ import { outcomeTitles, type StoredHeadline, storedHeadlineOf } from '../headlin
 import { payloadLines } from '../headline/payloads.ts'
 import type { Clues } from '../store/clues.ts'
 import { amountsOf } from '../store/counts.ts'
-import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
 import { causeOf } from './causes.ts'
 import { withProblemNamed } from './failures.ts'
@@ -16,6 +15,7 @@ import type { Confirmation, Example, Finding, FindingStatus, Rate, RunSize, Sigh
 import { issueOf, unexplainedBy } from './known-issues.ts'
 import { isStaleRead } from './relation.ts'
 import { type RevisionRange, rangeOf } from './revisions.ts'
+import { shownRunOf, storedRun } from './shown-run.ts'
 import { failureNamed, labelOf, originalSignatureOf } from './signatures.ts'
 
 /** A finding as its last campaign saw it. */
@@ -32,6 +32,8 @@ export interface FindingRow extends Sighting, RevisionRange, Pick<StoredHeadline
   readonly wholeRepeat?: string
   /** Directory of the example; absent if it was not stored. */
   readonly dir?: string
+  /** Directory of the newest failure, if that run describes the finding instead of the example. */
+  readonly newestDir?: string
   /** The faults that began in the reproducer, and its operations. */
   readonly faults?: number
   readonly operations?: number
@@ -60,7 +62,8 @@ export function rowOf(finding: Finding, root: string): FindingRow {
   const issue = issueOf(finding)
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
-  const { title, cause, details, problemName } = ownHeadline(finding, root)
+  const shown = shownRunOf(finding, root)
+  const { title, cause, details, problemName } = ownHeadline({ ...finding, example: shown }, root)
   const { run, rate, isShrunk } = example
   const environmentOf = (name: string) => storedRun(join(root, name))?.environment
   const environment = run === undefined || isShrunk ? undefined : environmentOf(run)
@@ -84,6 +87,7 @@ export function rowOf(finding: Finding, root: string): FindingRow {
     ...(repeat === undefined ? {} : { repeat }),
     ...(environment?.wholeRepeat && { wholeRepeat: environment.wholeRepeat }),
     ...(run === undefined ? {} : { dir: join(root, run) }),
+    ...(shown.run !== undefined && shown.run !== run && { newestDir: join(root, shown.run) }),
     ...(size && { faults: size.faults, operations: size.operations }),
     ...(rate === undefined ? {} : { rate }),
     ...(example.branch && { branchRate: example.branch.rate }),
@@ -96,14 +100,21 @@ export function rowOf(finding: Finding, root: string): FindingRow {
   }
 }
 
-/** What the run of a finding's reproducer says about its payloads. */
-export function payloadLinesOf({ dir }: Pick<FindingRow, 'dir'>): string[] {
+/** What the run that describes a finding says about its payloads. */
+export function payloadLinesOf(row: Pick<FindingRow, 'dir' | 'newestDir'>): string[] {
+  const dir = shownDir(row)
   const { outcome } = (dir !== undefined && storedRun(dir)) || {}
   return outcome ? payloadLines(outcome) : []
 }
 
-/** The clues of a finding in the run of its reproducer. */
-export function cluesOf({ dir, signature }: FindingRow): Clues | undefined {
+/** The directory of the run that describes a finding. */
+export function shownDir({ dir, newestDir = dir }: Pick<FindingRow, 'dir' | 'newestDir'>): string | undefined {
+  return newestDir
+}
+
+/** The clues of a finding in that run. */
+export function cluesOf(row: FindingRow): Clues | undefined {
+  const [dir, { signature }] = [shownDir(row), row]
   const { plan, outcome } = (dir !== undefined && storedRun(dir)) || {}
   if (plan === undefined || outcome === undefined) return undefined
   return withProblemNamed(labelOf(plan), outcome, originalSignatureOf(signature)).clues
@@ -125,16 +136,6 @@ export function sizeOf({ clients, system }: Plan, outcome: Outcome): RunSize {
 function storedSize(dir: string): RunSize | undefined {
   const run = storedRun(dir)
   return run?.outcome && sizeOf(run.plan, run.outcome)
-}
-
-/** Returns `undefined` if the run is removed or damaged. */
-export function storedRun(dir: string): ReturnType<typeof readSmallFiles> | undefined {
-  try {
-    return readSmallFiles(dir)
-  } catch (error) {
-    if (error instanceof DamagedRunError) return undefined
-    throw error
-  }
 }
 
 type Titled = Pick<FindingRow, 'outcome' | 'title' | 'cause'>

@@ -35,7 +35,7 @@ interface Entry {
 /** Logs, documents, tests, and the files of editors and of faultline. */
 const neverRead =
   /\.(log(\.\d+)?|pid|md|rst|html|pyc|sw[op]|tsbuildinfo)$|~$|([._]test|\.spec|\.fixture)\.\w+$|\.d\.[cm]?ts$|^(test_.*\.py|\.git\w+|faultline-known-issues\.yaml)$/
-const buildOutput = /(^|\/)(target|_?build|dist|obj|out|zig-out)\//
+export const buildOutput = /(^|\/)(target|_?build|dist|obj|out|zig-out)\//
 /** Only these subfolders of a home or temporary directory belong to a script that lies there. */
 const besideScript = ['src', 'lib', 'dist', 'config']
 /** A larger file counts by its size, unless it is code. */
@@ -129,7 +129,7 @@ function isSource(path: string): boolean {
   return scripts.test(path) || compiledSources.test(path)
 }
 
-function isWrittenByHand(path: string): boolean {
+export function isWrittenByHand(path: string): boolean {
   return isSource(path) || path.endsWith('.sh') || configuration.test(basename(path))
 }
 

@@ -9,6 +9,7 @@ import type { Finding } from '../../../results/findings/finding.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { hasName } from '../../../results/findings/relation.ts'
+import { shownBy, showsOtherCode } from '../../../results/findings/shown-run.ts'
 import { StoreError } from '../../../results/store/disk.ts'
 import { keepingOthers, showing, type Trials, withTimeLimit } from '../../investigate/try-plans.ts'
 import type { CampaignSettings } from '../../investigate/verify/options.ts'
@@ -33,6 +34,8 @@ export interface QueueOptions extends CampaignSettings, Pick<Trials, 'root' | 's
   readonly modes: readonly Mode[]
   /** Otherwise the runs end with the first failure. Default: true. */
   readonly keepGoing?: boolean
+  /** The campaign of `faultline test`. It does no task, and always stores the newest failure of a finding. Default: false. */
+  readonly isLoop?: boolean
   /** Does the tries of the tasks. Default: this machine. */
   readonly doTries?: Trials['doRuns']
 }
@@ -68,7 +71,7 @@ export class WorkQueue {
   }
 
   /** Stores the failures so far, and a run for each kind that has none. They are then known even if the campaign is killed. */
-  save(budget: Budget): Promise<void> {
+  save(budget: Pick<Budget, 'leftMs'>): Promise<void> {
     // Runs end side by side, and two of them must not both store a first run.
     const save = (): Promise<void> => this.#save(budget)
     this.#saved = this.#saved.then(save, save)
@@ -108,6 +111,7 @@ export class WorkQueue {
   }
 
   #due(part: Part): Item[] {
+    if (this.#options.isLoop) return []
     const items = this.#host.results.findings().flatMap((finding) => {
       const task = tasks.find((task) => !this.#done.has(keyOf({ task, finding })) && task.isDue(finding, part))
       return task === undefined ? [] : { task, finding }
@@ -158,21 +162,26 @@ export class WorkQueue {
     this.#record(events)
   }
 
-  async #save({ leftMs }: Budget): Promise<void> {
+  async #save({ leftMs }: Pick<Budget, 'leftMs'>): Promise<void> {
     const { results } = this.#host
     const seen = results.findings().filter(isSeen)
     if (seen.length === 0) return
     const events: FindingEvent[] = [{ type: 'failed', campaign: results.soFar() }]
-    const { root, signal } = this.#options
-    const place = { root, signal: leftMs > 0 ? withTimeLimit(signal, leftMs) : AbortSignal.abort() }
+    const { isLoop, root, signal } = this.#options
+    // The one failure of the loop is worth its trail, also just before the time is over.
+    const forMs = isLoop ? Number.POSITIVE_INFINITY : leftMs
+    const place = { root, signal: forMs > 0 ? withTimeLimit(signal, forMs) : AbortSignal.abort() }
     const tolerate = (error: unknown): undefined => this.#tolerate(error)
     for (const finding of seen) {
       const { signature, sightings, otherRuns = {} } = finding
       // The new run shows that the finding does not need the excluded faults of its reproducer.
       const replaces = results.setAside(finding) !== undefined && !sightings.at(-1)?.hasOnlyJoined
       const isNeeded = replaces || !finding.example.run
-      const example = isNeeded ? await this.failedRuns.storedAsItIs(finding, place).catch(tolerate) : undefined
-      if (example) events.push({ type: 'reproduced', signature, example, replaces })
+      const isNewest = isLoop || showsOtherCode(finding, root, this.failedRuns.firstOf(finding)?.run.codeFingerprint)
+      const example =
+        isNeeded || isNewest ? await this.failedRuns.storedAsItIs(finding, place).catch(tolerate) : undefined
+      if (example && isNeeded) events.push({ type: 'reproduced', signature, example, replaces })
+      if (example?.run && isNewest) events.push(shownBy(finding, example, root))
       for (const kind of Object.keys(sightings.at(-1)?.others ?? {})) {
         if (hasName(kind, ...Object.keys(otherRuns)) || findingNamed(seen, kind)) continue
         const run = await this.failedRuns.storedWith(kind, place).catch(tolerate)

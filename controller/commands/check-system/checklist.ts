@@ -5,12 +5,25 @@ import { masked } from '../../../cluster/base/secrets.ts'
 import { outcomes, type Reason } from '../../../results/store/outcome.ts'
 import type { Finding } from '../../run/responses/verdicts.ts'
 
+export interface CheckLine {
+  readonly mark: 'passed' | 'advice' | 'note' | 'failed'
+  readonly text: string
+}
+
+const marks = { passed: pc.green('✔'), advice: pc.yellow('!'), note: '-', failed: pc.red('✘') }
+
 export class Checklist {
+  readonly lines: CheckLine[] = []
+  /** The nodes have started, and have served requests. */
+  hasServed = false
   readonly #print: (line: string) => void
+  readonly #hasConclusion: boolean
   #exitCode = 0
 
-  constructor(print: (line: string) => void = (line) => console.log(line)) {
-    this.#print = (line) => print(masked(line))
+  /** Without `hasConclusion`, the caller says what to do next. */
+  constructor(print: (line: string) => void = (line) => console.log(line), { hasConclusion = true } = {}) {
+    this.#print = print
+    this.#hasConclusion = hasConclusion
   }
 
   get exitCode(): number {
@@ -18,22 +31,22 @@ export class Checklist {
   }
 
   pass(text: string): void {
-    this.#print(`${pc.green('✔')} ${text}`)
+    this.#add('passed', text)
   }
 
   /** Runs will work, but they may test less than they could, or report a bug. */
   advise(text: string): void {
-    this.#print(`${pc.yellow('!')} ${text}`)
+    this.#add('advice', text)
   }
 
   /** Says what is not checked, or what the check waits for. */
   note(text: string): void {
-    this.#print(`- ${text}`)
+    this.#add('note', text)
   }
 
   /** The system does not work as its definition describes it. */
   fail(text: string): void {
-    this.#print(`${pc.red('✘')} ${text}`)
+    this.#add('failed', text)
     this.#exitCode ||= outcomes.harness.exitCode
   }
 
@@ -55,5 +68,15 @@ export class Checklist {
       else if (type === 'warning') this.advise(text)
       else this.fail(text)
     }
+  }
+
+  /** Says what to do next. */
+  conclude(text: string): void {
+    if (this.#hasConclusion) console.log(`\n${text}`)
+  }
+
+  #add(mark: CheckLine['mark'], text: string): void {
+    this.lines.push({ mark, text: masked(text) })
+    this.#print(`${marks[mark]} ${masked(text)}`)
   }
 }

@@ -26,7 +26,7 @@ import { Checklist } from './checklist.ts'
 import { adviseExclusions } from './faults.ts'
 import { NodeJudge, repeatedErrors } from './nodes.ts'
 import { checkSimulated } from './simulation.ts'
-import { runSteps } from './steps.ts'
+import { type Check, runSteps } from './steps.ts'
 
 export function checkSystemCommand(): Command {
   const command = new Command('check-system')
@@ -53,15 +53,21 @@ async function checkSystem(
   const { seed, ...given } = { ...planOptionsFrom({ ...options, with: {} }), system: name }
   const obstacle = obstacleToProcesses()
   if (obstacle) return checkSimulated(checklist, { seed, ...given }, obstacle)
+  await checkReal(checklist, { seed, ...given }, { yes: options.yes, scope: 'all' })
+}
+
+type CheckOptions = Pick<Check, 'scope'> & { readonly yes: boolean }
+
+export function checkReal(checklist: Checklist, { seed, ...given }: PlanOptions, options: CheckOptions): Promise<void> {
   const plan = planOf({ seed, ...given, faults: [] })
-  await inProjectTurn(plan, {}, () => checkProcesses(checklist, plan, { given, yes: options.yes }))
+  return inProjectTurn(plan, {}, () => checkProcesses(checklist, plan, { ...options, given }))
 }
 
 /** Creates the system, runs the steps on it, and stops it. Keeps the logs of the nodes unless the check has passed. */
 async function checkProcesses(
   checklist: Checklist,
   plan: Plan,
-  { given, yes }: { readonly given: Omit<PlanOptions, 'seed'>; readonly yes: boolean },
+  { given, scope, yes }: CheckOptions & Pick<Check, 'given'>,
 ): Promise<void> {
   const { seed } = plan
   const { name } = plan.system
@@ -107,6 +113,7 @@ async function checkProcesses(
       clock,
       events,
       audit,
+      scope,
       judge: new NodeJudge(events, kind, system),
     })
     hasPassed = checklist.exitCode === 0

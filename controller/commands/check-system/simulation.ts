@@ -10,7 +10,7 @@ import { asSimulationUsage, asUsage, partsOf, runtimeOf } from '../../planning/i
 import { repeatCommand } from '../../planning/inputs/repeat.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { testResponsesIsolated } from '../../run/simulate/isolated.ts'
-import { trialOf, withRemedy } from '../../run/simulate/trial.ts'
+import { type Trial, trialOf, withRemedy } from '../../run/simulate/trial.ts'
 import type { Checklist } from './checklist.ts'
 import { adviseExclusions } from './faults.ts'
 import { tryPayloads } from './payloads.ts'
@@ -50,24 +50,33 @@ export async function checkSimulated(
   adviseExclusions(checklist, plan, given)
   const unchecked = 'real processes, restarts, own faults, members, failover time and messages between nodes'
   checklist.note(`not checked: ${unchecked}\n  For these, ${obstacle.remedy}`)
-  if (checklist.exitCode === 0) console.log(`\nRun a test: ${repeatCommand({ ...given, isSimulated: true })}`)
+  if (checklist.exitCode === 0) checklist.conclude(`Run a test: ${repeatCommand({ ...given, isSimulated: true })}`)
 }
 
 async function checkPlan(checklist: Checklist, plan: Plan): Promise<void> {
-  const { name, nodes } = plan.system
+  const { name } = plan.system
   const { system: kind } = partsOf(plan)
   const { isolation } = runtimeOf(name, kind, 'sim')
   refuseUnknownLevels(kind, plan.system)
   asUsage(name, () => isolation?.check(plan.system))
   checklist.pass('the definition is complete')
-  const { runaway, why } = await trialOf(plan)
+  await checkServing(checklist, plan, await trialOf(plan))
+  if (checklist.exitCode === 0 && isolation !== undefined && 'definition' in kind)
+    await tryPayloads(checklist, plan, 'sim')
+}
+
+/** Reports the trial of a simulation, and tests what the responses mean. */
+export async function checkServing(checklist: Checklist, plan: Plan, { runaway, why }: Trial): Promise<void> {
+  const { name, nodes } = plan.system
+  const { system: kind } = partsOf(plan)
+  const { isolation } = runtimeOf(name, kind, 'sim')
   if (runaway !== undefined) return checklist.failStore(runawayText(runaway, plan))
   if (why !== undefined) return checklist.fail(why)
+  checklist.hasServed = true
   checklist.pass(`${plural(nodes, 'simulated node')} started and served requests`)
   // Only a definition can misread a response.
   if (isolation === undefined || !('definition' in kind)) return
   checklist.addFindings(await testResponsesIsolated({ plan, flags: isolation.flags }))
-  if (checklist.exitCode === 0) await tryPayloads(checklist, plan, 'sim')
 }
 
 function simulateCommand({ system }: Pick<Plan, 'system'>): string {

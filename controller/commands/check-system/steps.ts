@@ -56,6 +56,8 @@ export interface Check {
   readonly events: readonly SystemEvent[]
   readonly audit: MessageAudit
   readonly judge: NodeJudge
+  /** `responses` ends before the first death of a node. `real processes` leaves out only the simulation. */
+  readonly scope: 'all' | 'real processes' | 'responses'
 }
 
 const minRestartMs = 30_000
@@ -70,12 +72,12 @@ export async function runSteps(check: Check): Promise<void> {
   if (failsBeforeFaults(check)) return
   let failover: Failover | undefined
   if (system.commands === undefined) {
-    if (!(await worksIsolated(check, testbed))) return
+    if (!(await worksIsolated(check, testbed)) || check.scope === 'responses') return
     failover = await tryFailoverAndKill(check, testbed)
   } else {
     await tryCommands(testbed, system.commands, clock)
     if (checklist.exitCode !== 0)
-      return console.log('\nA run would prove nothing about these faults. Fix or remove their commands.')
+      return checklist.conclude('A run would prove nothing about these faults. Fix or remove their commands.')
   }
   const restartMs = restartMsIn(events)
   const faults = otherFaults(check)
@@ -93,7 +95,7 @@ export async function runSteps(check: Check): Promise<void> {
   const fields = fieldsToAdd(subjectOf(given), plan.system.nodes)
   if (Object.keys(fields).length > 0) checklist.note(`runs leave out these faults: ${fieldsText(fields)}`)
   const isOver = testbed.isBroken && checklist.exitCode !== 0
-  if (kind.runtimes.sim?.isolation && !isOver) await trySimulation(checklist, plan)
+  if (kind.runtimes.sim?.isolation && !isOver && check.scope === 'all') await trySimulation(checklist, plan)
   testbed.reportNodes()
   for (const note of check.judge.notes()) checklist.note(note)
   if (checklist.exitCode === 0 && check.runtime.startsNodes) {
@@ -101,8 +103,8 @@ export async function runSteps(check: Check): Promise<void> {
     await tryPayloads(checklist, plan, 'real')
   }
   const pace = recommend(checklist, fittingPace(failover, restartMs, subjectOf(given).preset), kind)
-  if (checklist.exitCode === 0) console.log(`\nRun a test: ${repeatCommand({ ...given, ...pace })}`)
-  else console.log('\nFix what has failed, and check again.')
+  if (checklist.exitCode === 0) checklist.conclude(`Run a test: ${repeatCommand({ ...given, ...pace })}`)
+  else checklist.conclude('Fix what has failed, and check again.')
 }
 
 /** Starts the nodes, which includes the trial of the operations. Returns how long that took, if it has succeeded. */
@@ -120,6 +122,7 @@ async function start(check: Check): Promise<number | undefined> {
     if (advice) checklist.advise(advice)
     return undefined
   }
+  checklist.hasServed = true
   const tookMs = performance.now() - startMs
   const took = `${(tookMs / 1000).toFixed(1)} s`
   const started = `${plural(plan.system.nodes, 'node')} started`
@@ -226,8 +229,8 @@ function hasMembership({ plan, runtime }: Check): boolean {
   return whyNotInjected('membership', runtime, plan.system) === undefined
 }
 
-function tellMisread({ given }: Check, faults: readonly string[]): void {
-  console.log(`\nFix the definition. If it is right, a run shows the bug: ${repeatCommand({ ...given, faults })}`)
+function tellMisread({ checklist, given }: Check, faults: readonly string[]): void {
+  checklist.conclude(`Fix the definition. If it is right, a run shows the bug: ${repeatCommand({ ...given, faults })}`)
 }
 
 function subjectOfResponses({ kind: { operations, written }, plan, workload }: Check): Subject {

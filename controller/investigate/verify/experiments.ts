@@ -100,7 +100,7 @@ export class Experiments {
     const others = [...(search ? knownBetter(given, trials.root) : []), ...(mode === 'sim' ? repeated : [])]
     this.#reproducers.set(idOf(given), given)
     const run = keptCode && runOf(given)
-    const seen = finding.sightings.filter(({ hits }) => hits > 0)
+    const seen = finding.sightings.filter(({ hits, isFromReruns }) => hits > 0 && !isFromReruns)
     const sum = (field: 'hits' | 'runs'): number => seen.reduce((total, each) => total + each[field], 0)
     this.evidence = {
       named: finding.signature,

@@ -54,6 +54,7 @@ export function isHarmless(field: string, { before, layer, plan }: Failed): bool
   const isIn = (names: readonly string[]): boolean => names.includes(field) || names.includes(top)
   const isNew = (path: string): boolean => !Object.keys(before).some((old) => `${old}.`.startsWith(`${path}.`))
   if (isIn(always) || isIn(byLayer[layer])) return true
+  if (top === 'payloads') return plan.acceptedPayloads === undefined
   // The hash of a list in code depends on the path of the project. Each of its faults has its own hash.
   if (field === 'faults') return true
   // A new fault replaces a built-in one of its name.

@@ -43,10 +43,15 @@ export function setAside(finding: Finding, root: string, system?: string): SetAs
   const begun = faultsBeforeFailure(finding, root)
   const faults = begun ? excludedAmong(begun, plan) : excludedFaultsOf(plan)
   if (faults.length === 0) return undefined
-  const kinds = [...faults, ...excludedFaultsOf(plan)].map(nameIn)
+  return { faults, allowedPlan: withoutExcluded(plan, faults) }
+}
+
+/** The plan without the faults that its definition excludes, and without `more`. */
+export function withoutExcluded(plan: Plan, more: readonly string[] = []): Plan {
+  const kinds = [...more, ...excludedFaultsOf(plan)].map(nameIn)
   const allowed = kinds.reduce(withoutKind, plan)
   const { sweep: _sweep, ...unswept } = allowed
-  return { faults, allowedPlan: kinds.includes('kill') ? unswept : allowed }
+  return kinds.includes('kill') ? unswept : allowed
 }
 
 /**

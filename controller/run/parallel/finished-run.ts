@@ -65,6 +65,7 @@ export async function simulate(
     repeats: isTry ? 'never' : repeats,
     isDiscarded: true,
     coversFunctions: !isTry,
+    ...(planned.isLikelyToFail && { repeats: 'never', isDiscarded: false, takesStacks: true, coversFunctions: false }),
   })
   for (const each of isTry ? [] : signaturesOf(run.outcome)) repeated.add(each)
   const coveragePoints = coveragePointsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })

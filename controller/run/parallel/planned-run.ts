@@ -11,6 +11,8 @@ import type { Ending } from '../session/end-policy.ts'
 export interface PlannedRun {
   /** A try of a search or a proof. Its failure is repeated in a new process only when its run is stored. */
   readonly isTry?: boolean
+  /** A simulation takes its stacks in its first play, as a replay does, and its failure is not repeated. Default: false. */
+  readonly isLikelyToFail?: boolean
   /** The code may have changed since the plan got its `acceptedPayloads`. Default: false. */
   readonly repeatsProbe?: boolean
   /** Unique in the campaign, with the seed at the end: `register partition+kill 3`, `seed 7`. */

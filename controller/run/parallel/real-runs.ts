@@ -12,6 +12,7 @@ import { warn } from '../../../cluster/base/warnings.ts'
 import { StoreError } from '../../../results/store/disk.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
+import { childOutput } from '../../terminal/streams.ts'
 import { mayLackOnlyTime } from '../judge/reasons.ts'
 import type { RunOptions } from '../prepare.ts'
 import { WaitInterrupted } from '../project-turn.ts'
@@ -142,7 +143,7 @@ function startChild(): ChildProcess {
     execArgv: process.execArgv.filter((flag) => !flag.startsWith('--inspect')),
     env: { ...process.env, ...scratchVariables() },
     serialization: 'advanced',
-    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+    stdio: ['ignore', childOutput, 'inherit', 'ipc'],
   })
   child.unref()
   return child.once('exit', () => idleChildren.delete(child))

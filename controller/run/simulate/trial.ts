@@ -24,8 +24,9 @@ export async function trialOf({ scenarios, sweep, ...plan }: Plan, signal?: Abor
     const runaway = outcome.problems?.find((problem) => problem.outcome === 'runaway')
     if (runaway) return { runaway: readable(runaway.cause, 3000) }
     // A store that needs a server outside its definition starts, but serves nothing.
-    const works = outcome.outcome !== 'harness' && history.some(({ type }) => type === 'ok')
-    if (works) return { unrepeatedFailure }
+    // A misread response is no fault of the simulation.
+    const hasRun = outcome.outcome !== 'harness' || outcome.misreadResponses !== undefined
+    if (hasRun && history.some(({ type }) => type === 'ok')) return { unrepeatedFailure }
     return { why: `in simulation, ${readable(outcome.cause, 3000)}`, ...(outcome.setupError && { isOfSetup: true }) }
   } catch (error) {
     if (error instanceof NotSimulated) return error.refusal

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, relative } from 'node:path'
 import { masked } from '../../../../cluster/base/secrets.ts'
-import { storedRun } from '../../../../results/findings/rows.ts'
+import { storedRun } from '../../../../results/findings/shown-run.ts'
 import { visible } from '../../../../results/format/html.ts'
 import { type CodeOf, codeLines } from '../../../../results/headline/code.ts'
 import type { Clues } from '../../../../results/store/clues.ts'

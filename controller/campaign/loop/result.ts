@@ -1,0 +1,60 @@
+/** What `faultline test --json` prints, and the library's `test` returns. It has the facts of the screen. */
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import type { NextStep } from '../../../results/findings/advice.ts'
+import type { FindingStatus } from '../../../results/findings/finding.ts'
+import type { OutcomeName } from '../../../results/store/outcome.ts'
+import type { Standing } from './standings.ts'
+
+export interface TestResult {
+  readonly 'faultline-test': 1
+  /** Only `passed` is a pass, and it is no proof. `harness`: the definition or the machine is at fault. */
+  readonly outcome: 'passed' | 'failed' | 'undecided' | 'harness'
+  readonly exitCode: number
+  readonly system: string
+  readonly mode: Mode
+  /** Why the mode is `real`. */
+  readonly notSimulated?: string
+  /** The lines of `check-system`, if this call has run it. */
+  readonly checks?: readonly { readonly mark: 'passed' | 'advice' | 'note' | 'failed'; readonly text: string }[]
+  /** Why the outcome is no pass, unless `failure` says that. */
+  readonly reason?: string
+  /** The failure to fix next. Present if a run has failed. */
+  readonly failure?: TestFailure
+  /** The names of the further findings that this call has seen. */
+  readonly otherFindings: readonly string[]
+  /** The findings that were open before this call, the latest first. */
+  readonly earlier: readonly Standing[]
+  /** Present if the outcome is `passed`. */
+  readonly covered?: Covered
+  /** The page of this call. */
+  readonly page?: string
+  readonly next: readonly NextStep[]
+  /** The end of the screen, without excerpts of your code. */
+  readonly text: string
+}
+
+export interface TestFailure {
+  readonly finding: string
+  readonly status: FindingStatus
+  readonly outcome: OutcomeName
+  readonly title: string
+  /** The example and the cause. */
+  readonly details: string
+  /** The lines of its trail. */
+  readonly trail: readonly string[]
+  /** The decisive events, with the stacks of the store's code. Only a simulation has them. */
+  readonly sources: readonly { readonly text: string; readonly stack: readonly { file: string; line: number }[] }[]
+  /** The directory of the run, with `report.txt`, `report.html` and `logs/`. */
+  readonly dir?: string
+}
+
+export interface Covered {
+  /** The runs of plans that failed before, and of plans near them. */
+  readonly reruns: number
+  /** The runs with new seeds. */
+  readonly runs: number
+  /** The number of faults of each kind that took effect in those. */
+  readonly faults: Readonly<Record<string, number>>
+  /** What they did not cover, each with its remedy. */
+  readonly gaps: readonly { readonly text: string; readonly fix: string }[]
+}

@@ -1,0 +1,89 @@
+/** What one call of `faultline test` has learned about each earlier finding. No pass in it counts toward a proof. */
+
+import { isDeepStrictEqual } from 'node:util'
+import { findingNamed } from '../../../results/findings/causes.ts'
+import { isSeen } from '../../../results/findings/findings.ts'
+import { findingOf } from '../../../results/findings/grouping.ts'
+import { isSame } from '../../../results/findings/relation.ts'
+import { plural } from '../../../results/format/figures.ts'
+import { excludedText } from '../../../results/text/campaign/caveats.ts'
+import { hidingFields } from '../../investigate/verify/changes.ts'
+import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
+import type { Results } from '../work/task.ts'
+import type { Reran } from './rerun.ts'
+import type { Earlier } from './reruns.ts'
+
+export interface Standing {
+  readonly finding: string
+  /**
+   * `other failure`: its plan no longer shows it, but fails in another way. `same code`: it did not fail, but nothing has
+   * changed since it did. `not reached`: no rerun of it had a result.
+   */
+  readonly status: 'fails' | 'passes' | 'other failure' | 'same code' | 'not reached' | 'known issue' | 'set aside'
+  /** Its reruns that passed. */
+  readonly passes: number
+  /** The finding with which its plan fails now, for the status `other failure`. */
+  readonly failsWith?: string
+  /** The rules of the audit that its plan broke before and breaks now, if they differ. */
+  readonly rules?: { readonly before: string; readonly now: string }
+  /** The edited fields and files of the definition that can hide it. */
+  readonly hiddenBy?: readonly string[]
+  /** The same facts for people. */
+  readonly text: string
+}
+
+export function standingOf(earlier: Earlier, done: readonly Reran[], results: Results): Standing {
+  const findings = results.findings()
+  const { finding, reproducer } = earlier
+  const own = done.filter(({ owners }) => owners.includes(earlier))
+  const passes = own.filter(({ finished }) => finished.run.outcome === 'valid').length
+  const facts = { finding: finding.signature, passes }
+  const again = findingNamed(findings, finding.signature)
+  const failed = own.find(({ finished }) => finished.run.failures.length > 0 && finished.run.outcome !== 'harness')
+  // A failure that was only joined to the finding does not show that its cause is still there.
+  if (again && isSeen(again) && !again.sightings.at(-1)?.hasOnlyJoined)
+    return { ...facts, status: 'fails', ...stillFailing(earlier, failed) }
+  // Its reruns had none of the excluded faults.
+  const aside = results.setAside(finding)
+  if (aside) return { ...facts, status: 'set aside', text: `is set aside: it ${excludedText(aside.faults)}` }
+  const [other] = failed?.kind === 'stored plan' ? failed.finished.run.failures : []
+  if (other !== undefined) {
+    const named = findingOf(other, findings)
+    const failsWith = named && isSame(other, named) ? named.signature : other.signature
+    const text = `no longer occurs in its plan, which is no proof. That plan now fails with ${failsWith}`
+    return { ...facts, status: 'other failure', failsWith, text }
+  }
+  if (passes === 0) {
+    const useless = own.find(({ finished }) => finished.run.failures.length === 0)?.finished.run
+    return { ...facts, status: 'not reached', text: useless ? `was not reached: ${useless.cause}` : 'was not reached' }
+  }
+  const runs = plural(passes, 'run')
+  if (hasSameCode(earlier))
+    return {
+      ...facts,
+      status: 'same code',
+      text: `did not fail in ${runs}, but the store is unchanged since it failed`,
+    }
+  const hiddenBy = hidingFields(reproducer)
+  const text = `passes now, in ${runs}`
+  return hiddenBy.length === 0
+    ? { ...facts, status: 'passes', text }
+    : { ...facts, status: 'passes', hiddenBy, text: `${text}, but the edit of ${hiddenBy.join(', ')} can hide it` }
+}
+
+function stillFailing({ finding, rule: before }: Earlier, failed: Reran | undefined): Pick<Standing, 'rules' | 'text'> {
+  if (!failed?.finished.run.failures.some((failure) => isSame(failure, finding)))
+    return { text: 'still fails, with another plan' }
+  const now = failed.finished.outcome.invariant?.rule
+  if (failed.kind !== 'stored plan') return { text: `still fails, with a ${failed.kind}` }
+  if (before === undefined || now === undefined || now === before) return { text: 'still fails' }
+  return { rules: { before, now }, text: `has changed: ${before} no longer occurs. The same plan now breaks ${now}` }
+}
+
+function hasSameCode({ failed, reproducer: { mode, plan } }: Earlier): boolean {
+  const { bug, options } = plan.system
+  if (failed.codeFingerprint === undefined || failed.system.bug !== bug) return false
+  return (
+    isDeepStrictEqual(failed.system.options, options) && failed.codeFingerprint === codeFingerprintOf(plan.system, mode)
+  )
+}

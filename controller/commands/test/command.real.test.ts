@@ -1,0 +1,116 @@
+/**
+ * Follows the edit loop through the command line, on a store with two bugs.
+ * @module-tag slow
+ */
+import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { type TestResult, test as testStore, UsageError } from '../../../index.ts'
+import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { eventually, killAll, launch, processesOf } from '../../tests/fixtures/launch.ts'
+
+function project() {
+  const cwd = freshRoot()
+  cpSync(join(import.meta.dirname, 'fixtures'), cwd, { recursive: true })
+  onTestFinished(() => {
+    killAll(cwd)
+    rmSync(cwd, { recursive: true })
+  })
+  const edit = (name: string, change: (text: string) => string): void =>
+    writeFileSync(join(cwd, name), change(readFileSync(join(cwd, name), 'utf8')))
+  return {
+    cwd,
+    root: join(cwd, 'results/runs'),
+    edit,
+    fix: (mark: string) => edit('store.mjs', (text) => text.replace(new RegExp(`^.*// ${mark}\n`, 'm'), '')),
+    async call(...flags: string[]): Promise<TestResult> {
+      const { exitCode, stdout } = await launch(['test', '--json', '--jobs', '1', ...flags], { cwd })
+      const result: TestResult = JSON.parse(stdout)
+      expect(exitCode).toBe(result.exitCode)
+      return result
+    },
+  }
+}
+
+const statusesOf = ({ earlier }: TestResult) => earlier.map(({ finding, status }) => [finding, status])
+
+test('each call shows one failure with the current code, until the store is clean', { timeout: 400_000 }, async () => {
+  const { call, cwd, edit, fix, root } = project()
+  const first = await call()
+  expect(first).toMatchObject({ outcome: 'failed', exitCode: 1, mode: 'sim', system: './store.yaml', earlier: [] })
+  expect(first.checks?.map(({ mark }) => mark)).toContain('passed')
+  const drop = first.failure?.finding
+  expect(drop).toMatch(/^store\/illegal\//)
+
+  edit('store.mjs', (text) => `// This edit fixes nothing.\n${text}`)
+  const second = await call()
+  expect(second.checks).toBeUndefined()
+  expect(statusesOf(second)).toEqual([[drop, 'fails']])
+  const lineIn = ({ failure }: TestResult) => failure?.sources[0]?.stack[0]?.line ?? Number.NaN
+  expect(lineIn(second) - lineIn(first)).toBe(1)
+  // The reproducer stays, and no try has lengthened its proof.
+  expect(first.failure?.dir).toContain(readFindings(root)[0]?.example.run)
+  expect(existsSync(join(root, 'tries.jsonl'))).toBe(false)
+
+  fix('DROP')
+  const third = await call()
+  const crash = third.failure?.finding
+  expect(crash).toMatch(/^store\/node-crash\//)
+  expect(third.earlier).toMatchObject([{ finding: drop, status: 'other failure', failsWith: crash }])
+
+  appendFileSync(join(cwd, 'store.mjs'), "import './missing.mjs'\n")
+  expect(await call()).toMatchObject({
+    outcome: 'harness',
+    exitCode: 3,
+    reason: expect.stringContaining('missing.mjs'),
+  })
+  expect(readFindings(root)).toHaveLength(2)
+
+  edit('store.mjs', (text) => text.replace("import './missing.mjs'\n", ''))
+  fix('CRASH')
+  const last = await call('--for', '3s')
+  expect(statusesOf(last)).toEqual([
+    [crash, 'passes'],
+    [drop, 'passes'],
+  ])
+  expect(last).toMatchObject({ outcome: 'passed', exitCode: 0, text: expect.stringContaining('no proof') })
+  expect(last.next.map(({ command }) => command.split(' ')[2])).toEqual(['verify', 'nightly'])
+  expect(readFindings(root).map(({ sightings }) => sightings.at(-1)?.status)).toEqual(['not seen', 'not seen'])
+})
+
+test('a known issue does not stop it, and the library returns the same result', { timeout: 400_000 }, async () => {
+  const { cwd, root } = project()
+  const options = { system: join(cwd, 'store.yaml'), root }
+  const { failure } = await testStore(options)
+  await launch(['issue', failure?.finding ?? '', '--known', '7'], { cwd })
+  const next = await testStore(options)
+  expect(statusesOf(next)).toEqual([[failure?.finding, 'known issue']])
+  expect([next.failure?.finding, ...next.otherFindings]).toContainEqual(expect.stringContaining('node-crash'))
+  await expect(testStore({ ...options, system: join(cwd, 'absent.yaml') })).rejects.toThrow(UsageError)
+})
+
+test('--watch stops the real nodes of its call at an edit, and Ctrl-C leaves no process', {
+  timeout: 400_000,
+}, async () => {
+  const { cwd, edit, fix, root } = project()
+  const buggy = readFileSync(join(cwd, 'store.mjs'), 'utf8')
+  fix('DROP')
+  fix('CRASH')
+  edit('store.yaml', (text) => text.replace('start: node store.mjs {listen.http}', 'start: sh run.sh {listen.http}'))
+  writeFileSync(join(cwd, 'run.sh'), `exec '${process.execPath}' '${join(cwd, 'store.mjs')}' "$1"\n`)
+  const watcher = launch(['test', '--watch', '--jobs', '1'], { cwd, ownGroup: true })
+  let output = ''
+  watcher.stdout.on('data', (text) => {
+    output += text
+  })
+  await eventually('the search', () => output.includes('Searching for'), 120_000)
+  expect(output).toContain('Using real processes, because')
+  edit('store.mjs', () => buggy.replace(/^.*\/\/ CRASH\n/m, ''))
+  await eventually('the failure', () => output.includes('Waiting for a change'), 200_000)
+  expect(output).toMatch(/store\.mjs has changed.*new +store\/illegal\//s)
+  process.kill(-(watcher.pid ?? Number.NaN), 'SIGINT')
+  expect((await watcher).exitCode).toBe(1)
+  await eventually('the end of all processes', () => processesOf(cwd).length === 0)
+  expect(new Set(readFindings(root).map(({ outcome }) => outcome))).toEqual(new Set(['illegal']))
+})

@@ -1,0 +1,61 @@
+/** `faultline test`: the edit loop. It shows one failure, and after an edit it first reruns the plans that failed. */
+import { Command, Option } from 'commander'
+import { withJson } from '../../terminal/json-output.ts'
+import { addSetup, addYes, countedSeed, duration, jobsOption, nameList, systemGiven } from '../options.ts'
+import { usualDefinition } from './definition.ts'
+import { type TestOptions, testOnce, usualSearchMs } from './once.ts'
+import { tellWatcher, watch } from './watch.ts'
+
+interface CommandOptions extends Omit<TestOptions, 'system' | 'typed'> {
+  readonly system?: string
+  readonly watch: boolean
+  readonly json: boolean
+}
+
+export function testCommand(): Command {
+  const limits = `${usualSearchMs.sim / 60_000}m in simulation, and ${usualSearchMs.real / 60_000}m on real processes`
+  const command = new Command('test')
+    .description(
+      'Test your store, and stop at its first failure. Run it again after each edit: it first reruns the plans that failed before, and then searches with new seeds. It simulates if it can, and checks a definition that is new or has changed. The options for the settings of runs apply to the search.',
+    )
+    .argument(
+      '[system]',
+      'definition file, or the name of a built-in system (default: the one of the last call, or the only one)',
+    )
+    .option('--for <duration>', `time of the search. Reruns can take as long again (default: ${limits})`, duration)
+    .option('--watch', 'start again when a file of the store changes', false)
+    .addOption(new Option('--json', 'print the result as JSON, and all other output to standard error').default(false))
+    .option('--workload <name>', 'workload name or file (default: random)')
+    .option('--faults <names>', 'comma-separated faults, or none (default: a random choice from all)', nameList)
+    .option('--bug <name>', 'enable a known bug of a built-in system (default: none)')
+    .option('--first-seed <seed>', 'first seed of the search (default: one that no earlier call has used)', countedSeed)
+    .addOption(jobsOption(', or of simulations'))
+  return addYes(addSetup(command, 'always', 'the argument')).action(
+    async (file: string | undefined, options: CommandOptions) => {
+      const systemOf = (): string => systemGiven(file, options.system) ?? usualDefinition(options.root)
+      const typed = withoutSystem(process.argv.slice(3), file)
+      if (options.watch) {
+        process.exitCode = await watch(
+          systemOf(),
+          typed.filter((word) => word !== '--watch'),
+        )
+        return
+      }
+      const { exitCode } = await withJson(options.json, async () => {
+        const call = { ...options, system: systemOf(), typed }
+        tellWatcher(call)
+        return testOnce(call)
+      })
+      process.exitCode = exitCode
+    },
+  )
+}
+
+function withoutSystem(words: readonly string[], file: string | undefined): string[] {
+  const isSystem = (word: string, at: number): boolean =>
+    word === '--system' ||
+    word.startsWith('--system=') ||
+    words[at - 1] === '--system' ||
+    at === words.indexOf(file ?? '--system')
+  return words.filter((word, at) => !isSystem(word, at))
+}

@@ -1,0 +1,193 @@
+/** Derives the result of `faultline test` from its campaign, and prints the end of its screen. */
+import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
+import pc from 'picocolors'
+import { findingTitle, type NextStep } from '../../../results/findings/advice.ts'
+import { cluesOf, detailsOf, type FindingRow, shownDir } from '../../../results/findings/rows.ts'
+import { plural } from '../../../results/format/figures.ts'
+import { visible } from '../../../results/format/html.ts'
+import { commandOn, quoted } from '../../../results/format/shell.ts'
+import { sourceLine } from '../../../results/headline/clues.ts'
+import { trailLines } from '../../../results/headline/trail.ts'
+import { siteFiles } from '../../../results/html/campaign/files.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
+import { defaultRoot } from '../../../results/store/run.ts'
+import { overviewOf } from '../../../results/text/campaign/overview.ts'
+import { type Ending, endingText, openFindingsIn } from '../../campaign/ending.ts'
+import type { Looped } from '../../campaign/loop/loop.ts'
+import type { Covered, TestFailure, TestResult } from '../../campaign/loop/result.ts'
+import type { Standing } from '../../campaign/loop/standings.ts'
+import { wrapped } from '../../terminal/display.ts'
+import type { Setup } from './setup.ts'
+
+interface Call {
+  readonly system: string
+  readonly root: string
+  readonly set: Readonly<Record<string, unknown>>
+  readonly bug?: string
+  /** The arguments of the command, apart from its definition and those that only choose its output. */
+  readonly typed: readonly string[]
+}
+
+interface Verdict extends Pick<TestResult, 'next' | 'outcome' | 'reason'> {
+  /** Absent if the screen has the reason already. */
+  readonly conclusion?: string
+}
+
+const exitCodes = { passed: 0, failed: 1, undecided: 2, harness: 3 } satisfies Record<TestResult['outcome'], number>
+
+export function brokenResult(call: Call, setup: Setup, looped?: Looped): TestResult {
+  const { cause, dir } = looped?.broken?.run ?? {}
+  const next = [
+    { purpose: 'The store could not be tested, so this is no finding. Fix that, and run', command: again(call) },
+  ]
+  const lines = [
+    ...(cause ? [cause] : []),
+    ...(dir ? [`The logs are in ${join(dir, 'logs')}`] : []),
+    ...stepLines(next),
+  ]
+  console.log(`\n${lines.join('\n')}`)
+  const verdict = { outcome: 'harness', reason: cause ?? failedChecks(setup), next } as const
+  return { ...factsOf(call, setup, verdict), otherFindings: [], earlier: looped?.earlier ?? [], text: lines.join('\n') }
+}
+
+export function resultOf(call: Call, setup: Setup, looped: Looped): TestResult {
+  if (looped.broken) return brokenResult(call, setup, looped)
+  const { earlier, ending } = looped
+  // The lines of the earlier findings say more than these caveats.
+  const { stillOpen: _open, setAside: _aside, ...summary } = ending.summary
+  const [first, ...others] = openFindingsIn(summary).filter(({ outcome }) => outcomes[outcome].exitCode === 1)
+  const verdict = verdictOf(call, setup, { ...looped, first })
+  const conclusion = verdict.outcome === 'passed' ? passText(looped) : verdict.conclusion
+  const screen = (options: Pick<Ending, 'showsCode'>): string =>
+    [
+      '',
+      ...earlier.map(standingLine),
+      endingText({ ...ending, summary, isLoop: true, ...options }),
+      ...(conclusion ? [(verdict.outcome === 'passed' ? pc.green : pc.yellow)(wrapped(conclusion))] : []),
+      ...stepLines(verdict.next),
+    ].join('\n')
+  console.log(screen({}))
+  return {
+    ...factsOf(call, setup, verdict),
+    ...(first && { failure: failureOf(first) }),
+    otherFindings: others.map(({ signature }) => signature),
+    earlier,
+    ...(verdict.outcome === 'passed' && { covered: coveredIn(looped) }),
+    page: join(ending.dir, siteFiles.index),
+    text: stripVTControlCharacters(screen({ showsCode: false })).trim(),
+  }
+}
+
+function factsOf(
+  { system }: Call,
+  { checks, mode, notSimulated }: Setup,
+  { conclusion, next, outcome, reason = conclusion }: Verdict,
+) {
+  const exitCode = exitCodes[outcome]
+  const reasons = { ...(notSimulated && { notSimulated }), ...(checks && { checks }) }
+  return { 'faultline-test': 1, outcome, exitCode, ...(reason && { reason }), system, mode, ...reasons, next } as const
+}
+
+function verdictOf(
+  call: Call,
+  setup: Setup,
+  { earlier, ending, first }: Looped & { first: FindingRow | undefined },
+): Verdict {
+  const { exitCode, incomplete, mistake, runs, tooFewResults, unrepeatedFailure } = ending.summary
+  const retry = (purpose: string): NextStep[] => [{ purpose, command: again(call) }]
+  if (first) return { outcome: 'failed', next: retry('Edit the store, and run') }
+  if (exitCode === outcomes.harness.exitCode || mistake !== undefined) {
+    const reason = mistake ?? unrepeatedFailure ?? runs.find(({ outcome }) => outcome === 'harness')?.cause
+    return { outcome: 'harness', ...(reason && { reason }), next: retry('Fix that, and run') }
+  }
+  if (incomplete === 'interrupted')
+    return { outcome: 'undecided', reason: 'The test was interrupted.', next: retry('To finish it, run') }
+  if (exitCode !== 0) {
+    const reason = tooFewResults ?? 'The runs could not decide whether the store is correct.'
+    return { outcome: 'undecided', conclusion: reason, next: retry('Change the definition or raise --for, and run') }
+  }
+  if (setup.checked?.result === 'failed') {
+    const [conclusion, reason] = ['No run failed, but the check above did.', failedChecks(setup)]
+    return {
+      outcome: setup.isStoreAtFault ? 'failed' : 'harness',
+      conclusion,
+      reason,
+      next: retry('Fix that, and run'),
+    }
+  }
+  const open = earlier.find(({ status }) => status === 'same code' || status === 'not reached')
+  if (open === undefined) return { outcome: 'passed', next: stepsAfterPass(call, earlier) }
+  const forget = `${commandOn('issue', open.finding, call.root)} --delete`
+  return {
+    outcome: 'undecided',
+    conclusion: `No run failed, but ${open.finding} ${open.text}.`,
+    next: [
+      ...retry('Edit the store, and run'),
+      { purpose: 'If the finding no longer applies, forget it', command: forget },
+    ],
+  }
+}
+
+function failedChecks({ checks = [] }: Setup): string {
+  return checks.flatMap(({ mark, text }) => (mark === 'failed' ? text : [])).join('\n')
+}
+
+function passText({ ending: { summary }, reruns }: Looped): string {
+  const seeds = plural(summary.runs.filter(({ seedNumber }) => seedNumber !== undefined).length, 'new seed')
+  const runs = reruns === 0 ? seeds : `${plural(reruns, 'rerun')} and ${seeds}`
+  return `No new failure in ${runs}. That is no proof: a rare bug, or one that an edit has only made rarer, can pass.`
+}
+
+function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Standing[]): NextStep[] {
+  const flags = [
+    ...Object.entries(set).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
+    ...(root === defaultRoot ? [] : ['--root', root]),
+  ]
+  const command = (...words: readonly string[]): string =>
+    ['npx faultline', ...[...words, ...flags].map(quoted)].join(' ')
+  const proof = { purpose: 'Prove the fixes', command: command('verify') }
+  const night = {
+    purpose: 'Search for longer, such as each night',
+    command: command('nightly', '--system', system, ...(bug ? ['--bug', bug] : [])),
+  }
+  return earlier.some(({ status }) => status === 'passes' || status === 'other failure') ? [proof, night] : [night]
+}
+
+function again({ system, typed }: Call): string {
+  return ['npx faultline test', ...[system, ...typed].map(quoted)].join(' ')
+}
+
+function failureOf(row: FindingRow): TestFailure {
+  const { sources = [], trail = [] } = cluesOf(row) ?? {}
+  const dir = shownDir(row)
+  return {
+    finding: row.signature,
+    status: row.status,
+    outcome: row.outcome,
+    title: findingTitle(row),
+    details: detailsOf(row),
+    trail: trailLines(trail),
+    sources: sources.map((source) => ({ text: sourceLine(source), stack: source.stack })),
+    ...(dir && { dir }),
+  }
+}
+
+function coveredIn({ ending: { summary }, reruns }: Looped): Covered {
+  const { faults, gaps } = overviewOf(summary)
+  return {
+    reruns,
+    runs: summary.finished,
+    faults: Object.fromEntries(faults.map(({ times, title }) => [title, times])),
+    gaps: gaps.map(({ fix, text }) => ({ text, fix })),
+  }
+}
+
+function standingLine({ finding, status, text }: Standing): string {
+  const colour = status === 'fails' ? pc.red : status === 'passes' ? pc.green : pc.yellow
+  return colour(wrapped(visible(`finding     ${finding} ${text}`)))
+}
+
+function stepLines(steps: readonly NextStep[]): string[] {
+  return steps.flatMap(({ command, purpose }) => [`${purpose}:`, `  ${visible(command)}`])
+}

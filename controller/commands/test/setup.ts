@@ -1,0 +1,112 @@
+/**
+ * Chooses the runtime for `faultline test`, and runs the checks of `check-system` for a new or changed definition. The steps
+ * that keep a mistake in the definition from becoming a finding come before the search. The others take longer, and would
+ * delay the first failure, so they come before the first pass.
+ */
+
+import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import { isDefinitionFile } from '../../../cluster/systems/load.ts'
+import { type Tested, testedOf } from '../../../results/findings/definitions.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
+import { hashOf } from '../../planning/inputs/field-hashes.ts'
+import type { PlanOptions } from '../../planning/inputs/options.ts'
+import { definitionOf, NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
+import { randomSeed } from '../../planning/inputs/seed.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import { checkSimulable } from '../../run/simulate/simulate.ts'
+import { trialOf, withRemedy } from '../../run/simulate/trial.ts'
+import { type CheckLine, Checklist } from '../check-system/checklist.ts'
+import { checkReal } from '../check-system/command.ts'
+import { adviseExclusions } from '../check-system/faults.ts'
+import { tryPayloads } from '../check-system/payloads.ts'
+import { checkServing } from '../check-system/simulation.ts'
+
+export interface Setup {
+  readonly mode: Mode
+  /** Why the mode is `real`. */
+  readonly notSimulated?: string | undefined
+  /** Absent for a built-in system, which needs no check. */
+  readonly checked?: Tested['checked'] | undefined
+  /** Present if this call has run the checks. */
+  readonly checks?: readonly CheckLine[]
+  /** The nodes did not start, or served no request. */
+  readonly isBroken?: boolean
+  /** The check has failed because of a bug, such as a crash. */
+  readonly isStoreAtFault?: boolean
+}
+
+export interface SetupOptions {
+  readonly given: PlanOptions & { readonly system: string }
+  readonly root: string
+  readonly label: string
+  readonly yes: boolean
+  /** A run of this call has shown why the simulation cannot go on. */
+  readonly refusal?: string | undefined
+  /** Runs all steps of the check, unless they have passed before. Default: false. */
+  readonly isWhole?: boolean
+}
+
+export async function setUp(options: SetupOptions): Promise<Setup> {
+  const { given, isWhole = false, label, refusal, root } = options
+  const { system, systemOptions, workload } = given
+  const obstacle = refusal ?? obstacleToSimulation(given)
+  if (!isDefinitionFile(system)) return { mode: obstacle ? 'real' : 'sim', notSimulated: obstacle }
+  const definition = hashOf([definitionOf(systemNamed(system), workload), systemOptions, workload])
+  const { checked } = testedOf(root, label) ?? {}
+  const isChecked = (mode: Mode): boolean =>
+    checked?.definition === definition && checked.mode === mode && (checked.result === 'passed' || !isWhole)
+  if (obstacle === undefined && isChecked('sim')) return { mode: 'sim', checked }
+  // The checks use the defaults of the definition, as `check-system` does.
+  const { nodes, opTimeoutMs } = given
+  const asked: PlanOptions = {
+    system,
+    seed: randomSeed(),
+    ...(systemOptions && { systemOptions }),
+    ...(workload !== undefined && { workload }),
+    ...(nodes !== undefined && { nodes }),
+    ...(opTimeoutMs !== undefined && { opTimeoutMs }),
+  }
+  const plan = obstacle === undefined ? planOf({ ...asked, faults: [], isSimulated: true }) : undefined
+  const trial = plan && (await trialOf(plan))
+  const notSimulated = obstacle ?? (trial?.why === undefined ? undefined : withRemedy({ ...trial, why: trial.why }))
+  const mode = notSimulated === undefined || obstacleToProcesses() ? 'sim' : 'real'
+  if (mode === 'real' && isChecked(mode)) return { mode, notSimulated, checked }
+  const why = checked === undefined ? 'is new' : 'has changed'
+  console.log(isWhole ? `No run has failed. Checking all of ${system}.` : `Checking ${system}, because it ${why}.`)
+  const checklist = new Checklist(undefined, { hasConclusion: false })
+  if (mode === 'sim' && plan && trial) {
+    adviseExclusions(checklist, plan, asked)
+    await checkServing(checklist, plan, trial)
+    if (isWhole && checklist.exitCode === 0) await tryPayloads(checklist, plan, 'sim')
+  } else await checkReal(checklist, asked, { yes: options.yes, scope: isWhole ? 'real processes' : 'responses' })
+  const { exitCode, hasServed, lines } = checklist
+  const isBroken = !hasServed && exitCode === outcomes.harness.exitCode
+  const result = exitCode !== 0 ? 'failed' : isWhole ? 'passed' : 'begun'
+  const facts = {
+    mode,
+    notSimulated,
+    checks: lines,
+    isBroken,
+    isStoreAtFault: exitCode === outcomes.illegal.exitCode,
+  } as const
+  return isBroken ? facts : { ...facts, checked: { definition, mode, result } }
+}
+
+/** Says what rules out the simulation before any node has run. Throws its refusal if real processes cannot run either. */
+function obstacleToSimulation(given: SetupOptions['given']): string | undefined {
+  const { sim } = systemNamed(given.system).runtimes
+  const hasProcesses = obstacleToProcesses() === undefined
+  if (hasProcesses && (sim === undefined || sim.isImitation))
+    return 'its nodes are not Node.js programs that faultline starts'
+  try {
+    checkSimulable(planOf({ ...given, isSimulated: true }))
+    return undefined
+  } catch (error) {
+    if (!hasProcesses || !(error instanceof UsageError)) throw error
+    if (error instanceof NotSimulated) return withRemedy(error.refusal)
+    planOf(given) // Reports options that are wrong for real processes too.
+    return `the simulation refuses ${error.usage.given}`
+  }
+}

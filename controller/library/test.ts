@@ -1,0 +1,55 @@
+/** `test`: one call of `faultline test`. It runs in a new process, so it sees each edit since the last call. */
+import { fileURLToPath } from 'node:url'
+import { execaNode } from 'execa'
+import * as v from 'valibot'
+import { packageRoot } from '../../cluster/base/package-root.ts'
+import { type Usage, UsageError } from '../../cluster/base/usage.ts'
+import type { TestResult } from '../campaign/loop/result.ts'
+import { checkedAgainst, schemas } from './options.ts'
+
+export interface TestOptions {
+  /** The file of a definition, or the name of a built-in system. Default: the one of the last call, or the only one. */
+  readonly system?: string | URL | undefined
+  readonly systemOptions?: Readonly<Record<string, unknown>> | undefined
+  /** The time of the search. Default: a minute in simulation, and three on real processes. */
+  readonly forMs?: number | undefined
+  /** The directory of the runs and findings. Default: `results/runs`. */
+  readonly root?: string | undefined
+  /** Ends the test early. Its outcome is then `undecided`, unless it has failed. */
+  readonly signal?: AbortSignal | undefined
+  /** Consent to break a cluster that already runs. Default: false. */
+  readonly yes?: boolean | undefined
+}
+
+const { systemOptions, durationMs: forMs, root, signal, yes } = schemas
+const system = [v.union([v.string(), v.instance(URL)]), 'the path or URL of a definition, or a name'] as const
+const testSchemas = { system, systemOptions, forMs, root, signal, yes } satisfies Record<keyof TestOptions, unknown>
+
+/** Rejects with a `UsageError` for wrong input, and with the reason of the signal if that ends the test before its first run. */
+export async function test(options: TestOptions = {}): Promise<TestResult> {
+  checkedAgainst(testSchemas, options)
+  const { stdout, stderr } = await execaNode(new URL('controller/launch.js', packageRoot), argumentsOf(options), {
+    nodeOptions: [],
+    stdin: 'ignore',
+    reject: false,
+    forceKillAfterDelay: false,
+    ...(options.signal && { cancelSignal: options.signal }),
+  })
+  if (stdout === '')
+    throw options.signal?.aborted ? options.signal.reason : new Error(`faultline test failed:\n${stderr}`)
+  const result: TestResult | { readonly error: Usage } = JSON.parse(stdout)
+  if ('error' in result) throw new UsageError(result.error)
+  return result
+}
+
+function argumentsOf({ forMs, root, system, systemOptions = {}, yes }: TestOptions): string[] {
+  return [
+    'test',
+    '--json',
+    ...(system === undefined ? [] : [`--system=${typeof system === 'string' ? system : fileURLToPath(system)}`]),
+    ...Object.entries(systemOptions).map(([name, value]) => `--set=${name}=${value}`),
+    ...(forMs === undefined ? [] : [`--for=${forMs}ms`]),
+    ...(root === undefined ? [] : [`--root=${root}`]),
+    ...(yes ? ['--yes'] : []),
+  ]
+}

@@ -1,0 +1,47 @@
+/** Chooses the run that describes a finding. After an edit, the reproducer shows old code, and perhaps a bug that is fixed. */
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { DamagedRunError, readSmallFiles } from '../store/load.ts'
+import type { Example, Finding } from './finding.ts'
+import type { FindingEvent } from './life-cycle.ts'
+
+/** The newest failure, unless the reproducer shows the same code with fewer faults, or later code. */
+export function shownRunOf({ example, recent = [], sightings }: Finding, root: string): Example {
+  const [newest] = recent
+  const ofNewest = newest && runOf(newest, root)?.environment
+  if (newest === undefined || ofNewest === undefined || newest.run === example.run) return example
+  const own = runOf(example, root)?.environment
+  if (own === undefined) return newest
+  const { codeFingerprint: code } = own
+  if (code !== undefined && code === ofNewest.codeFingerprint) return example.isShrunk ? example : newest
+  // `verify` may have made the reproducer later, but with the kept code.
+  const isOldCode = code !== undefined && sightings.some(({ failedCode }) => failedCode === code)
+  return !isOldCode && own.startedAt > ofNewest.startedAt ? example : newest
+}
+
+/** Whether a failure with this code would describe the finding better than the run that does so now. */
+export function showsOtherCode(finding: Finding, root: string, code: string | undefined): boolean {
+  const shown = runOf(shownRunOf(finding, root), root)?.environment.codeFingerprint
+  return code !== undefined && shown !== undefined && code !== shown
+}
+
+/** The event that makes a stored run the newest failure of a finding. */
+export function shownBy({ recent = [], signature }: Finding, example: Example, root: string): FindingEvent {
+  const plan = runOf(example, root)?.plan
+  const same = recent.filter((each) => isDeepStrictEqual(runOf(each, root)?.plan, plan))
+  return { type: 'shown', signature, example, replaces: same.flatMap(({ run }) => run ?? []) }
+}
+
+function runOf({ run }: Example, root: string): ReturnType<typeof storedRun> {
+  return run === undefined ? undefined : storedRun(join(root, run))
+}
+
+/** Returns `undefined` if the run is removed or damaged. */
+export function storedRun(dir: string): ReturnType<typeof readSmallFiles> | undefined {
+  try {
+    return readSmallFiles(dir)
+  } catch (error) {
+    if (error instanceof DamagedRunError) return undefined
+    throw error
+  }
+}
