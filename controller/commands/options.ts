@@ -119,6 +119,24 @@ export function systemGiven(argument: string | undefined, flag: string | undefin
   throw new UsageError({ given: `both ${argument} and --system ${flag}`, expected: 'one system' })
 }
 
+/** Lets a command with `--system` also take it as its argument. The action finds it among its options either way. */
+export function addSystemArgument(command: Command): Command {
+  return command
+    .argument('[system]', 'definition file, or the name of a built-in system; the same as --system')
+    .hook('preAction', () => {
+      const [argument] = command.args
+      if (argument === undefined) return
+      if (command.getOptionValue('plan') !== undefined)
+        throw new UsageError({ given: `both ${argument} and --plan`, expected: 'one of them; a plan names its system' })
+      command.setOptionValue('system', systemGiven(argument, command.getOptionValue('system')))
+    })
+}
+
+/** For a command that runs in `withJson`. */
+export function jsonOption(what: string): Option {
+  return new Option('--json', `print ${what} as JSON, and all other output to standard error`).default(false)
+}
+
 /** A flag of an earlier release, which still works but is not in the help. */
 export function superseded(flag: string): Option {
   return new Option(flag).hideHelp()

@@ -8,9 +8,15 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import { collectingWarnings } from '../../cluster/base/warnings.ts'
 import { escapeWorkflowCommands } from '../../results/format/html.ts'
 import { defaultRoot } from '../../results/store/run.ts'
+import type { Reproducer } from '../investigate/verify/reproducer.ts'
 import { readReproducer } from '../investigate/verify/reproducer-file.ts'
 import { verificationText } from '../investigate/verify/text.ts'
-import { type Answer, usualVerifyMs, verify as verifyReproducer } from '../investigate/verify/verify.ts'
+import {
+  type Answer,
+  usualVerifyMs,
+  type Verification,
+  verify as verifyReproducer,
+} from '../investigate/verify/verify.ts'
 import { doRunsHere, type RunsOptions } from '../run/parallel/do-runs.ts'
 import { WaitInterrupted } from '../run/project-turn.ts'
 import { checkedAgainst, inOptions, schemas } from './options.ts'
@@ -71,6 +77,11 @@ async function verifyChecked(options: VerifyOptions): Promise<VerifyResult> {
     refutes: true,
     forMs: options.forMs ?? usualVerifyMs,
   })
+  return verifyResultOf(reproducer, verification)
+}
+
+/** `faultline verify --json` prints the same. */
+export function verifyResultOf(reproducer: Reproducer, verification: Verification): VerifyResult {
   const { answer, passes, needed, failure } = verification
   const { dir } = failure?.run ?? {}
   return { answer, text: verificationText(reproducer, verification), passes, needed, ...(dir && { dir }) }

@@ -16,6 +16,8 @@ export class Checklist {
   readonly lines: CheckLine[] = []
   /** The nodes have started, and have served requests. */
   hasServed = false
+  /** What to do next. */
+  conclusion: string | undefined
   readonly #print: (line: string) => void
   readonly #hasConclusion: boolean
   #exitCode = 0
@@ -72,6 +74,7 @@ export class Checklist {
 
   /** Says what to do next. */
   conclude(text: string): void {
+    this.conclusion = text
     if (this.#hasConclusion) console.log(`\n${text}`)
   }
 

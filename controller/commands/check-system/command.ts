@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
 import type { System } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
@@ -21,7 +22,17 @@ import { planOf } from '../../planning/planner/planner.ts'
 import { inProjectTurn } from '../../run/project-turn.ts'
 import { wireTo } from '../../run/wire.ts'
 import { requireConsent } from '../../terminal/consent.ts'
-import { addYes, durationOption, planOptionsFrom, type SetupOptions, setOption, whole } from '../options.ts'
+import { withJson } from '../../terminal/json-output.ts'
+import {
+  addSystemArgument,
+  addYes,
+  durationOption,
+  jsonOption,
+  planOptionsFrom,
+  type SetupOptions,
+  setOption,
+  whole,
+} from '../options.ts'
 import { Checklist } from './checklist.ts'
 import { adviseExclusions } from './faults.ts'
 import { NodeJudge, repeatedErrors } from './nodes.ts'
@@ -33,16 +44,30 @@ export function checkSystemCommand(): Command {
     .description(
       'Verify a system definition. Starts the system, tries each operation, tests what the responses mean, partitions the nodes, measures a failover, restarts a node, and reports what works. Outside Linux, it checks only the simulation.',
     )
-    .argument('<system>', 'definition file, or the name of a built-in system')
+    .option('--system <name>', 'definition file, or the name of a built-in system (default: the argument)')
     .option('--nodes <n>', 'number of nodes (default: set by the system)', whole(0))
     .addOption(setOption())
     .addOption(durationOption('--op-timeout', 'timeout of each operation (default: 1000, unless set by the system)'))
     .option('--workload <name>', 'name or file of the workload whose operations are tried (default: set by the system)')
-  return addYes(command).action(async (name: string, options: SetupOptions & { readonly yes: boolean }) => {
-    const checklist = new Checklist()
-    await checkSystem(checklist, name, options)
-    process.exitCode = checklist.exitCode
-  })
+    .addOption(jsonOption('the lines'))
+  return addSystemArgument(addYes(command)).action(
+    async (_system: unknown, options: SetupOptions & { readonly yes: boolean; readonly json: boolean }) => {
+      const { exitCode } = await withJson(options.json, async () => {
+        const { system } = options
+        if (system === undefined)
+          throw new UsageError({
+            given: 'check-system without a system',
+            expected: 'the file of a definition, or the name of a built-in system',
+            type: 'npx faultline check-system ./my-store.yaml',
+          })
+        const checklist = new Checklist()
+        await checkSystem(checklist, system, options)
+        const { conclusion, exitCode, lines } = checklist
+        return { system, passed: exitCode === 0, exitCode, checks: lines, conclusion }
+      })
+      process.exitCode = exitCode
+    },
+  )
 }
 
 async function checkSystem(

@@ -37,6 +37,18 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
   expect(await typed(`verify ${finding} --set bug=`)).toEqual(
     said(0, /^fixed: .*^ {2}npx faultline simulate --system raft-kv$/ms),
   )
+  const printed = async (words: string): Promise<unknown> => JSON.parse((await shell.typed(...words.split(' '))).out)
+  expect(await printed(`verify ${finding} --set bug= --for 0s --json`)).toMatchObject({
+    finding,
+    answer: 'undecided',
+    exitCode: 2,
+    text: expect.stringMatching(/^undecided: /),
+    next: [{ command: expect.stringContaining('npx faultline ') }],
+  })
+  expect(await printed('verify --json')).toMatchObject({
+    exitCode: 1,
+    findings: [{ finding, answer: 'still failing' }],
+  })
   expect(await typed(`replay ${finding} --set bug=`)).toEqual(said(0, /npx faultline verify \S+ --set bug=$/m))
   expect(await typed(`replay ${finding}`)).toEqual(said(1, /^identical: /))
   expect(await typed(`check ${finding}`)).toEqual(said(1, /stale read/i))

@@ -30,11 +30,13 @@ import {
   verificationText,
 } from '../../investigate/verify/text.ts'
 import { type Answer, usualVerifyMs, type VerifyOptions, verify } from '../../investigate/verify/verify.ts'
+import { verifyResultOf } from '../../library/verify.ts'
 import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { hasUntrustedCode } from '../../run/simulate/old-code.ts'
 import { showProgress, wrapped } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
-import { addYes, duration, jobsOption, setOption, timeLeft } from '../options.ts'
+import { withJson } from '../../terminal/json-output.ts'
+import { addYes, duration, jobsOption, jsonOption, setOption, timeLeft } from '../options.ts'
 import {
   OtherFindings,
   removeUncited,
@@ -51,6 +53,7 @@ interface VerifyCommandOptions {
   readonly for: number
   readonly jobs?: number
   readonly yes: boolean
+  readonly json: boolean
   readonly root: string
 }
 
@@ -73,6 +76,7 @@ export function verifyCommand(runner: Runner = {}): Command {
         .default(usualVerifyMs, `${usualVerifyMs / 60_000}m`),
     )
     .addOption(jobsOption())
+    .addOption(jsonOption('the answer'))
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
   return addYes(command, ', and allow old code from the folder of a run').action(
     async (given: string | undefined, options: VerifyCommandOptions) => {
@@ -80,9 +84,12 @@ export function verifyCommand(runner: Runner = {}): Command {
       const doRuns = (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } })
       const trials = { root, jobs, signal: interruptSignal({ isAfterPlanning: true }).signal, doRuns, ...runner }
       const call = { trials, yes, set: storedOptions(options.set), forMs: timeLeft(options.for) }
-      const { answer, step } = await (given === undefined ? verifyOpen(call) : verifyOne(given, call))
-      if (step) console.log(`${wrapped(visible(`${step.purpose}:`))}\n  ${visible(step.command)}`)
-      process.exitCode = answers[answer].exitCode
+      const { exitCode } = await withJson(options.json, async () => {
+        const { answer, facts, step } = await (given === undefined ? verifyOpen(call) : verifyOne(given, call))
+        if (step) console.log(`${wrapped(visible(`${step.purpose}:`))}\n  ${visible(step.command)}`)
+        return { answer, exitCode: answers[answer].exitCode, ...facts, next: step ? [step] : [] }
+      })
+      process.exitCode = exitCode
     },
   )
 }
@@ -95,6 +102,8 @@ interface Call extends Pick<VerifyOptions, 'forMs' | 'storedRun' | 'trials'> {
 interface Answered {
   readonly answer: Answer
   readonly step: NextStep | undefined
+  /** The further fields for `--json`. */
+  readonly facts: object
 }
 
 function timer({ forMs, trials }: Call): () => number {
@@ -118,15 +127,20 @@ async function verifyOpen(call: Call): Promise<Answered> {
   if (proofs.size > 0) console.log()
   for (const [name, answer] of proofs.size > 0 ? all : [])
     console.log(answers[answer].colour(visible(`${answer}: ${name}`)))
+  const facts = { findings: [...all].map(([finding, answer]) => ({ ...proofs.get(finding)?.facts, finding, answer })) }
   const firstWith = (answer: Answer): string | undefined => [...all.keys()].find((name) => all.get(name) === answer)
   const [failing, undecided] = [firstWith('still failing'), firstWith('undecided')]
   const on = (name: string): string => `${commandOn('verify', name, call.trials.root)} ${setFlags(call.set)}`.trimEnd()
   if (failing) {
     const purpose = `Fix ${failing} (report: ${commandOn('report', failing, call.trials.root)}), and then run`
-    return { answer: 'still failing', step: { purpose, command: on(failing) } }
+    return { answer: 'still failing', facts, step: { purpose, command: on(failing) } }
   }
-  if (undecided === undefined) return { answer: 'fixed', step: [...proofs.values()].at(-1)?.step }
-  return { answer: 'undecided', step: proofs.get(undecided)?.step ?? { purpose: 'Then run', command: on(undecided) } }
+  if (undecided === undefined) return { answer: 'fixed', facts, step: [...proofs.values()].at(-1)?.step }
+  return {
+    answer: 'undecided',
+    facts,
+    step: proofs.get(undecided)?.step ?? { purpose: 'Then run', command: on(undecided) },
+  }
 }
 
 async function verifyOne(given: string, call: Call): Promise<Answered & Proof> {
@@ -192,5 +206,6 @@ async function verifyOne(given: string, call: Call): Promise<Answered & Proof> {
     storeRates(root)
   }
   const { answer, lacksTime } = verification
-  return { answer, lacksTime, step: stepAfter(verification, { reproducer, given, root, remaining }) }
+  const facts = { finding: verification.named, ...verifyResultOf(reproducer, verification) }
+  return { answer, facts, lacksTime, step: stepAfter(verification, { reproducer, given, root, remaining }) }
 }

@@ -1,5 +1,7 @@
+import { resolve } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { quoted } from '../../../results/format/shell.ts'
 import { Campaign } from '../../campaign/campaign.ts'
 import { inCampaign } from '../../campaign/campaign-directory.ts'
 import {
@@ -22,6 +24,7 @@ import { switchesFor } from '../../planning/planner/v1/planner.ts'
 import {
   addCampaign,
   addChanges,
+  addSystemArgument,
   type CampaignOptions,
   jobsOption,
   nameList,
@@ -64,8 +67,10 @@ export function campaignCommand(): Command {
     .option('--bug <name>', 'enable a known bug (default: none)')
     .addOption(jobsOption())
     .option('--resume <dir>', 'resume a campaign with its stored settings (default: a new campaign)')
+  addSystemArgument(command)
   return addCampaign(addChanges(command, 'with --for, in a third of the runs'), 'with --for').action(
-    async (options: CampaignCommandOptions) => {
+    async (system: string | undefined, options: CampaignCommandOptions) => {
+      if (system !== undefined && options.resume !== undefined) refuseOtherSystem(system, options.resume)
       const isNew = isOpenEnded(options) && command.getOptionValueSource('firstSeed') === 'default'
       process.exitCode = await campaign(isNew ? { ...options, firstSeed: seedOfNow() } : options)
     },
@@ -130,6 +135,17 @@ export function campaignFrom(options: CampaignCommandOptions): CampaignDefinitio
   // Draws every plan once, so that a wrong option is reported now and not after hours.
   for (const { asked: planOptions } of definition.runs) planOf(planOptions)
   return faultSets === undefined ? { ...definition, hasDefaultFaults: true } : definition
+}
+
+/** A campaign says how to continue it, and users add that to their command. So its own system is accepted. */
+function refuseOtherSystem(given: string, dir: string): void {
+  const { system } = campaignRuns(definitionIn(dir))
+  if (resolve(given) === resolve(system)) return
+  throw new UsageError({
+    given: `both ${given} and --resume ${dir}, which is a campaign of ${system}`,
+    expected: 'one of them; a campaign is resumed with its stored settings',
+    type: `npx faultline campaign --resume ${quoted(dir)}`,
+  })
 }
 
 /** A night is refused, as it also contains a simulation. */

@@ -28,6 +28,7 @@ import {
   addChanges,
   addDatabase,
   addSetup,
+  addSystemArgument,
   beyondLimit,
   type CampaignOptions,
   duration,
@@ -63,8 +64,9 @@ export function nightlyCommand(): Command {
     .addOption(workloadsOption())
     .addOption(limitOption('stored runs and nightly campaigns'))
     .addOption(jobsOption(', and of threads that simulate'))
+  addSystemArgument(command)
   return addSetup(addDatabase(addChanges(command, 'in some of the runs')), 'always').action(
-    async (options: NightlyOptions) => {
+    async (_system: unknown, options: NightlyOptions) => {
       const obstacle = obstacleToProcesses()
       process.exitCode = await (obstacle ? simulatedNightly(options, obstacle) : nightly(options))
     },

@@ -13,6 +13,7 @@ import { safeJson } from '../../terminal/safe-output.ts'
 import {
   addChanges,
   addSetup,
+  addSystemArgument,
   addYes,
   nameList,
   planOptionsFrom,
@@ -77,7 +78,7 @@ export function runCommand(): Command {
     .addOption(
       new Option('--json', 'print only the JSON summary, as in summary.json').default(false).conflicts('keepRunning'),
     )
-  return addSetup(command).action(async (options: RunCommandOptions) => {
+  return addSystemArgument(addSetup(command)).action(async (_system: unknown, options: RunCommandOptions) => {
     process.exitCode = await runInTerminal(options)
   })
 }

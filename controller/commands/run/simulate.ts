@@ -5,6 +5,7 @@ import pc from 'picocolors'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
+import { readSummary } from '../../../results/text/run/of-run.ts'
 import { Campaign } from '../../campaign/campaign.ts'
 import { inCampaign } from '../../campaign/campaign-directory.ts'
 import { ResponseTests } from '../../campaign/first-anomaly.ts'
@@ -30,12 +31,15 @@ import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { traceTable } from '../../run/simulate/trace-table.ts'
 import { annotateRun, endOfRunText, showProgress } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
+import { withJson } from '../../terminal/json-output.ts'
 import {
   addCampaign,
   addChanges,
+  addSystemArgument,
   type CampaignOptions,
   durationOption,
   jobCount,
+  jsonOption,
   nameList,
   planOptionsFrom,
   scenarioOption,
@@ -57,12 +61,22 @@ interface SimulateOptions extends CampaignOptions {
   readonly trace: boolean
   readonly from?: number
   readonly until?: number
+  readonly json: boolean
+}
+
+/** `--json` adds these fields to the summary of the run or the campaign. */
+interface Ended {
+  readonly exitCode: number
+  /** Has `summary.json`. Absent if nothing was stored. */
+  readonly dir?: string
+  /** The definition seems to misread a response. */
+  readonly mistake?: string
 }
 
 /** Number of runs if neither --runs nor --for is given. */
 const defaultRuns = 100
 /** Options for many seeds, which cannot be combined with --seed or --plan. */
-const manySeeds = ['runs', 'for', 'firstSeed', 'keepGoing', 'jobs', 'name', 'database']
+const manySeeds = ['runs', 'for', 'firstSeed', 'keepGoing', 'name', 'database']
 
 export function simulateCommand(): Command {
   const command = new Command('simulate')
@@ -96,6 +110,7 @@ export function simulateCommand(): Command {
       new Option('--jobs <n>', 'worker threads (default: one per core)').argParser(jobCount).conflicts('database'),
     )
     .option('--trace', 'print the events of all nodes as a table; needs --seed or --plan', false)
+    .addOption(jsonOption('the summary of the run or the campaign').conflicts('trace'))
     .option('--fail-fast', 'stop at the first violation; needs --seed or --plan', false)
     .addOption(
       durationOption('--from', 'start the trace at this time; nodes boot before second 0 (default: the beginning)', {
@@ -121,12 +136,19 @@ export function simulateCommand(): Command {
       'enable a known bug, with the options that expose it; each seed picks one from a comma-separated list (default: none)',
     )
   addChanges(command, 'in some of the runs, unless --bug or --plain is given')
-  return addCampaign(command, 'without --plain').action(async (options: SimulateOptions) => {
-    const isOne = options.seed !== undefined || options.plan !== undefined
-    if (!isOne && options.trace) throw needsOne('--trace, --from or --until', '--trace')
-    if (!isOne && options.failFast) throw needsOne('--fail-fast')
-    process.exitCode = await (isOne ? simulateOne(options) : simulateSeeds(options))
+  addSystemArgument(command)
+  return addCampaign(command, 'without --plain').action(async (_system: unknown, options: SimulateOptions) => {
+    const { exitCode } = await withJson(options.json, () => simulate(options))
+    process.exitCode = exitCode
   })
+}
+
+async function simulate(options: SimulateOptions): Promise<Ended> {
+  const isOne = options.seed !== undefined || options.plan !== undefined
+  if (!isOne && options.trace) throw needsOne('--trace, --from or --until', '--trace')
+  if (!isOne && options.failFast) throw needsOne('--fail-fast')
+  const ended = await (isOne ? simulateOne(options) : simulateSeeds(options))
+  return options.json && ended.dir !== undefined ? { ...readSummary(ended.dir), ...ended } : ended
 }
 
 function needsOne(given: string, flag = given): UsageError {
@@ -137,7 +159,7 @@ function needsOne(given: string, flag = given): UsageError {
   })
 }
 
-async function simulateSeeds(options: SimulateOptions): Promise<number> {
+async function simulateSeeds(options: SimulateOptions): Promise<Ended> {
   const { for: forMs, runs = forMs === undefined ? defaultRuns : Number.POSITIVE_INFINITY, keepGoing } = options
   const first = simulatedOptionsFrom(options)
   const plan = planOf(first) // Reports invalid options now, and not after hours.
@@ -149,7 +171,8 @@ async function simulateSeeds(options: SimulateOptions): Promise<number> {
     await campaign.run(planned, { forMs: forMs && timeLeft(forMs) })
     // Workers on other machines drop seeds that they have not simulated yet, so no seed separates old from new.
     const next = seedAfter(first.seed, campaign.results.firstOpenIndex)
-    return campaign.end(options.database === undefined ? `--first-seed ${next}` : undefined)
+    const exitCode = campaign.end(options.database === undefined ? `--first-seed ${next}` : undefined)
+    return { exitCode, dir: place.dir }
   })
 }
 
@@ -165,18 +188,18 @@ export function simulatedOptionsFrom(options: SimulateOptions): PlanOptions {
   }
 }
 
-async function simulateOne(options: SimulateOptions): Promise<number> {
+async function simulateOne(options: SimulateOptions): Promise<Ended> {
   const { plan: file, root, trace, from = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY } = options
   const planOptions = simulatedOptionsFrom(options)
   const { systemOptions: set = {} } = planOptions
   const plan = file === undefined ? planOf(planOptions) : readPlan(file, { mode: 'sim', set })
   if (trace) {
     console.log(await traceTable(plan, { fromS: from, untilS: until }))
-    return 0
+    return { exitCode: 0 }
   }
   const signal = isIsolated(plan.system.name) ? interruptSignal({ isAfterPlanning: true }).signal : undefined
   const run = await watchedRun(plan, options, signal)
-  if (run === undefined) return outcomes.vacuous.exitCode
+  if (run === undefined) return { exitCode: outcomes.vacuous.exitCode }
   // A changed plan is repeated from the directory of its run.
   const isChanged = Object.keys(set).length > 0
   const repeat = file === undefined ? repeatCommand(planOptions) : isChanged ? undefined : repeatPlan('sim', file)
@@ -189,7 +212,7 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
     tests.mistake
   ) {
     console.log(`${pc.yellow(tests.mistake.text)}\nThe run is in ${dir}`)
-    return tests.mistake.exitCode
+    return { exitCode: tests.mistake.exitCode, dir, mistake: tests.mistake.text }
   }
   const { outcome } = run.outcome
   console.log(
@@ -199,7 +222,7 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
   )
   console.log(endOfRunText(withCode({ dir, paragraphs }, run.outcome.clues), outcome))
   annotateRun(run.outcome)
-  return outcomes[outcome].exitCode
+  return { exitCode: outcomes[outcome].exitCode, dir }
 }
 
 /** A run of the user's programs shows its progress, and keeps what it has seen until Ctrl-C. Returns nothing if that fails. */

@@ -12,6 +12,7 @@ import { scenarioText, shownScenarioName } from '../../../results/analysis/cover
 import { workloads } from '../../../workloads/index.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
+import { systemGiven } from '../options.ts'
 
 export function listCommand(): Command {
   return new Command('list')
@@ -19,7 +20,11 @@ export function listCommand(): Command {
       'List systems, workloads, faults, scenarios, known bugs, models and history formats, with their options.',
     )
     .argument('[system]', 'name or definition file of one system, to list only its options, faults and workloads')
-    .action((name: string | undefined) => console.log(name === undefined ? listText() : systemText(name)))
+    .option('--system <name>', 'the same as the argument (default: list everything)')
+    .action((argument: string | undefined, options: { readonly system?: string }) => {
+      const name = systemGiven(argument, options.system)
+      console.log(name === undefined ? listText() : systemText(name))
+    })
 }
 
 function systemText(name: string): string {

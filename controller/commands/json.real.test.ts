@@ -1,0 +1,55 @@
+/** What a program sees of the commands: their JSON, and the definition as an argument. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { sharedProcess } from '../tests/fixtures/launch.ts'
+
+const cwd = mkdtempSync(join(tmpdir(), 'faultline-json-'))
+const shell = sharedProcess(cwd)
+afterAll(() => {
+  shell.end()
+  rmSync(cwd, { recursive: true })
+})
+
+const typed = (words: string) => shell.typed(...words.split(' '))
+const printed = async (words: string) => JSON.parse((await typed(`${words} --json`)).out)
+const slow = { tags: ['slow'] }
+const bug = '--plain --bug follower-local-read --faults none --time 2 --with rate=100 --with keys=1 --with anyReads=0.6'
+
+test('simulate and report print the summary of one run', slow, async () => {
+  const simulated = await printed(`simulate raft-kv ${bug} --seed v2-1 --jobs 1`)
+  const summary = JSON.parse(readFileSync(resolve(cwd, simulated.dir, 'summary.json'), 'utf8'))
+  expect(summary).toMatchObject({ outcome: 'illegal', exitCode: 1 })
+  expect(simulated).toEqual({ ...summary, dir: simulated.dir })
+  expect(await printed('report latest')).toMatchObject(summary)
+  expect(await printed('report missing')).toMatchObject({ error: { given: expect.stringContaining('missing') } })
+})
+
+test('simulate prints the summary of a campaign', slow, async () => {
+  expect(await printed(`simulate ${bug} --first-seed v2-1 --runs 1 --jobs 1 --name first`)).toMatchObject({
+    exitCode: 1,
+    dir: 'results/campaigns/first',
+    findings: [{ signature: expect.stringContaining('raft-kv/illegal/stale-read') }],
+  })
+})
+
+test.each(['run', 'simulate', 'campaign', 'nightly', 'check-system', 'list'])(
+  '%s takes its system as an argument or with --system',
+  slow,
+  async (command) => {
+    const withFlag = await typed(`${command} --system ./missing.yaml`)
+    expect(withFlag).toMatchObject({ code: 254, err: expect.stringMatching(/^given: .*missing\.yaml/) })
+    expect(await typed(`${command} ./missing.yaml`)).toEqual(withFlag)
+    expect((await typed(`${command} raft-kv --system etcd`)).err).toContain('both raft-kv and --system etcd')
+  },
+)
+
+test.each([
+  ['run raft-kv --plan plan.json', 'both raft-kv and --plan'],
+  ['simulate raft-kv --plan plan.json', 'both raft-kv and --plan'],
+  ['simulate --seed 1 --until 1 --json', 'cannot be used with'],
+  ['check-system', 'check-system without a system'],
+])('%s is refused', slow, async (words, text) => {
+  expect(await typed(words)).toMatchObject({ code: 254, err: expect.stringContaining(text) })
+})
