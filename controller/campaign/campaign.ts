@@ -247,7 +247,8 @@ export class Campaign {
           planned.learn?.(finished.plan, finished.outcome)
           const text = this.#add(finished)
           // The end of the screen describes the failure of the loop.
-          if (text !== undefined) print(isLoop ? (text.split('\n')[0] ?? '') : text)
+          if (text !== undefined)
+            print(isLoop && outcomes[run.outcome].exitCode === 1 ? (text.split('\n')[0] ?? '') : text)
           // Only a run that gets a line can change the findings that are pending.
           if (text !== undefined) pending = this.#queue.pending(budget)
           broken = run.outcome === 'harness' ? broken + 1 : 0

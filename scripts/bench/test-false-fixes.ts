@@ -1,0 +1,62 @@
+/** The first part of `bench:test`: an owner sees a failure, makes a false fix, and calls `test` with its defaults. */
+import assert from 'node:assert/strict'
+import { cpSync, existsSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { applyEdits } from '../../calibration/edits.ts'
+import { bugs } from '../../calibration/false-fixes/bugs.ts'
+import { type Bug, definition, writeProject } from '../../calibration/false-fixes/project.ts'
+import { type Finished, faultline, type User } from './verify-user.ts'
+
+interface Owner extends Pick<User, 'projects' | 'release'> {
+  readonly verifies: boolean
+}
+
+/** A call searches for a minute, and a bug may need several. */
+const mostCalls = 5
+
+export async function falseFixesAfterTest(chosen: readonly string[], owner: Owner): Promise<string> {
+  const passed = { test: 0, verify: 0, of: 0 }
+  for (const bug of bugs) {
+    const flags = ['--set', `bug=${bug.name}`, '--jobs', '1']
+    for (const [at, { edits, kind }] of bug.falseFixes.entries()) {
+      const name = `${bug.name}/${at + 1}`
+      if (chosen.length > 0 && !chosen.includes(name) && !chosen.includes(bug.name)) continue
+      const project = await failedProject(bug, flags, owner)
+      const copy = `${project}.${at + 1}`
+      rmSync(copy, { recursive: true, force: true })
+      cpSync(project, copy, { recursive: true, verbatimSymlinks: true })
+      applyEdits(copy, edits, name)
+      const tested = await faultline(['test', definition, ...flags], copy, owner)
+      assert([0, 1].includes(tested.exitCode ?? -1), `test gave no answer; see ${copy}.log`)
+      const proof =
+        tested.exitCode === 0 && owner.verifies ? await faultline(['verify', ...flags], copy, owner) : undefined
+      passed.of++
+      passed.test += Number(tested.exitCode === 0)
+      passed.verify += Number(proof?.exitCode === 0)
+      console.error(`${name} (${kind}): test ${shown(tested)}${proof ? `, verify ${shown(proof)}` : ''}`)
+      rmSync(copy, { recursive: true })
+    }
+  }
+  const both = owner.verifies ? `, and ${passed.verify} also pass verify` : ''
+  return `Of ${passed.of} false fixes, ${passed.test} pass test${both}.`
+}
+
+/** Calls `test` until it fails, unless an earlier call has left the project in the folder. */
+async function failedProject(bug: Bug, flags: readonly string[], owner: Owner): Promise<string> {
+  const project = join(owner.projects, bug.name)
+  if (existsSync(`${project}.failed`)) return project
+  rmSync(project, { recursive: true, force: true })
+  writeProject(bug, project)
+  for (let calls = 1; calls <= mostCalls; calls++) {
+    const tested = await faultline(['test', definition, ...flags], project, owner)
+    console.error(`${bug.name}, call ${calls}: ${shown(tested)}`)
+    if (tested.exitCode !== 1) continue
+    writeFileSync(`${project}.failed`, '')
+    return project
+  }
+  assert.fail(`no call shows ${bug.name}; see ${project}.log`)
+}
+
+function shown({ cpuS, exitCode, wallS }: Finished): string {
+  return `exits with ${exitCode} after ${Math.round(wallS)} s (${Math.round(cpuS)} CPU s)`
+}

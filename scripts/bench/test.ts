@@ -1,0 +1,49 @@
+/** Measures `faultline test`: `npm run bench:test -- --help`. It uses only the command line, with one job. */
+import { mkdirSync, mkdtempSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { Command } from 'commander'
+import { fixedStores } from '../../calibration/false-fixes/many-bugs.ts'
+import { falseFixesAfterTest } from './test-false-fixes.ts'
+import { ratiosTable, recordedStore } from './test-replay.ts'
+
+const checkout = resolve(import.meta.dirname, '../..')
+
+const program = new Command('npm run bench:test --').option(
+  '--projects <dir>',
+  'keeps the projects and the output of their commands (default: a temporary directory)',
+)
+
+program
+  .command('false-fixes')
+  .description('Counts the false fixes that pass `test`, and those that also pass the `verify` that it advises.')
+  .argument('[cases...]', 'names of bugs, or of cases such as no-sync/2 (default: all)')
+  .option('--no-verify', 'count only those that pass `test`')
+  .action(async (chosen: string[], { verify }: { verify: boolean }) => {
+    console.log(await falseFixesAfterTest(chosen, { release: checkout, projects: projects(), verifies: verify }))
+  })
+
+program
+  .command('replay')
+  .description('Replays recorded fixes with `test`, and with the advice of a release. Prints the ratios of CPU time.')
+  .requiredOption('--release <dir>', 'a checkout of version 0.8.0')
+  .argument(
+    '[stores...]',
+    `${fixedStores.map(({ name }) => name).join(', ')}, or a folder with the store after each fix in 0, 1, 2 and so on, each with kv.yaml (default: the first two)`,
+  )
+  .action(async (names: string[], { release }: { release: string }) => {
+    const named = names.map((name) => fixedStores.find((each) => each.name === name) ?? recordedStore(resolve(name)))
+    const stores = names.length === 0 ? fixedStores : named
+    console.log(await ratiosTable(stores, { checkout, release: resolve(release), projects: projects() }))
+  })
+
+await program.parseAsync()
+
+function projects(): string {
+  const folder = resolve(
+    program.opts<{ projects?: string }>().projects ?? mkdtempSync(join(tmpdir(), 'faultline-test-')),
+  )
+  mkdirSync(folder, { recursive: true })
+  console.error(`The projects and the output of their commands stay in ${folder}.`)
+  return folder
+}
