@@ -39,6 +39,7 @@ import { isIsolated } from '../run/simulate/simulate.ts'
 import { withRemedy } from '../run/simulate/trial.ts'
 import { annotate, isOnGitHub, showProgress } from '../terminal/display.ts'
 import { DiskLimit } from './disk-limit.ts'
+import { wasEdited } from './edited-run.ts'
 import { type Ending as CampaignEnding, endingText } from './ending.ts'
 import { ResponseTests } from './first-anomaly.ts'
 import { LongRuns } from './long-runs.ts'
@@ -220,8 +221,10 @@ export class Campaign {
         onCutShort: (finished) => (mode === 'real' ? this.#addOpenWait(finished) : longRuns.cutShort(finished)),
         onFinished: async (finished) => {
           longRuns.end(finished.run.id)
-          // A real run that the first failure has interrupted lacks its final reads.
-          if (isOver && isLoop && finished.outcome.isInterrupted) return
+          // A real run that Ctrl-C or the first failure has interrupted lacks its final reads.
+          if (isLoop && mode === 'real' && finished.outcome.isInterrupted && (isOver || this.#options.signal.aborted))
+            return
+          if (isLoop && wasEdited(finished, print)) return void failing.delete(finished.run.id)
           // With workers, this machine may be unable to start the nodes.
           const mayTest = mode === 'sim' || this.#options.doRuns === undefined
           const isDiscredited =

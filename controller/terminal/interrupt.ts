@@ -18,6 +18,7 @@ const sameMs = 100
 
 const signals = ['SIGINT', 'SIGTERM'] as const
 let hasSignal = false
+const listeners = new Set<(signal: NodeJS.Signals) => void>()
 
 /**
  * Each command calls this once. With `isAfterPlanning`, signals end the process at once until the caller first awaits
@@ -44,6 +45,7 @@ export function interruptSignal({ isAfterPlanning = false } = {}): Interrupt {
     if (count === 3) process.exit(130)
   }
   const listen = (): void => {
+    listeners.add(onSignal)
     for (const signal of signals) process.on(signal, onSignal)
   }
   if (isAfterPlanning) queueMicrotask(listen)
@@ -52,6 +54,12 @@ export function interruptSignal({ isAfterPlanning = false } = {}): Interrupt {
     signal: controller.signal,
     next: () => (isTerminated ? Promise.resolve() : new Promise((resolve) => waiting.add(resolve))),
   }
+}
+
+/** From now on, Ctrl-C and SIGTERM end the process at once again. For work that leaves nothing to clean up. */
+export function endAtSignals(): void {
+  for (const listener of listeners) for (const signal of signals) process.off(signal, listener)
+  listeners.clear()
 }
 
 export function isInterrupted(): boolean {

@@ -1,4 +1,5 @@
 /** Runs the plans of earlier findings until one fails. Only the failed runs become runs of the campaign. */
+
 import { rmSync } from 'node:fs'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { plural } from '../../../results/format/figures.ts'
@@ -11,6 +12,7 @@ import { asWord, type PlannedRun } from '../../run/parallel/planned-run.ts'
 import type { RealOptions } from '../../run/parallel/real-runs.ts'
 import { showProgress } from '../../terminal/display.ts'
 import type { Campaign } from '../campaign.ts'
+import { wasEdited } from '../edited-run.ts'
 import { type Earlier, furtherReruns, type Rerun, storedReruns } from './reruns.ts'
 
 export interface Reran extends Rerun {
@@ -101,6 +103,7 @@ class Runner implements Reruns {
   }
 
   async #add(finished: FinishedRun, print: (line: string) => void): Promise<void> {
+    if (wasEdited(finished, print)) return discard(finished)
     const { campaign } = this.#options
     const { id, mode, outcome, seconds } = finished.run
     const asked = this.#begun.get(id)

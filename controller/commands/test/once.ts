@@ -1,4 +1,5 @@
 /** One call of `faultline test`: the set-up, the loop's campaign, and the result. */
+
 import pc from 'picocolors'
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
@@ -21,6 +22,7 @@ import { firstSeed, seedAfter } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { withRemedy } from '../../run/simulate/trial.ts'
 import { wrapped } from '../../terminal/display.ts'
+import { endAtSignals } from '../../terminal/interrupt.ts'
 import { type CampaignOptions, planOptionsFrom } from '../options.ts'
 import { campaignFrom } from '../run/campaign.ts'
 import { brokenResult, resultOf } from './result.ts'
@@ -53,6 +55,7 @@ export async function testOnce(options: TestOptions, refusal?: string): Promise<
   try {
     const looped = await inLoop(options, { label, mode: setup.mode })
     if (looped.ending.summary.passed && !looped.broken && setup.checked && setup.checked.result !== 'passed') {
+      endAtSignals()
       setup = await setUp({ ...asked, isWhole: true })
       if (setup.isBroken) return brokenResult(options, setup)
       noteTested(root, label, { checked: setup.checked })
