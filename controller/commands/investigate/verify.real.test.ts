@@ -39,7 +39,7 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
   )
   const printed = async (words: string): Promise<unknown> => JSON.parse((await shell.typed(...words.split(' '))).out)
   expect(await printed(`verify ${finding} --set bug= --for 0s --json`)).toMatchObject({
-    finding,
+    finding: `${finding}-from-follower`,
     answer: 'undecided',
     exitCode: 2,
     text: expect.stringMatching(/^undecided: /),
@@ -47,7 +47,7 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
   })
   expect(await printed('verify --json')).toMatchObject({
     exitCode: 1,
-    findings: [{ finding, answer: 'still failing' }],
+    findings: [{ finding: `${finding}-from-follower`, answer: 'still failing' }],
   })
   expect(await typed(`replay ${finding} --set bug=`)).toEqual(said(0, /npx faultline verify \S+ --set bug=$/m))
   expect(await typed(`replay ${finding}`)).toEqual(said(1, /^identical: /))
