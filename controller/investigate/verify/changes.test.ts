@@ -62,18 +62,20 @@ test.each<[Layer, string, string, string[], boolean]>([
 const workloadText = (name: string, wrap = '') => `import { limit } from './limit.mjs'
 import { shared } from './shared.mjs'
 ${wrap && "import { defineWorkload } from 'faultline'"}
+import rules from './rules.json' with { type: 'json' }
 const slack = 1
 export default ${wrap}({
   name: '${name}',
   operations: { read: { returns: Number } },
   *client({ send, key }) { yield* send.read(key()) },
-  model: { init: () => limit + shared + slack, step: (state) => ({ state, result: state }) },
+  model: { init: () => limit + shared + slack + rules.extra, step: (state) => ({ state, result: state }) },
 })`
 
 const project = {
   'store.mjs': "import './shared.mjs'",
   'shared.mjs': 'export const shared = 1',
   'limit.mjs': 'export const limit = 1',
+  'rules.json': '{ "extra": 1 }',
   'listed.mjs': workloadText('listed'),
   'given.mjs': workloadText('given'),
   'imported.mjs': workloadText('imported', 'defineWorkload'),
@@ -97,6 +99,7 @@ export default {
 test.each<[keyof typeof project, string, string[]]>([
   ['listed.mjs', 'store.yaml', ['./listed.mjs']],
   ['limit.mjs', 'store.yaml', ['./limit.mjs']],
+  ['rules.json', 'store.yaml', ['./rules.json']],
   ['given.mjs', 'store.yaml', ['./given.mjs']],
   ['break.sh', 'store.yaml', ['./break.sh']],
   ['shared.mjs', 'store.yaml', []],

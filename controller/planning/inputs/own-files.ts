@@ -65,22 +65,27 @@ export function filesFrom(paths: readonly string[], directory: string): OwnFile[
  */
 export function withImports(paths: readonly string[]): Map<string, string> {
   const texts = new Map<string, string>()
-  const open = [...paths]
+  const open = paths.filter((path) => isScript(realPathOf(path)))
   for (let next = open.pop(); next !== undefined; next = open.pop()) {
     const path = realPathOf(next)
-    if (texts.has(path) || !isScript(path)) continue
+    if (texts.has(path)) continue
     const text = readFileSync(path, 'utf8')
     texts.set(path, text)
     for (const [, specifier = ''] of text.matchAll(/\b(?:from|import|require)\s*\(?\s*['"](\.\.?\/[^'"]+)['"]/g)) {
       const base = resolve(dirname(path), specifier)
-      const found = [base, base.replace(/js$/, 'ts'), ...endings.map((ending) => base + ending)].find(isScript)
+      const found = [base, base.replace(/js$/, 'ts'), ...endings.map((ending) => base + ending)].find(isModule)
       if (found !== undefined) open.push(found)
     }
   }
   return texts
 }
 
-const endings = ['.js', '.ts', '/index.js', '/index.ts']
+const endings = ['.js', '.ts', '.json', '/index.js', '/index.ts']
+
+/** A script may import its settings from a JSON file. */
+function isModule(path: string): boolean {
+  return path.endsWith('.json') ? statsOf(path)?.isFile() === true : isScript(path)
+}
 
 /** A compiled program is left out, because the build of the store changes it too. */
 function isScript(path: string): boolean {
