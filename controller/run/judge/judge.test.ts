@@ -2,6 +2,7 @@ import type { HistoryEvent } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
 import { TrialError } from '../../../cluster/definitions/clients/trial.ts'
 import type { NodeStatus } from '../../../cluster/interfaces/system.ts'
+import { livenessCheckName } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Recovery } from '../../../nemesis/plan/plan.ts'
 import { headlineOf } from '../../../results/headline/headline.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
@@ -276,6 +277,15 @@ test.each([
   const dead = { timeUs: -2, type: 'node-dead', node: 'n3', wanted: true, how: 'killed' } as const
   const lives = state === 'dead' ? [dead] : [dead, { timeUs: -1, type: 'node-ready', node: 'n3' } as const]
   expect(judge(plan, workloads.register, left({ history, events: lives })).outcome).toBe(outcome)
+})
+
+test('a run whose only faults are those of liveness checks says why it is vacuous', () => {
+  const ofCheck = { ...effective, planned: { ...effective.planned, composite: livenessCheckName } }
+  const withScenarios = planOf({ seed: 'v6-10', nodes: 3 })
+  expect(judge(withScenarios, workloads.register, left({ evidence: [ofCheck] }))).toMatchObject({
+    outcome: 'vacuous',
+    cause: 'no scenario began in time, and the faults of liveness checks do not count. Raise --time',
+  })
 })
 
 test('one refuted fault makes a run vacuous, and unconfirmed ones do if they are all of their kind', () => {

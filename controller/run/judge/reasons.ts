@@ -275,8 +275,11 @@ export function vacuousReasons(
     const text = `from the first to the last fault, the system served requests in only ${served} of ${seconds} seconds`
     return [reasonFor('vacuous', text, 'the system was down')]
   }
-  if (evidence.length === 0 && plan.scenarios?.list.some(({ steps }) => steps.some(({ step }) => step === 'begin')))
-    return [{ ...reasonFor('vacuous', 'no scenario began in time', 'no fault began'), isOfIdleFault: true }]
+  if (evidence.length === 0 && plan.scenarios?.list.some(({ steps }) => steps.some(({ step }) => step === 'begin'))) {
+    const others = result.evidence.length > 0 ? ', and the faults of liveness checks do not count' : ''
+    const text = `no scenario began in time${others}. Raise --time`
+    return [{ ...reasonFor('vacuous', text, 'no fault began'), isOfIdleFault: true }]
+  }
   const effects = evidence.filter(({ effect }) => effect !== undefined).length
   if (plan.hasDrawnFaults && effects >= enoughEffects) return []
   const needless = needlessFaults(plan, result)
