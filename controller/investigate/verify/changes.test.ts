@@ -63,12 +63,13 @@ const workloadText = (name: string, wrap = '') => `import { limit } from './limi
 import { shared } from './shared.mjs'
 ${wrap && "import { defineWorkload } from 'faultline'"}
 import rules from './rules.json' with { type: 'json' }
+import { margin } from '#margin'
 const slack = 1
 export default ${wrap}({
   name: '${name}',
   operations: { read: { returns: Number } },
   *client({ send, key }) { yield* send.read(key()) },
-  model: { init: () => limit + shared + slack + rules.extra, step: (state) => ({ state, result: state }) },
+  model: { init: () => limit + shared + slack + margin + rules.extra, step: (state) => ({ state, result: state }) },
 })`
 
 const project = {
@@ -76,6 +77,8 @@ const project = {
   'shared.mjs': 'export const shared = 1',
   'limit.mjs': 'export const limit = 1',
   'rules.json': '{ "extra": 1 }',
+  'margin.mjs': 'export const margin = 1',
+  'package.json': '{ "imports": { "#margin": "./margin.mjs" } }',
   'listed.mjs': workloadText('listed'),
   'given.mjs': workloadText('given'),
   'imported.mjs': workloadText('imported', 'defineWorkload'),
@@ -100,6 +103,7 @@ test.each<[keyof typeof project, string, string[]]>([
   ['listed.mjs', 'store.yaml', ['./listed.mjs']],
   ['limit.mjs', 'store.yaml', ['./limit.mjs']],
   ['rules.json', 'store.yaml', ['./rules.json']],
+  ['margin.mjs', 'store.yaml', ['./margin.mjs']],
   ['given.mjs', 'store.yaml', ['./given.mjs']],
   ['break.sh', 'store.yaml', ['./break.sh']],
   ['shared.mjs', 'store.yaml', []],

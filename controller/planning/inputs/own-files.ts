@@ -3,6 +3,7 @@
  * can make a failure disappear while the store stays as it was.
  */
 import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { basename, dirname, relative, resolve } from 'node:path'
 import { isObject } from '../../../cluster/base/schema.ts'
 import { type UserSource, userSource } from '../../../cluster/base/user-source.ts'
@@ -60,8 +61,8 @@ export function filesFrom(paths: readonly string[], directory: string): OwnFile[
 }
 
 /**
- * The contents of these scripts and of the modules that they import by relative paths, by real path. Loading a module would
- * execute it, so this reads the text, and may list a module whose import is commented out.
+ * The contents of these scripts and of the modules that they import from their own package, by real path. Loading a module
+ * would execute it, so this reads the text, and may list a module whose import is commented out.
  */
 export function withImports(paths: readonly string[]): Map<string, string> {
   const texts = new Map<string, string>()
@@ -71,9 +72,10 @@ export function withImports(paths: readonly string[]): Map<string, string> {
     if (texts.has(path)) continue
     const text = readFileSync(path, 'utf8')
     texts.set(path, text)
-    for (const [, specifier = ''] of text.matchAll(/\b(?:from|import|require)\s*\(?\s*['"](\.\.?\/[^'"]+)['"]/g)) {
-      const base = resolve(dirname(path), specifier)
-      const found = [base, base.replace(/js$/, 'ts'), ...endings.map((ending) => base + ending)].find(isModule)
+    for (const [, specifier = ''] of text.matchAll(
+      /\b(?:from|import|require)\s*\(?\s*['"]((?:\.\.?\/|#)[^'"]+)['"]/g,
+    )) {
+      const found = candidatesFor(specifier, path).find(isModule)
       if (found !== undefined) open.push(found)
     }
   }
@@ -81,6 +83,19 @@ export function withImports(paths: readonly string[]): Map<string, string> {
 }
 
 const endings = ['.js', '.ts', '.json', '/index.js', '/index.ts']
+
+/** The files that an import in `importer` may mean. Node.js resolves a name such as `#model` from `imports` in package.json. */
+function candidatesFor(specifier: string, importer: string): string[] {
+  if (specifier.startsWith('#')) {
+    try {
+      return [createRequire(importer).resolve(specifier)]
+    } catch {
+      return [] // A missing module is reported by the run that needs it.
+    }
+  }
+  const base = resolve(dirname(importer), specifier)
+  return [base, base.replace(/js$/, 'ts'), ...endings.map((ending) => base + ending)]
+}
 
 /** A script may import its settings from a JSON file. */
 function isModule(path: string): boolean {
