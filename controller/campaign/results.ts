@@ -63,6 +63,8 @@ export interface ResultsOptions {
   readonly modes: readonly Mode[]
   /** Otherwise the campaign ends with the first failure, and does not look for all known findings. */
   readonly keepGoing?: boolean
+  /** The campaign of `faultline test`. Default: false. */
+  readonly isLoop?: boolean
   /** Only valid runs with the first so many seeds are listed, to limit the size of the files. */
   readonly validListed?: number
   /** The most simulated runs of any outcome in `summary.json`. Default: no limit. */
@@ -283,6 +285,7 @@ export class CampaignResults implements Results {
       ...(this.#revision && { revision: this.#revision }),
       passes: this.#passes,
       issues: this.#options.issues,
+      isLoop: this.#options.isLoop,
       definition: this.#options.definition,
     }
   }

@@ -6,7 +6,7 @@ import type { RunFailure } from './failures.ts'
 import { figuresOf } from './figures.ts'
 import type { CampaignRun, Example, Finding, FindingStatus, Rate, Sighting } from './finding.ts'
 import { type Group, groupsOf, isSetupError } from './grouping.ts'
-import { type ListedIssues, listingOf } from './known-issues.ts'
+import { issueOf, type ListedIssues, listingOf } from './known-issues.ts'
 import { hasName } from './relation.ts'
 import { lastPassOf, type PassedCampaign } from './revisions.ts'
 import { failureNamed, systemWord } from './signatures.ts'
@@ -20,6 +20,11 @@ export interface CampaignRuns extends Pick<Sighting, 'isFromCommand' | 'startedA
   /** The earlier campaigns that passed. */
   readonly passes?: readonly PassedCampaign[]
   readonly issues?: ListedIssues | undefined
+  /**
+   * The user is fixing one bug after another, so an earlier finding may be fixed, and explains no other cause. Only one with
+   * a known issue still does. Default: false.
+   */
+  readonly isLoop?: boolean | undefined
   readonly definition?: Finding['definition']
 }
 
@@ -57,7 +62,8 @@ export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): 
 export function seenFindings(campaign: CampaignRuns, known: readonly Finding[]): Finding[] {
   const { name, runs } = campaign
   const settled = known.flatMap((finding) => (isProvisional(finding, name) ? [] : withoutCampaign(finding, name)))
-  return groupsOf(runs, settled, [...(campaign.issues?.keys() ?? [])]).flatMap(
+  const joinable = campaign.isLoop ? settled.filter((finding) => issueOf(finding)) : settled
+  return groupsOf(runs, settled, [...(campaign.issues?.keys() ?? [])], joinable).flatMap(
     (group) => seenFinding(group, known, campaign) ?? [],
   )
 }

@@ -64,12 +64,13 @@ export function isSetupError({ outcome }: Pick<RunFailure, 'outcome'>, { setupEr
 
 /**
  * `known` are the findings of earlier campaigns. They keep their causes, and are never joined to another finding. `listed`
- * are the causes in the user's file of known issues.
+ * are the causes in the user's file of known issues. A cause that has no finding can be joined to one of `joinable`.
  */
 export function groupsOf(
   runs: readonly CampaignRun[],
   known: readonly Finding[],
   listed: readonly string[] = [],
+  joinable = known,
 ): Group[] {
   // A known issue exempts runs only through a finding.
   const withIssues = [...listed, ...known.flatMap(({ issue, signature }) => (issue ? signature : []))]
@@ -80,7 +81,7 @@ export function groupsOf(
       return { run, failure, cause: causeOf(signature) }
     }),
   )
-  const joinedTo = joinsOf(occurrencesOf(all, listed), known)
+  const joinedTo = joinsOf(occurrencesOf(all, listed), { known, joinable })
   return [...Map.groupBy(all, ({ cause }) => joinedTo.get(cause) ?? cause)].map(([cause, same]) => ({
     cause,
     members: [...Map.groupBy(same, ({ run }) => run)].flatMap(([run, ofRun]): Member[] => {
@@ -130,11 +131,14 @@ function occurrencesOf(
 }
 
 /** Maps each joined cause to that of its finding. */
-function joinsOf(causes: readonly Occurred[], known: readonly Finding[]): Map<string, string> {
+function joinsOf(
+  causes: readonly Occurred[],
+  { known, joinable }: Record<'joinable' | 'known', readonly Finding[]>,
+): Map<string, string> {
   const joinedTo = new Map<string, string>()
   const findings: Occurred[] = []
   for (const own of causes) {
-    const cause = findingNamed(known, own.cause) ? undefined : targetOf(own, findings, known)
+    const cause = findingNamed(known, own.cause) ? undefined : targetOf(own, findings, joinable)
     if (cause === undefined) findings.push(own)
     else joinedTo.set(own.cause, cause)
     for (const run of own.runs) findings.find((finding) => finding.cause === cause)?.runs.add(run)

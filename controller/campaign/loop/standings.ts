@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
 import { findingOf } from '../../../results/findings/grouping.ts'
-import { isSame } from '../../../results/findings/relation.ts'
+import { hasName, isSame } from '../../../results/findings/relation.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { excludedText } from '../../../results/text/campaign/caveats.ts'
 import { hidingFields } from '../../investigate/verify/changes.ts'
@@ -46,6 +46,8 @@ export function standingOf(earlier: Earlier, done: readonly Reran[], results: Re
   // Its reruns had none of the excluded faults.
   const aside = results.setAside(finding)
   if (aside) return { ...facts, status: 'set aside', text: `is set aside: it ${excludedText(aside.faults)}` }
+  const cause = failed?.finished.run.failures.find(({ explains }) => explains.some((each) => hasName(each, finding)))
+  if (cause) return { ...facts, status: 'fails', text: `still fails, perhaps as a symptom of ${cause.signature}` }
   const [other] = failed?.kind === 'stored plan' ? failed.finished.run.failures : []
   if (other !== undefined) {
     const named = findingOf(other, findings)

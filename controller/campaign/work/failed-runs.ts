@@ -8,6 +8,7 @@ import { kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { exampleIn } from '../../../results/findings/findings.ts'
 import { isNamedAfter } from '../../../results/findings/grouping.ts'
+import { hasName } from '../../../results/findings/relation.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { WaitInterrupted } from '../../run/project-turn.ts'
 import { playedAgain } from '../../run/simulate/late-trail.ts'
@@ -64,6 +65,11 @@ export class FailedRuns {
     return [...this.#first.values()].find(({ failure }) => isNamedAfter(failure, finding))
   }
 
+  /** Like `firstOf`, but the run may have a milder outcome than the finding. */
+  firstWithCauseOf(finding: Finding): FailedRun | undefined {
+    return this.firstOf(finding) ?? [...this.#first.values()].find(({ failure }) => hasName(failure, finding))
+  }
+
   /** The shortest run is the easiest to understand and to shrink. */
   shortestSimulatedOf(finding: Finding): FailedRun | undefined {
     return [...this.#shortest.values()]
@@ -72,8 +78,7 @@ export class FailedRuns {
   }
 
   /** Makes the first run of a finding its reproducer. After the signal, a worker's run leaves only its plan. Throws a `StoreError`. */
-  async storedAsItIs(finding: Finding, place: Place): Promise<Example | undefined> {
-    const first = this.firstOf(finding)
+  async storedAsItIs(finding: Finding, place: Place, first = this.firstOf(finding)): Promise<Example | undefined> {
     const run = first && (await this.#store(first, place))
     return first && { ...exampleIn(first.run, first.failure), ...(run && { run }), plan: first.plan, isShrunk: false }
   }

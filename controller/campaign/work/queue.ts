@@ -177,11 +177,12 @@ export class WorkQueue {
       // The new run shows that the finding does not need the excluded faults of its reproducer.
       const replaces = results.setAside(finding) !== undefined && !sightings.at(-1)?.hasOnlyJoined
       const isNeeded = replaces || !finding.example.run
-      const isNewest = isLoop || showsOtherCode(finding, root, this.failedRuns.firstOf(finding)?.run.codeFingerprint)
-      const example =
-        isNeeded || isNewest ? await this.failedRuns.storedAsItIs(finding, place).catch(tolerate) : undefined
-      if (example && isNeeded) events.push({ type: 'reproduced', signature, example, replaces })
-      if (example?.run && isNewest) events.push(shownBy(finding, example, root))
+      const example = isNeeded ? await this.failedRuns.storedAsItIs(finding, place).catch(tolerate) : undefined
+      if (example) events.push({ type: 'reproduced', signature, example, replaces })
+      const first = this.failedRuns.firstWithCauseOf(finding)
+      const isNewest = isLoop || showsOtherCode(finding, root, first?.run.codeFingerprint)
+      const newest = isNewest ? await this.failedRuns.storedAsItIs(finding, place, first).catch(tolerate) : undefined
+      if (newest?.run) events.push(shownBy(finding, newest, root))
       for (const kind of Object.keys(sightings.at(-1)?.others ?? {})) {
         if (hasName(kind, ...Object.keys(otherRuns)) || findingNamed(seen, kind)) continue
         const run = await this.failedRuns.storedWith(kind, place).catch(tolerate)
