@@ -46,13 +46,14 @@ function linesOf(facts: Partial<CampaignFacts>, columns: number): string[] {
 
 test.each([1, 2, 5, 14, 300])('%i findings fit into 25 rows, and each is named or counted', (length) => {
   for (const columns of [40, 80, 10_000]) {
-    const findings = [...many(length - 1, (at) => finding(at, { status: 'known' })), finding(999)]
+    const system = { name: './store.yaml', setOptions: {} }
+    const findings = [...many(length - 1, (at) => finding(at, { status: 'known' })), finding(999, { system })]
     const lines = linesOf({ findings, notSimulated: 'why\n'.repeat(40) }, columns)
     expect(lines.reduce((sum, line) => sum + (Math.ceil(line.length / columns) || 1), 0)).toBeLessThanOrEqual(25)
     const omitted = Number(/and (\d+) more finding/.exec(lines.join())?.[1] ?? 0)
     expect(lines.filter((line) => /^(new|seen again) /.test(line))).toHaveLength(length - omitted)
     expect(lines).toContain('page        results/campaigns/b/index.html')
-    expect(lines.at(-1)).toBe('  npx faultline shrink store/illegal/cause-999')
+    expect(lines.at(-1)).toBe('  npx faultline test ./store.yaml')
     expect(lines.join('\n')).not.toMatch(/^(tested|injected|not covered) |faultline verify/m)
   }
 })

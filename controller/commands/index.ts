@@ -115,6 +115,11 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     },
   },
   'Manage results': {
+    findings: {
+      summary: 'list the open findings',
+      printsData: true,
+      load: async () => (await import('./results/findings.ts')).findingsCommand(),
+    },
     runs: {
       summary: 'list stored runs',
       common: '--outcome --system --since --json',

@@ -49,6 +49,7 @@ test.each([
   ['run raft-kv --plan plan.json', 'both raft-kv and --plan'],
   ['simulate raft-kv --plan plan.json', 'both raft-kv and --plan'],
   ['simulate --seed 1 --until 1 --json', 'cannot be used with'],
+  ['list findings', 'npx faultline findings'],
   ['check-system', 'check-system without a system'],
 ])('%s is refused', slow, async (words, text) => {
   expect(await typed(words)).toMatchObject({ code: 254, err: expect.stringContaining(text) })

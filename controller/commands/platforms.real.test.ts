@@ -24,7 +24,12 @@ function typedOn(platform: string, command: string) {
 
 describe('outside Linux', { tags: ['slow'] }, () => {
   test.each([
-    ['darwin', 'check-system ./raft.yaml', 0, /not checked: real processes.*Run a test: npx faultline simulate/s],
+    [
+      'darwin',
+      'check-system ./raft.yaml',
+      0,
+      /not checked: real processes.*Run a test: npx faultline test \.\/raft\.yaml/s,
+    ],
     ['darwin', 'nightly --system ./store.yaml', 254, /try: .*Linux virtual machine/],
     ['win32', 'run', 254, /try: .*WSL/],
     ['win32', 'simulate --system ./raft.yaml --seed v2-1', 254, /try: .*WSL/],

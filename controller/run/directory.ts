@@ -8,6 +8,7 @@ import type { Environment } from '../../results/store/run.ts'
 import { createRun, type RunSetup, runName } from '../../results/store/store.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { repeatInline, repeatPlan } from '../planning/inputs/repeat.ts'
+import { setOptionsOf } from '../planning/inputs/usual-options.ts'
 import { version } from './environment.ts'
 import { historyHeader } from './judge/history-header.ts'
 
@@ -27,7 +28,9 @@ export function createDirectory(
 ): RunDirectory {
   return createRun(root, runName(plan, environment), {
     plan,
-    environment,
+    environment: plan.inline
+      ? environment
+      : { ...environment, setOptions: setOptionsOf(plan.system, environment.mode) },
     keepsLatest,
     repeat(dir) {
       if (repeat !== undefined) return repeat

@@ -117,7 +117,10 @@ async function expectAgreement(project: ScriptedProject, finding: Finding): Prom
 
 /** Does what each command says last, and fixes a bug where it says so. No command may print the same advice in vain. */
 async function followAdvice(project: ScriptedProject, name: string): Promise<void> {
-  const [first] = nextSteps(rowOf(stored(name), defaultRoot), defaultRoot)
+  // `test` proves nothing, and the scripted store has no nodes for it.
+  const first = nextSteps(rowOf(stored(name), defaultRoot), defaultRoot).find(
+    ({ command }) => !command.startsWith('npx faultline test '),
+  )
   const seen: string[] = []
   for (let step = adviceIn({ text: `${first?.purpose}:\n  ${first?.command}`, isRefused: false }); step; ) {
     const { line, purpose } = step

@@ -4,6 +4,8 @@ import { findingTitle, nextSteps } from './advice.ts'
 import { translatedCampaignRun, translatedFindingRow } from './older-releases.ts'
 import { failureNamed } from './signatures.ts'
 
+const system = { name: './store.yaml', setOptions: {} }
+
 test.each([
   ['illegal/stale-read-from-deposed-leader', 'Stale read on key k19', 'Stale read from a deposed leader'],
   ['illegal/stale-read/fixed-2', 'Non-monotonic read on key k1', 'Stale read'],
@@ -40,10 +42,11 @@ test.each([
 })
 
 test.each([
-  [{ dir: 'run', isShrunk: false }, ['shrink', 'verify']],
-  [{ dir: 'run' }, ['shrink', 'verify']],
-  [{ dir: 'run', isShrunk: true }, ['verify']],
-  [{ dir: 'run', isShrunk: false, status: 'not seen' }, ['verify']],
+  [{ dir: 'run', system }, ['test', 'verify']],
+  [{ dir: 'run' }, ['verify']],
+  [{ dir: 'run', system, status: 'not seen' }, ['verify']],
+  [{ dir: 'run', system, status: 'not seen', hasSameCode: true }, ['test', 'verify']],
+  [{ dir: 'run', system, status: 'not seen', hasSameCode: true, lacksRate: true }, ['test', 'verify', 'issue']],
   [{ dir: 'run', status: 'gone' }, ['save']],
   [{ dir: 'run', outcome: 'harness' }, ['replay']],
   [{ repeat: 'npx faultline simulate --seed 1' }, ['simulate']],
@@ -53,17 +56,16 @@ test.each([
   expect(steps.map(({ command }) => command.split(' ')[2])).toEqual(commands)
 })
 
-test.each([
-  [false, /^Before you fix it/],
-  [true, /^Reduce it/],
-])('with keepsCode %s, the advice says whether shrinking must come before the fix', (keepsCode, purpose) => {
-  const finding = { signature: 'store/stuck', outcome: 'stuck', status: 'new', dir: 'run', keepsCode } as const
-  expect(nextSteps(finding, defaultRoot)[0]?.purpose).toMatch(purpose)
+test('the advised test has the bug, the options and the root of the failure', () => {
+  const failed = { name: 'raft-kv', bug: 'no-sync', setOptions: { flags: '-a -b' } }
+  const finding = { signature: 'raft-kv/stuck', outcome: 'stuck', status: 'new', dir: 'run', system: failed } as const
+  expect(nextSteps(finding, 'my runs')[0]?.command).toBe(
+    "npx faultline test raft-kv --bug no-sync --set 'flags=-a -b' --root 'my runs'",
+  )
 })
 
 test('a finding whose rate an older release has measured counts as shrunk', () => {
   const seen = { campaign: 'night', status: 'new', hits: 1, runs: 1, groups: {}, bugs: {}, workloads: [] } as const
   const row = { ...seen, signature: 'store/stuck', outcome: 'stuck', title: '', cause: '', dir: 'run' } as const
-  const loaded = translatedFindingRow({ ...row, rate: { hits: 1, tries: 2 } })
-  expect(nextSteps(loaded, defaultRoot).map(({ command }) => command.split(' ')[2])).toEqual(['verify'])
+  expect(translatedFindingRow({ ...row, rate: { hits: 1, tries: 2 } })).toMatchObject({ isShrunk: true })
 })

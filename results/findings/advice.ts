@@ -1,11 +1,13 @@
 /** The title of a finding, and the commands to run next. The terminal, the summaries and the pages share them. */
 import { rules } from '../../cluster/messages/audit/rules/rules.ts'
 import { shortenedAtWord } from '../format/figures.ts'
-import { commandOn } from '../format/shell.ts'
+import { commandOn, quoted } from '../format/shell.ts'
 import { nameOf, outcomeTitles, ruleTitle } from '../headline/headline.ts'
 import { isDeathOutcome, outcomes } from '../store/outcome.ts'
 import { isMembershipRule } from '../store/problems.ts'
+import { defaultRoot } from '../store/run.ts'
 import type { Example, Finding, FindingStatus, Sighting } from './finding.ts'
+import type { TestedSystem } from './rows.ts'
 import { failureNamed, originalSignatureOf, word } from './signatures.ts'
 import { stallTitles } from './stalls.ts'
 
@@ -48,37 +50,50 @@ export interface NextStep {
   readonly purpose: string
 }
 
-interface Standing extends Named, Pick<Example, 'isShrunk' | 'repeat'>, Pick<Sighting, 'hasSameCode' | 'lacksRate'> {
+interface Standing extends Named, Pick<Example, 'repeat'>, Pick<Sighting, 'hasSameCode' | 'lacksRate'> {
   readonly status: FindingStatus
   /** The directory of the reproducer. */
   readonly dir?: string
   readonly keepsCode?: boolean
+  readonly system?: TestedSystem
 }
+
+/** The call of `faultline test` for a system. */
+export function testCommand({ bug, name, setOptions }: TestedSystem, root = defaultRoot): string {
+  const words = [
+    name,
+    ...(bug === undefined ? [] : ['--bug', bug]),
+    ...Object.entries(setOptions).flatMap(([option, value]) => ['--set', `${option}=${value}`]),
+    ...(root === defaultRoot ? [] : ['--root', root]),
+  ]
+  return `npx faultline test ${words.map(quoted).join(' ')}`
+}
+
+/** The next step for a finding that fails. */
+export function editStep(system: TestedSystem, root: string): NextStep {
+  return { command: testCommand(system, root), purpose: 'Edit the store, and run' }
+}
+
+export const proofPurpose = 'After your fix, prove that it is gone'
 
 /** The commands that lead to a proved fix, in order. There are none if the finding has no run to repeat. */
 export function nextSteps(finding: Standing, root: string): NextStep[] {
-  const { signature, outcome, status, dir, repeat, isShrunk } = finding
+  const { signature, outcome, status, dir, repeat, hasSameCode, lacksRate, system } = finding
   const on = (command: string): string => commandOn(command, signature, root)
-  if (status === 'not seen' && outcomes[outcome].exitCode === 1) return closingSteps(finding, on)
+  const loop = system ? [editStep(system, root), { command: on('verify'), purpose: proofPurpose }] : undefined
+  if (status === 'not seen' && outcomes[outcome].exitCode === 1)
+    return loop && hasSameCode ? [...loop, ...(lacksRate ? [forgetStep(on)] : [])] : closingSteps(finding, on)
   if (dir === undefined) return repeat === undefined ? [] : [{ command: repeat, purpose: 'Repeat the failed run' }]
   if (status === 'gone') return [{ command: `${on('save')} regression.yaml`, purpose: 'Keep it as a regression test' }]
   if (outcomes[outcome].exitCode !== 1) return [{ command: on('replay'), purpose: 'Repeat the failed run' }]
-  const verify = { command: on('verify'), purpose: 'After your fix, prove that it is gone' }
-  if (isShrunk) return [verify]
-  const purpose = finding.keepsCode
-    ? 'Reduce it to a few faults'
-    : 'Before you fix it, reduce it and measure how often it fails. The proof of a fix needs that'
-  return [{ command: on('shrink'), purpose }, verify]
+  return loop ?? [{ command: on('verify'), purpose: proofPurpose }]
 }
 
 /** A proof needs a failure rate, and only code with the bug can give one. */
 function closingSteps(finding: Standing, on: (command: string) => string): NextStep[] {
   const { dir, hasSameCode, keepsCode, lacksRate, repeat } = finding
   const verify = (purpose: string): NextStep => ({ command: on('verify'), purpose })
-  const forget = {
-    command: `${on('issue')} --delete`,
-    purpose: 'If it does not fail again, you can close it without a proof',
-  }
+  const forget = forgetStep(on)
   if (dir === undefined) return [...(repeat ? [{ command: repeat, purpose: 'Repeat the failed run' }] : []), forget]
   if (!lacksRate)
     return [
@@ -92,4 +107,8 @@ function closingSteps(finding: Standing, on: (command: string) => string): NextS
     return [verify('Measure how often it fails before you fix it, and run this again after the fix'), forget]
   if (keepsCode) return [verify('Measure it with the kept code, and find out whether it is fixed'), forget]
   return [verify('To prove a fix, run this with the code that failed, and then with your current code'), forget]
+}
+
+function forgetStep(on: (command: string) => string): NextStep {
+  return { command: `${on('issue')} --delete`, purpose: 'If it does not fail again, you can close it without a proof' }
 }

@@ -8,6 +8,7 @@ import { payloadLines } from '../headline/payloads.ts'
 import type { Clues } from '../store/clues.ts'
 import { amountsOf } from '../store/counts.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
+import type { LoadedRun } from '../store/run.ts'
 import { causeOf } from './causes.ts'
 import { withProblemNamed } from './failures.ts'
 import { shownTrait } from './figures.ts'
@@ -43,6 +44,8 @@ export interface FindingRow extends Sighting, RevisionRange, Pick<StoredHeadline
   readonly isShrunk?: boolean
   /** Its run has the source files of the store. */
   readonly keepsCode?: boolean
+  /** The system of the run that describes it. Absent if `systemOfRun` does not know it. */
+  readonly system?: TestedSystem
   readonly confirmation?: Confirmation
   /** The runs of its other failures, and the commands that repeat them. */
   readonly otherRuns?: Finding['otherRuns']
@@ -50,6 +53,20 @@ export interface FindingRow extends Sighting, RevisionRange, Pick<StoredHeadline
   /** The issue that explains it, and the workloads, bugs and causes of this campaign that it does not. */
   readonly issue?: string
   readonly unexplained?: readonly string[]
+}
+
+/** What a command must be given to test the same system as a run. */
+export interface TestedSystem {
+  readonly name: string
+  readonly bug?: string | undefined
+  readonly setOptions: Readonly<Record<string, unknown>>
+}
+
+/** Returns `undefined` for a plan that was made from objects, and if an older release has not stored which options were set. */
+export function systemOfRun({ environment, plan }: Pick<LoadedRun, 'environment' | 'plan'>): TestedSystem | undefined {
+  const { bug, name, options } = plan.system
+  const { setOptions = Object.keys(options).length === 0 ? {} : undefined } = environment
+  return plan.inline || !setOptions ? undefined : { name, ...(bug && { bug }), setOptions }
 }
 
 /** Whether someone has to look at the finding. */
@@ -73,6 +90,8 @@ export function rowOf(finding: Finding, root: string): FindingRow {
     const other = environmentOf(name)
     return other ? [other.wholeRepeat ?? other.repeat] : []
   }
+  const described = shown.run === undefined ? undefined : storedRun(join(root, shown.run))
+  const system = described && systemOfRun(described)
   const unexplained = issue === undefined ? [] : unexplainedBy(issue, last)
   return {
     signature,
@@ -93,6 +112,7 @@ export function rowOf(finding: Finding, root: string): FindingRow {
     ...(example.branch && { branchRate: example.branch.rate }),
     ...(isShrunk !== undefined && { isShrunk }),
     ...(environment?.keepsCode && { keepsCode: true }),
+    ...(system && { system }),
     ...(confirmation && { confirmation }),
     ...(otherRuns && { otherRuns, otherRepeats: Object.values(otherRuns).flatMap(repeatOf) }),
     ...(issue === undefined ? {} : { issue: issue.name }),

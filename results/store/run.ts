@@ -77,6 +77,8 @@ export interface Environment {
   readonly codeHash?: string
   /** That machine can run them again after an edit. */
   readonly keepsCode?: boolean
+  /** The options of the system that were neither defaults nor drawn. Absent up to 0.8.0. */
+  readonly setOptions?: Plan['system']['options']
 }
 
 /** The state of a git repository. */

@@ -7,7 +7,7 @@ import { Command } from 'commander'
 import { applyEdits } from '../../calibration/edits.ts'
 import { bugs } from '../../calibration/false-fixes/bugs.ts'
 import { applyTrueFix, type Bug, definition, writeProject } from '../../calibration/false-fixes/project.ts'
-import { advised, answerOf, type Finished, faultline } from './verify-user.ts'
+import { advised, answerOf, type Finished, faultline, shrinkTarget } from './verify-user.ts'
 
 interface Case {
   readonly name: string
@@ -98,7 +98,7 @@ async function measure({ name, flags, write, fix, fixFalsely }: Case, release: s
   mkdirSync(project, { recursive: true })
   write(project)
   const simulate = await typed(project, 'simulate', '--system', definition, ...flags)
-  const target = advised('shrink', [simulate], project)
+  const target = shrinkTarget([simulate], project)
   if (target === undefined) return report(loops, { simulate })
   const shrink = await typed(project, 'shrink', target, ...limit)
   const verify = (cwd: string): Promise<Finished> =>

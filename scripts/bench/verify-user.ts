@@ -60,8 +60,8 @@ export async function prepared(bug: Bug, user: User): Promise<Prepared> {
   writeProject(bug, project)
   const steps = await untilFailure(bug, user)
   const limit = user.shrinkFor === undefined ? [] : ['--for', user.shrinkFor]
-  const target = advised('shrink', steps, project)
-  assert(target, `the output does not advise \`shrink\`; see ${project}.log`)
+  const target = shrinkTarget(steps, project)
+  assert(target, `the output names nothing to shrink; see ${project}.log`)
   steps.push(await faultline(['shrink', target, '--jobs', '1', ...limit], project, user))
   const sum = (field: keyof Cost): number => steps.reduce((total, step) => total + step[field], 0)
   const finding = advised('verify', steps, project) ?? target
@@ -115,6 +115,13 @@ async function untilFailure(bug: Bug, user: User): Promise<Finished[]> {
     if (steps.at(-1)?.exitCode === 1) return steps
   }
   assert.fail(`no run shows ${bug.name}; see ${project}.log`)
+}
+
+/** A single run advises `shrink`, and so do campaigns up to 0.8.0. Later ones list the finding that they describe first. */
+export function shrinkTarget(steps: readonly Finished[], project: string): string | undefined {
+  return (
+    advised('shrink', steps, project) ?? /^new +(\S+\/\S+)/m.exec(steps.at(-1)?.output ?? '')?.[1]?.replace(/,$/, '')
+  )
 }
 
 /** The argument in the latest advice to run this command. A path becomes relative, so that it also fits a copy. */

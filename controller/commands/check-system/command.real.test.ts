@@ -50,7 +50,7 @@ operations:
   )
   const { stdout } = await launch(['check-system', './single.yaml'], { cwd: root })
   expect(stdout).not.toMatch(/^[✘!]/m)
-  expect(stdout).toContain('npx faultline run --system ./single.yaml')
+  expect(stdout).toContain('npx faultline test ./single.yaml')
 })
 
 test('a store that cannot fail over passes, with advice and the fields that would enable more faults', {

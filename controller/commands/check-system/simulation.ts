@@ -7,7 +7,7 @@ import { quoted } from '../../../results/format/shell.ts'
 import { refuseUnknownLevels } from '../../planning/inputs/expected-isolation.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { asSimulationUsage, asUsage, partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
-import { repeatCommand } from '../../planning/inputs/repeat.ts'
+import { loopCommand } from '../../planning/inputs/repeat.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { testResponsesIsolated } from '../../run/simulate/isolated.ts'
 import { type Trial, trialOf, withRemedy } from '../../run/simulate/trial.ts'
@@ -50,7 +50,7 @@ export async function checkSimulated(
   adviseExclusions(checklist, plan, given)
   const unchecked = 'real processes, restarts, own faults, members, failover time and messages between nodes'
   checklist.note(`not checked: ${unchecked}\n  For these, ${obstacle.remedy}`)
-  if (checklist.exitCode === 0) checklist.conclude(`Run a test: ${repeatCommand({ ...given, isSimulated: true })}`)
+  if (checklist.exitCode === 0) checklist.conclude(`Run a test: ${loopCommand(given)}`)
 }
 
 async function checkPlan(checklist: Checklist, plan: Plan): Promise<void> {

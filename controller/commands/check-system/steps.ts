@@ -24,7 +24,7 @@ import type { Workload } from '../../../workloads/definition/workload.ts'
 import { misspellingNotes } from '../../../workloads/index.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { partsOf } from '../../planning/inputs/parts.ts'
-import { repeatCommand } from '../../planning/inputs/repeat.ts'
+import { loopCommand, repeatCommand } from '../../planning/inputs/repeat.ts'
 import { subjectOf, supportOf } from '../../planning/inputs/subject.ts'
 import { fieldsToAdd } from '../../planning/planner/ranges/candidates.ts'
 import { checkHealthy, type Subject } from '../../run/responses/healthy.ts'
@@ -103,7 +103,7 @@ export async function runSteps(check: Check): Promise<void> {
     await tryPayloads(checklist, plan, 'real')
   }
   const pace = recommend(checklist, fittingPace(failover, restartMs, subjectOf(given).preset), kind)
-  if (checklist.exitCode === 0) checklist.conclude(`Run a test: ${repeatCommand({ ...given, ...pace })}`)
+  if (checklist.exitCode === 0) checklist.conclude(`Run a test: ${loopCommand({ ...given, ...pace })}`)
   else checklist.conclude('Fix what has failed, and check again.')
 }
 

@@ -13,9 +13,11 @@ import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { warn } from '../../../cluster/base/warnings.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { editStep } from '../../../results/findings/advice.ts'
 import { withProblemNamed } from '../../../results/findings/failures.ts'
 import { rateText } from '../../../results/findings/findings.ts'
 import { resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
+import { systemOfRun } from '../../../results/findings/rows.ts'
 import { formerSignatureOf, labelOf } from '../../../results/findings/signatures.ts'
 import type { Sought } from '../../../results/findings/wanted.ts'
 import { soughtAs, type Wanted } from '../../../results/findings/wanted.ts'
@@ -59,6 +61,7 @@ import { checkNodeSupport, runSimulated, type SimulatedRun, type SimulateOptions
 import { storeSimulated, writeLogs } from '../../run/simulate/store-simulated.ts'
 import { endOfRunText, showProgress } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
+import { printStep, stepAfterRun } from '../next-step.ts'
 import { durationOption, jobCount, setOption, whole } from '../options.ts'
 import { OtherFindings } from '../store-findings.ts'
 import { type InspectOptions, simulateInDebugger } from './replay-inspect.ts'
@@ -114,7 +117,13 @@ export function replayCommand(): Command {
         named,
         changes: changesOf(run.plan, run.environment.mode, storedOptions(options.set)),
       }
-      process.exitCode = await replay(replayed, options)
+      const exitCode = await replay(replayed, options)
+      process.exitCode = exitCode
+      if (exitCode !== 1 || Object.keys(replayed.changes).length > 0) return
+      const { root } = options
+      const system = finding && systemOfRun(run)
+      if (system) printStep(editStep(system, root))
+      else if (!finding) printStep(stepAfterRun(run.plan, { mode: run.environment.mode, root }))
     })
 }
 

@@ -3,6 +3,7 @@
 import { basename, join } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { editStep, proofPurpose } from '../../../results/findings/advice.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import type { Example, RunSize } from '../../../results/findings/finding.ts'
 import { rateText } from '../../../results/findings/findings.ts'
@@ -10,7 +11,7 @@ import { findingOf } from '../../../results/findings/grouping.ts'
 import { isSame } from '../../../results/findings/relation.ts'
 import { hasRecurred } from '../../../results/findings/reproducers.ts'
 import { completed, findingGiven, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
-import { sizeOf } from '../../../results/findings/rows.ts'
+import { sizeOf, systemOfRun } from '../../../results/findings/rows.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
 import { type Sought, soughtAs, soughtOf } from '../../../results/findings/wanted.ts'
@@ -38,6 +39,7 @@ import { finishedRun } from '../../run/parallel/finished-run.ts'
 import { Interrupted, isIsolated } from '../../run/simulate/simulate.ts'
 import { showProgress } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
+import { printStep } from '../next-step.ts'
 import { duration, jobsOption } from '../options.ts'
 import { OtherFindings, storeExample } from '../store-findings.ts'
 
@@ -133,6 +135,8 @@ async function shrinkRun(given: string, options: ShrinkOptions, runner: Runner):
   if (kept.run !== undefined && kept.run !== example.run)
     console.log(`The finding keeps its reproducer ${kept.run}. To use this one, pass its name instead of the finding.`)
   const purpose = purposeOfVerify(run, { found: example, kept })
+  const system = systemOfRun(run)
+  if (system && purpose === proofPurpose) printStep(editStep(system, root))
   if (purpose) console.log(`${purpose}:\n  ${commandOn('verify', sought.finding.signature, root)}`)
 }
 
@@ -144,7 +148,7 @@ function purposeOfVerify(
   const { codeFingerprint, mode } = environment
   const isEdited = codeFingerprint !== undefined && codeFingerprint !== codeFingerprintOf(plan.system, mode)
   if (isEdited && !found.isShrunk) return 'The code may have changed since the run. Find out whether it is fixed'
-  if (hasRecurred(kept)) return 'After your fix, prove that it is gone'
+  if (hasRecurred(kept)) return proofPurpose
   return kept.rate || found.isShrunk ? 'Or measure this plan further, before you fix the bug' : undefined
 }
 

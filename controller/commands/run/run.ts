@@ -10,6 +10,7 @@ import { annotateRun, endOfRunText } from '../../terminal/display.ts'
 import { withoutHeartbeat } from '../../terminal/heartbeat.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { safeJson } from '../../terminal/safe-output.ts'
+import { printStep, stepAfterRun } from '../next-step.ts'
 import {
   addChanges,
   addSetup,
@@ -86,15 +87,16 @@ export function runCommand(): Command {
 async function runInTerminal(options: RunCommandOptions): Promise<number> {
   const { plan, root, failFast, yes, json = false, quiet = false, keepRunning = false } = options
   const interrupt = interruptSignal({ isAfterPlanning: true })
-  const settings =
-    plan === undefined ? planOptionsFrom(options) : { plan, without: options.without, systemOptions: options.set }
-  const onEnded = async (ended: EndedRun, { system }: Plan): Promise<void> => {
+  const given = plan === undefined ? planOptionsFrom(options) : undefined
+  const settings = given ?? { plan, without: options.without, systemOptions: options.set }
+  const onEnded = async (ended: EndedRun, played: Plan): Promise<void> => {
     if (json) return void process.stdout.write(safeJson(`${JSON.stringify(ended.summary, undefined, 2)}\n`))
     console.log(`\n${endOfRunText(ended.paragraphs, ended.outcome.outcome)}`)
     annotateRun(ended.outcome)
+    if (outcomes[ended.outcome.outcome].exitCode === 1) printStep(stepAfterRun(played, { given, mode: 'real', root }))
     const addresses = Object.entries(ended.addresses)
     if (addresses.length === 0) return
-    const { statusPath } = systemNamed(system.name).runtimes.real ?? {}
+    const { statusPath } = systemNamed(played.system.name).runtimes.real ?? {}
     console.log(`\nThe cluster is still running. Press Ctrl-C to stop it.${statusPath ? ' Try:' : ''}`)
     for (const [node, address] of addresses)
       console.log(statusPath ? `  curl ${address}${statusPath}   # ${node}` : `  ${node}: ${address}`)

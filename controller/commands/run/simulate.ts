@@ -32,6 +32,7 @@ import { traceTable } from '../../run/simulate/trace-table.ts'
 import { annotateRun, endOfRunText, showProgress } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { withJson } from '../../terminal/json-output.ts'
+import { printStep, stepAfterRun } from '../next-step.ts'
 import {
   addCampaign,
   addChanges,
@@ -222,6 +223,8 @@ async function simulateOne(options: SimulateOptions): Promise<Ended> {
   )
   console.log(endOfRunText(withCode({ dir, paragraphs }, run.outcome.clues), outcome))
   annotateRun(run.outcome)
+  const given = file === undefined ? planOptions : undefined
+  if (outcomes[outcome].exitCode === 1) printStep(stepAfterRun(plan, { given, mode: 'sim', root }))
   return { exitCode: outcomes[outcome].exitCode, dir }
 }
 

@@ -13,7 +13,7 @@ test.each(['my-store.yaml'])('%s can be loaded, and is never overwritten', async
   const file = join(directory, name)
   const log = vi.spyOn(console, 'log').mockImplementation(() => undefined)
   await initCommand().parseAsync([file], { from: 'user' })
-  expect(log.mock.lastCall?.[0]).toContain(`\n  npx faultline check-system ${file}`)
+  expect(log.mock.lastCall?.[0]).toContain(`\n  npx faultline test ${file}`)
   expect(systemNamed(file).operations).toEqual(['read', 'write', 'cas', 'delete'])
   const before = readFileSync(file, 'utf8')
   await expect(initCommand().parseAsync([file], { from: 'user' })).rejects.toThrow('which already exists')

@@ -37,7 +37,7 @@ function initDefinition(given: string): void {
     })
   }
   writeFileSync(file, template === code ? template : schemaLine(file) + template)
-  console.log(`Created ${file}. Adapt it to your system, then run:\n  ${checkCommand(file)}`)
+  console.log(`Created ${file}. Adapt it to your system, then run:\n  ${testCommand(file)}`)
 }
 
 function initHost(file: string): void {
@@ -57,12 +57,12 @@ function initHost(file: string): void {
   console.log(
     `Created ${paths.join(', ')}.\n` +
       `No fault ends a node until you delete the last lines of ${file}. Do so if your library stores its state.\n` +
-      `Connect the library in ${adapter} (docs/raft-library.md), then run:\n  ${checkCommand(file)}`,
+      `Connect the library in ${adapter} (docs/raft-library.md), then run:\n  ${testCommand(file)}`,
   )
 }
 
-function checkCommand(file: string): string {
-  return `npx faultline check-system ${quoted(isAbsolute(file) ? file : `./${file}`)}`
+function testCommand(file: string): string {
+  return `npx faultline test ${quoted(isAbsolute(file) ? file : `./${file}`)}`
 }
 
 function schemaLine(file: string): string {
@@ -87,7 +87,7 @@ function installedSchema(directory: string): string | undefined {
 
 const code = `/**
  * How faultline starts your system, and how its clients read and write.
- * Try it: npx faultline check-system ./my-store.ts
+ * Try it: npx faultline test ./my-store.ts
  */
 import { defineSystem, http } from 'faultline'
 
@@ -133,7 +133,7 @@ export default defineSystem({
 `
 
 const yamlWith = (requests: string): string => `# How faultline starts your system, and how its clients read and write.
-# Try it: npx faultline check-system ./my-store.yaml
+# Try it: npx faultline test ./my-store.yaml
 nodes: 3
 
 # The ports of each node, and who connects to them: clients, peers (the other nodes) or both.

@@ -4,6 +4,7 @@ import { Command } from 'commander'
 import { formats } from 'porcupine-ts/formats'
 import { models, objects } from 'porcupine-ts/models'
 import type { OptionSpec } from '../../../cluster/base/settings.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Fault } from '../../../cluster/interfaces/fault.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { systems } from '../../../cluster/systems/index.ts'
@@ -23,6 +24,12 @@ export function listCommand(): Command {
     .option('--system <name>', 'the same as the argument (default: list everything)')
     .action((argument: string | undefined, options: { readonly system?: string }) => {
       const name = systemGiven(argument, options.system)
+      if (name === 'findings' || name === 'runs')
+        throw new UsageError({
+          given: `list ${name}`,
+          expected: 'a system; stored results have their own commands',
+          type: `npx faultline ${name}`,
+        })
       console.log(name === undefined ? listText() : systemText(name))
     })
 }

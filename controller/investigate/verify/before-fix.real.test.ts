@@ -66,7 +66,7 @@ test('a fix is proved with the code that the failed run has kept', { tags: ['lon
   const flags = '--faults kill --scenario none --time 20 --clients 3 --with rate=20 --seed v3-plain-1'
   const found = await launch(['simulate', '--system', join(ci, 'test/kv.yaml'), ...flags.split(' ')], { cwd: ci })
   expect(found.exitCode).toBe(1)
-  expect(found.stdout).not.toContain('Run it before you fix')
+  expect(found.stdout).not.toContain('needs it before the fix')
 
   const run = fs.readlinkSync(join(ci, 'results/runs/latest'))
   const kept = keptAs(readWithoutHistory(join(ci, 'results/runs', run)).environment.codeHash)

@@ -1,5 +1,4 @@
 /** The options of the system with which a stored plan is tried: its own, those of `--set`, or those of a campaign. */
-import { seededRandom } from '../../../cluster/base/random.ts'
 import type { Options } from '../../../cluster/base/settings.ts'
 import { withUpgradeSpecs } from '../../../cluster/base/upgrade.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
@@ -7,6 +6,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { requireObjects, systemNamed } from '../../planning/inputs/parts.ts'
 import { withChanges } from '../../planning/inputs/read-plan.ts'
 import { subjectOf } from '../../planning/inputs/subject.ts'
+import { usualOptions } from '../../planning/inputs/usual-options.ts'
 import { checkedSystem, validPlan } from '../../planning/inputs/validate.ts'
 
 /** Values as typed. `bug` also names the known bug of a built-in system, and an empty one removes it. */
@@ -58,15 +58,8 @@ export interface CampaignSettings {
  * draw stays, as it is a part of the reproducer. All others return to their defaults.
  */
 export function campaignOptions(plan: Plan, mode: Mode, campaign: CampaignSettings): Assignments {
-  const kind = systemNamed(campaign.system)
-  const { bug, options } = plan.system
-  const searched = (mode === 'sim' && kind.runtimes.sim?.search?.drawOptions(seededRandom(''))) || {}
-  const ofBug = (bug !== undefined && kind.bugs?.[bug]?.reproduction.options) || {}
-  const isDrawn = (name: string): boolean =>
-    name in searched || name in ofBug || (kind.vary?.options?.[name] ?? []).some((each) => each === options[name])
-  const usual = Object.entries(kind.options).flatMap(([name, spec]) =>
-    isDrawn(name) ? [] : [[name, kind.defaults?.options?.[name] ?? spec.default]],
-  )
+  const { bug } = plan.system
+  const usual = usualOptions({ ...plan.system, name: campaign.system }, mode)
   const lacksBug = bug !== undefined && campaign.bug?.split(',').includes(bug) !== true
-  return { ...Object.fromEntries(usual), ...campaign.systemOptions, ...(lacksBug && { bug: '' }) }
+  return { ...usual, ...campaign.systemOptions, ...(lacksBug && { bug: '' }) }
 }

@@ -3,9 +3,10 @@
 import { relative } from 'node:path'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { testCommand } from '../../../results/findings/advice.ts'
 import { quoted } from '../../../results/format/shell.ts'
 import { type DurationFlag, durationWord } from './durations.ts'
-import type { PlanOptions } from './options.ts'
+import { defaults, type PlanOptions } from './options.ts'
 import { parseSeed, withVariation } from './seed.ts'
 
 /** The command with these options. Without a seed, it draws a random plan. */
@@ -17,6 +18,13 @@ export function repeatCommand(options: Partial<PlanOptions>): string {
     ...(seed === undefined ? [] : ['--seed', quoted(withVariation(seed, isVaried))]),
     ...(worldSeed === undefined ? [] : ['--world', quoted(worldSeed)]),
   ].join(' ')
+}
+
+/** The call of `faultline test` with these options. It chooses its own seeds and scenarios. */
+export function loopCommand(options: Partial<PlanOptions>, root?: string): string {
+  const { bug, system: name = defaults.system, systemOptions = {}, ...others } = options
+  const { scenarios: _scenarios, startsWith: _first, without: _without, ...settings } = others
+  return [testCommand({ name, bug, setOptions: storedOptions(systemOptions) }, root), ...setupWords(settings)].join(' ')
 }
 
 /** The command that runs the plan in a file. Its path is relative if possible, so that it works on other machines. */

@@ -98,6 +98,15 @@ function otherSteps(row: FindingRow, root: string): NextStep[] {
   const next = nextSteps(row, root).map(({ command }) => command)
   const issue = row.issue ?? (row.outdatedIssue ? `${row.outdatedIssue} reopened` : '123')
   return [
+    {
+      command:
+        row.dir &&
+        isOpen(row) &&
+        outcomes[row.outcome].exitCode === 1 &&
+        !row.isShrunk &&
+        commandOn('shrink', row.signature, root),
+      purpose: 'Reduce it to a few faults',
+    },
     { command: changesCommand(row), purpose: 'List the commits since it last passed' },
     {
       command: row.dir && outcomes[row.outcome].exitCode === 1 && bisectCommands(row, root),

@@ -134,7 +134,7 @@ test('the page of a finding has its revisions, its history up to this campaign, 
   new SiteWriter({ dir, root }).write(summaryOf({ findings: [now] }), [stored], 'ended')
   const page = read(findingFile(stale))
   expect(page).toMatch(/<h1>Stale read<.*3 of 40 runs.*monday.*last passed at aa.*not shrunk/s)
-  expect(page).toMatch(/faultline shrink .*faultline verify .*class="picture.*<td>monday<.*aa\.\.bb/s)
+  expect(page).toMatch(/faultline verify .*class="picture.*<td>monday<.*faultline shrink .*aa\.\.bb/s)
   expect(page).toMatch(/faultline save .*--git-dir\)\/bisect\.sh.*\ngit bisect start bb aa .*\ngit bisect run /)
   expect(page).not.toContain('wednesday')
 })

@@ -169,7 +169,7 @@ function nextCommands(findings: readonly FindingRow[], root: string, artifacts?:
       : ` On another machine, first unpack [the artifact](${artifacts}) in \`${dirname(root)}\`.`
   return [
     '',
-    `These commands repeat a finding, verify its fix, and print it as the text of an issue.${unpacked}`,
+    `These commands repeat a finding, test its fix, and print it as the text of an issue.${unpacked}`,
     '',
     '```sh',
     ...commands.slice(1).map(visible),

@@ -102,9 +102,7 @@ function shrinkLines({ dir, environment, outcome }: LoadedRun): string[] {
   const isNeeded = !environment.keepsCode && outcome?.reproducer === undefined
   return [
     `shrink  npx faultline shrink ${quoted(dir)}`,
-    ...(isNeeded
-      ? ['        Run it before you fix the bug. It measures how often the bug shows, which a proof needs.']
-      : []),
+    ...(isNeeded ? ['        You can fix the bug without it. Only a proof with verify needs it before the fix.'] : []),
   ]
 }
 

@@ -1,0 +1,104 @@
+/** `faultline findings`: lists the open findings as they are stored. It starts no node and no build. */
+import { join } from 'node:path'
+import { Command } from 'commander'
+import pc from 'picocolors'
+import { findingTitle, type NextStep, nextSteps } from '../../../results/findings/advice.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
+import { byImportance, isSeen, statusOf } from '../../../results/findings/findings.ts'
+import { readIssues } from '../../../results/findings/issues-file.ts'
+import { listingOf } from '../../../results/findings/known-issues.ts'
+import { type FindingRow, retestText, rowOf, seenText, shownDir, statusText } from '../../../results/findings/rows.ts'
+import { storedRun } from '../../../results/findings/shown-run.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { plural } from '../../../results/format/figures.ts'
+import { visible } from '../../../results/format/html.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
+import { defaultRoot, files } from '../../../results/store/run.ts'
+import { excludedText } from '../../../results/text/campaign/caveats.ts'
+import { setAside } from '../../investigate/verify/set-aside.ts'
+import { withJson } from '../../terminal/json-output.ts'
+import { printStep } from '../next-step.ts'
+import { jsonOption } from '../options.ts'
+
+/** In the order of the list. The words are those of the earlier findings in `faultline test`. */
+const standings = ['fails', 'same code', 'passes', 'known issue', 'set aside'] as const
+
+export interface ListedFinding extends FindingRow {
+  readonly standing: (typeof standings)[number]
+  /** The faults that it needs, if it is set aside. */
+  readonly excludedFaults?: readonly string[]
+  /** The page of the run that describes it. */
+  readonly report?: string
+  readonly next: readonly NextStep[]
+}
+
+export function findingsCommand(): Command {
+  return new Command('findings')
+    .description('List the findings that no proof has closed, as the last call saw each of them. It runs nothing.')
+    .addOption(jsonOption('the list'))
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
+    .action(async ({ json, root }: { json: boolean; root: string }) => {
+      await withJson(json, async () => {
+        const findings = openFindings(root)
+        const next = findings[0]?.next.slice(0, 1) ?? []
+        if (json) return { findings, next }
+        for (const finding of findings) console.log(`${findingText(finding)}\n`)
+        console.log(
+          findings.length === 0 ? `No finding is open in ${root}.` : `${plural(findings.length, 'open finding')}.`,
+        )
+        next.forEach(printStep)
+        return { findings, next }
+      })
+    })
+}
+
+export function openFindings(root: string): ListedFinding[] {
+  const known = readFindings(root)
+  const issues = readIssues()
+  // The file of known issues may have changed since the last sighting.
+  const withIssuesOfNow = (finding: Finding): Finding => {
+    const last = finding.sightings.at(-1)
+    if (last === undefined) return finding
+    const { listedIssue: _listed, ...seen } = last
+    const listing = listingOf(finding, last, { issues, known, members: [] })
+    return { ...finding, sightings: finding.sightings.with(-1, { ...seen, ...listing }) }
+  }
+  return known
+    .filter((finding) => (outcomes[finding.outcome].exitCode === 1 ? statusOf(finding) !== 'gone' : isSeen(finding)))
+    .sort(byImportance)
+    .map((finding) => listed(withIssuesOfNow(finding), root))
+    .sort((a, b) => standings.indexOf(a.standing) - standings.indexOf(b.standing))
+}
+
+function listed(finding: Finding, root: string): ListedFinding {
+  const row = rowOf(finding, root)
+  const dir = shownDir(row)
+  const facts = { ...row, ...(dir !== undefined && storedRun(dir) && { report: join(dir, files.page) }) }
+  if (row.issue !== undefined && row.unexplained === undefined) return { ...facts, standing: 'known issue', next: [] }
+  const aside = setAside(finding, root)
+  if (aside) return { ...facts, standing: 'set aside', excludedFaults: aside.faults, next: [] }
+  const standing = row.hits > 0 ? 'fails' : row.hasSameCode ? 'same code' : 'passes'
+  return { ...facts, standing, next: nextSteps(row, root) }
+}
+
+function findingText(finding: ListedFinding): string {
+  const { excludedFaults, next, report, signature, standing } = finding
+  const facts = {
+    status: statusText(finding),
+    'last call': lastCallText(finding),
+    'set aside': excludedFaults && `it ${excludedText(excludedFaults)}`,
+    report,
+    next: next[0]?.command,
+  }
+  const lines = Object.entries(facts).flatMap(([label, text]) => (text ? `${label.padEnd(10)} ${text}` : []))
+  const colour = standing === 'fails' ? pc.red : pc.yellow
+  return [colour(visible(signature)), ...[findingTitle(finding), ...lines].map((line) => `  ${visible(line)}`)].join(
+    '\n',
+  )
+}
+
+function lastCallText(row: FindingRow): string {
+  if (row.hits > 0) return row.isFromReruns ? 'still fails' : `fails in ${seenText(row)}`
+  const retest = retestText(row) && `: ${retestText(row)}`
+  return `${row.hasSameCode ? 'did not fail' : 'passes now, without a proof'}${retest}`
+}
