@@ -1,7 +1,7 @@
 /** `test`: one call of `faultline test`. It runs in a new process, so it sees each edit since the last call. */
 import { fileURLToPath } from 'node:url'
-import { execaNode } from 'execa'
 import * as v from 'valibot'
+import { execa } from '../../cluster/base/lazy-packages.ts'
 import { packageRoot } from '../../cluster/base/package-root.ts'
 import { type Usage, UsageError } from '../../cluster/base/usage.ts'
 import type { TestResult } from '../campaign/loop/result.ts'
@@ -28,7 +28,8 @@ const testSchemas = { system, systemOptions, forMs, root, signal, yes } satisfie
 /** Rejects with a `UsageError` for wrong input, and with the reason of the signal if that ends the test before its first run. */
 export async function test(options: TestOptions = {}): Promise<TestResult> {
   checkedAgainst(testSchemas, options)
-  const { stdout, stderr } = await execaNode(new URL('controller/launch.js', packageRoot), argumentsOf(options), {
+  const { stdout, stderr } = await execa(new URL('controller/launch.js', packageRoot), argumentsOf(options), {
+    node: true,
     nodeOptions: [],
     stdin: 'ignore',
     reject: false,
