@@ -2,7 +2,7 @@
  * A private directory that all processes of one faultline command share. The records of scripts are kept there, so a build
  * runs once, however many runs, nodes and child processes follow. The next command starts with an empty directory.
  */
-import { type ChildProcess, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { createHash, randomUUID } from 'node:crypto'
 import { accessSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ export const scratchVariable = 'FAULTLINE_SCRATCH'
 let inherited = process.env[scratchVariable]
 let ownDirectory: string | undefined
 /** Exists as long as the own directory does. */
-let remover: ChildProcess | undefined
+let dismissRemover: (() => void) | undefined
 let activeCommands = 0
 let removals = 0
 
@@ -98,26 +98,33 @@ export function writeWhole(file: string, content: string): void {
   renameSync(temporary, file)
 }
 
-/** The directory holds secrets of `.env` and of scripts. If this process dies first, a shell sees its input end, and removes it. */
-function createOwnDirectory(): void {
-  if (inherited !== undefined) return
-  makeDirectory(scratchPath(), 0o700)
-  if (remover !== undefined) return
+/** If this process dies first, a shell sees its input end, and removes the folder. Returns a function that dismisses the shell. */
+export function removeAfterExit(folder: string): () => void {
   const script = 'trap "" HUP INT TERM; read -r _; command -p rm -rf "$1"; command -p sleep 1; command -p rm -rf "$1"'
-  remover = spawn('/bin/sh', ['-c', script, 'faultline-remover', scratchPath()], {
+  const remover = spawn('/bin/sh', ['-c', script, 'faultline-remover', folder], {
     cwd: '/',
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
   })
-  remover.on('error', () => undefined).unref() // This process usually removes the directory itself.
+  remover.on('error', () => undefined).unref() // This process usually removes the folder itself.
+  return () => {
+    remover.kill('SIGKILL')
+    remover.stdin?.destroy()
+  }
+}
+
+/** The directory holds secrets of `.env` and of scripts, so it must not outlive this process. */
+function createOwnDirectory(): void {
+  if (inherited !== undefined) return
+  makeDirectory(scratchPath(), 0o700)
+  dismissRemover ??= removeAfterExit(scratchPath())
 }
 
 /** A call of the library leaves no process behind. */
 function removeOwnDirectory(): void {
-  if (remover === undefined) return
+  if (dismissRemover === undefined) return
   removals++
   rmSync(scratchPath(), { recursive: true, force: true })
-  remover.kill('SIGKILL')
-  remover.stdin?.destroy()
-  remover = undefined
+  dismissRemover()
+  dismissRemover = undefined
 }

@@ -3,6 +3,7 @@
  * compare-and-set that ignores its condition. So an anomaly is withheld only if a response itself shows the mistake.
  */
 
+import { dirname } from 'node:path'
 import pc from 'picocolors'
 import { masked } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
@@ -53,7 +54,7 @@ export class ResponseTests {
     const problems = outcome.problems
     if (!problems.some(({ type }) => type === 'anomaly') || !isTestable(plan.system.name)) return false
     const earlier = this.#misreads.get(plan.workload.name)
-    const test = earlier ?? this.#test(plan, mode).then(firstMisread)
+    const test = earlier ?? this.#test(plan, mode, run?.dir && dirname(run.dir)).then(firstMisread)
     this.#misreads.set(plan.workload.name, test)
     const misread = await test
     if (misread && run?.dir !== undefined) noteSuspicion(run.dir, misread)
@@ -73,13 +74,13 @@ export class ResponseTests {
     return true
   }
 
-  async #test(plan: Plan, mode: Mode): Promise<readonly Finding[]> {
+  async #test(plan: Plan, mode: Mode, root: string | undefined): Promise<readonly Finding[]> {
     if (this.#signal?.aborted) return []
     const flags = systemNamed(plan.system.name).runtimes.sim?.isolation?.flags ?? []
     try {
       return await inProjectTurn<readonly Finding[]>(plan, { signal: this.#signal }, () =>
         mode === 'real'
-          ? onProcesses(plan, testResponses, { signal: this.#signal })
+          ? onProcesses(plan, testResponses, { root, signal: this.#signal })
           : testResponsesIsolated({ plan, flags }, this.#signal),
       )
     } catch (error) {

@@ -17,11 +17,11 @@ import { type Mode, SimulationRefused } from '../../cluster/interfaces/runtime.t
 import { type Plan, payloadsOf } from '../../nemesis/plan/plan.ts'
 import { askedKinds } from '../../workloads/payloads/payload.ts'
 import { shareOfAccepted } from '../../workloads/payloads/wrapper.ts'
-import { type Parts, partsOf } from '../planning/inputs/parts.ts'
+import { partsOf } from '../planning/inputs/parts.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
 import { codeFingerprintOf } from './code-fingerprint.ts'
 import { inProjectTurn, WaitInterrupted } from './project-turn.ts'
-import { onProcesses } from './responses/own-cluster.ts'
+import { type OwnClusterOptions, onProcesses } from './responses/own-cluster.ts'
 import { endsProbe, type Sample, type TriedSample, trySamples } from './responses/payload-samples.ts'
 
 export interface Prober {
@@ -35,11 +35,8 @@ export const realProber: Prober = {
   trySamples: (plan, samples, options) => onProcesses(plan, (cluster) => trySamples(cluster, samples), options),
 }
 
-export interface ProbeOptions {
+export interface ProbeOptions extends OwnClusterOptions {
   readonly prober: Prober
-  /** Default: those that the plan names. */
-  readonly parts?: Parts | undefined
-  readonly signal?: AbortSignal | undefined
 }
 
 /** The last one fits into the 100 kB that many servers accept. */

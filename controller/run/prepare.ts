@@ -91,7 +91,12 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     ...(kind.protocol && { protocol: kind.protocol }),
     ...(runtime.network && { network: runtime.network(setup.usedControls ?? [], recordsMessages) }),
   }
-  const probed = await withProbedPayloads(plan, { prober: realProber, parts, signal: options.signal })
+  const probed = await withProbedPayloads(plan, {
+    prober: realProber,
+    parts,
+    root: options.root,
+    signal: options.signal,
+  })
   const stored = createDirectory(probed, environment, options)
   stored.reserveOutcome()
   const unlock = lockDirectory(stored.dir)

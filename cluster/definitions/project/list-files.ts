@@ -10,8 +10,11 @@ const mostEntries = 30_000
 /** A folder with more names holds data. */
 const mostInFolder = 5_000
 
+/** Begins the name of a temporary folder for nodes, which may lie in a project. */
+export const nodeDirectoryPrefix = '.faultline-nodes-'
+
 const ofTools =
-  /^(node_modules|__pycache__|\.(git(ignore)?|hg|svn|jj|github|idea|vscode|gradle|nyc_output|cache|\w+[_-]cache))$/
+  /^(node_modules|__pycache__|\.(git(ignore)?|hg|svn|jj|github|idea|vscode|gradle|nyc_output|faultline-nodes-\w+|cache|\w+[_-]cache))$/
 /** These files mark a cache, such as Cargo's `target`, or an environment of Python. */
 const marks = ['CACHEDIR.TAG', 'pyvenv.cfg', 'conda-meta']
 /** Both patterns also match the temporary names of these entries in a `--root`. */

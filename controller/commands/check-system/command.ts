@@ -20,6 +20,7 @@ import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { asUsage, partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { inProjectTurn } from '../../run/project-turn.ts'
+import { createNodeDirectory } from '../../run/responses/node-directory.ts'
 import { wireTo } from '../../run/wire.ts'
 import { requireConsent } from '../../terminal/consent.ts'
 import { withJson } from '../../terminal/json-output.ts'
@@ -105,7 +106,7 @@ async function checkProcesses(
   if (runtime.network) checklist.pass(runtime.network([]))
   await requireConsent(name, runtime.consent?.(plan.system.options), { isGiven: yes, mayAsk: true })
   const logDirectory = mkdtempSync(join(tmpdir(), 'faultline-check-'))
-  const directory = join(logDirectory, 'nodes')
+  const { directory, remove } = createNodeDirectory()
   const clock = realClock()
   const audit = new MessageAudit(kind.audit || {})
   const system: System = await runtime.create({
@@ -144,7 +145,8 @@ async function checkProcesses(
     hasPassed = checklist.exitCode === 0
   } finally {
     await new Promise<void>((resolve) => system.stop(resolve))
-    rmSync(hasPassed ? logDirectory : directory, { recursive: true, force: true })
+    remove()
+    if (hasPassed) rmSync(logDirectory, { recursive: true, force: true })
     cleanDirectory(logDirectory)
     if (!hasPassed) console.log(`The node logs are in ${logDirectory}`)
   }

@@ -16,7 +16,7 @@ import { systemNamed } from '../../planning/inputs/parts.ts'
 import { numberOf } from '../../planning/inputs/seed.ts'
 import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 import type { SessionResult } from '../judge/session-result.ts'
-import { newlyRefused } from '../payload-probe.ts'
+import { newlyRefused, type ProbeOptions } from '../payload-probe.ts'
 import { probers } from '../simulate/probers.ts'
 import { planAsRun, runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
 import { asWord, type PlannedRun } from './planned-run.ts'
@@ -56,7 +56,7 @@ export async function simulate(
   options: Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'onProgress' | 'onFailure'> = {},
 ): Promise<FinishedRun> {
   const { isTry } = planned
-  const refusal = await refusalIn(planned, options.signal)
+  const refusal = await refusalIn(planned, options)
   const signaturesOf = (outcome: Outcome): string[] =>
     kindsOf(failuresOf(labelOf(planned.plan), outcome)).map(({ signature }) => signature)
   const repeats = (outcome: Outcome): boolean => signaturesOf(outcome).some((each) => !repeated.has(each))
@@ -106,9 +106,9 @@ async function simulateWithEnding(
 
 export async function refusalIn(
   { mode, plan, repeatsProbe }: PlannedRun,
-  signal?: AbortSignal,
+  { root, signal }: Pick<ProbeOptions, 'root' | 'signal'>,
 ): Promise<Pick<FinishedRun, 'refusedPayloads'>> {
-  const refusedPayloads = repeatsProbe && (await newlyRefused(plan, { prober: probers[mode], signal }))
+  const refusedPayloads = repeatsProbe && (await newlyRefused(plan, { prober: probers[mode], root, signal }))
   return refusedPayloads ? { refusedPayloads } : {}
 }
 

@@ -85,7 +85,7 @@ export async function doRealHere(planned: PlannedRun, options: RealOptions): Pro
 
 async function finishReal(planned: PlannedRun, options: RealOptions): Promise<FinishedRun> {
   const { root, signal, removesInterrupted, consent } = options
-  const refusal = await refusalIn(planned, signal)
+  const refusal = await refusalIn(planned, options)
   const startMs = performance.now()
   const ended = await runReal(planned.plan, {
     ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),

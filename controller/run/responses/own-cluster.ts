@@ -15,6 +15,7 @@ import { withGuardedResults } from '../../../workloads/definition/guard.ts'
 import { type Parts, partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { checkHealthy } from './healthy.ts'
 import { callIsolated } from './isolated.ts'
+import { createNodeDirectory } from './node-directory.ts'
 import { type Finding, judgeIsolated } from './verdicts.ts'
 
 /** A cluster that has started, and gets no fault. */
@@ -27,29 +28,39 @@ export interface OwnCluster {
   readonly signal?: AbortSignal | undefined
 }
 
+export interface OwnClusterOptions {
+  /** Default: those that the plan names. */
+  readonly parts?: Parts | undefined
+  /** The directory of the runs, beside which real nodes keep their files. Default: that of the command line. */
+  readonly root?: string | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
 type Test<Result> = (cluster: OwnCluster) => Promise<Result[]>
 
 /** Uses the system, options and workload of the plan. Finds nothing if the signal is aborted. */
 export async function onProcesses<Result>(
   plan: Plan,
   test: Test<Result>,
-  { parts = partsOf(plan), signal }: { readonly parts?: Parts | undefined; readonly signal?: AbortSignal | undefined },
+  { parts = partsOf(plan), root, signal }: OwnClusterOptions,
 ): Promise<Result[]> {
   const { faults, system: kind, workload } = parts
   const logDirectory = mkdtempSync(join(tmpdir(), 'faultline-check-'))
+  const { directory, remove } = createNodeDirectory(root)
   const clock = realClock()
   const aborted = new Promise<Result[]>((done) => signal?.addEventListener('abort', () => done([])))
   try {
     const system = await runtimeOf(plan.system.name, kind, 'real').create({
       ...setupOf(plan, withGuardedResults(workload), faults),
       usedControls: [],
-      directory: join(logDirectory, 'nodes'),
+      directory,
       logDirectory,
       clock,
     })
     const stop = (): Promise<void> => new Promise((done) => system.stop(done))
     return await Promise.race([startAndTest({ plan, system, clock, signal }, test), aborted]).finally(stop)
   } finally {
+    remove()
     rmSync(logDirectory, { recursive: true, force: true })
   }
 }

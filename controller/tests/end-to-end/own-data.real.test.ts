@@ -1,9 +1,10 @@
 /** @module-tag slow */
-import { closeSync, openSync, readFileSync, writeSync } from 'node:fs'
+import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { projectWith } from '../../../cluster/definitions/project/project.fixture.ts'
 import { whyNoNamespaces } from '../../../cluster/machine/namespaces.fixture.ts'
+import { typedIn } from '../../commands/investigate/bisect.fixture.ts'
 import { run } from '../../library/run.ts'
 
 const store = `const fs = require('node:fs')
@@ -87,6 +88,24 @@ withNamespaces.for(['/var/tmp', '/tmp'])(
     expect(await project(env, line?.replace(/\s+/, ' '), parent).run()).toMatchObject({ verdict: 'valid' })
   },
 )
+
+withNamespaces('the probe of payloads lets a node rename a temporary file too (needs namespaces)', async () => {
+  const { cwd, run } = project('TMP_DIR=./tmp\nMOVES=from-tmp\nIN_NODE=1')
+  await run({ workloadOptions: { payloads: 'letters' } })
+  const { acceptedPayloads } = JSON.parse(readFileSync(join(cwd, 'results/runs/latest/plan.json'), 'utf8'))
+  expect(acceptedPayloads.kinds).toEqual(['letters'])
+})
+
+withNamespaces('so does check-system, which leaves no folder behind (needs namespaces)', async () => {
+  const fields = 'nodes: 1\nvary: { exclude: { kill: short, restart: short } }'
+  const { cwd } = project('TMP_DIR=./tmp\nMOVES=from-tmp\nIN_NODE=1', fields)
+  const before = readdirSync(cwd)
+  const { all, exitCode } = await typedIn(
+    cwd,
+    `XDG_CACHE_HOME='${projectWith({})}' npx faultline check-system ./kv.yaml`,
+  )
+  expect([exitCode, readdirSync(cwd)], all).toEqual([0, before])
+})
 
 test('a node may remove and create its cache', async () => {
   const { setupWarnings, verdict } = await project('CACHE_DIR=./data\nWIPES=1').run()
