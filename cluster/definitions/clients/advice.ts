@@ -117,6 +117,32 @@ export const advice = {
   excludedFault: (at: Definition, fault: string) =>
     edit(at, ['vary', 'exclude'], { [nameText(fault)]: textOf('the cluster does not recover from it') }),
 
+  /** The node listens at its own `shown` address of these ports. */
+  ownAddress(at: Definition, ports: readonly string[]): string {
+    const [port] = ports
+    if (at.written?.format === 'TypeScript')
+      return `In TypeScript, start must give a node listen.${port} in place of its own shown.${port}, also in a list of all nodes`
+    const name = `(Port)?(?=\\.(?:${ports.join('|')})[|}])`
+    const inLists = (text: string): string =>
+      text.replace(new RegExp(`(?<=\\{(?:all|members)\\.(?:\\d+\\.)?)shown${name}`, 'g'), 'seen$1')
+    const own = new RegExp(`(?<=\\{)shown${name}`, 'g')
+    const inText = (text: string): string => inLists(text).replace(own, (_all, isPort) => (isPort ? 'port' : 'listen'))
+    const changed = (fields: unknown, change: (text: string) => string): Lines =>
+      Object.fromEntries(
+        Object.entries(Object(fields)).flatMap(([field, value]) =>
+          change(textOf(value)) === textOf(value) ? [] : [[field, change(textOf(value))]],
+        ),
+      )
+    const edits = [
+      { path: [], lines: changed({ start: fieldAt(at, ['start']) ?? '' }, inText) },
+      { path: ['lists'], lines: changed(fieldAt(at, ['lists']), (text) => inLists(text).replace(own, 'seen$1')) },
+      { path: ['files'], lines: changed(fieldAt(at, ['files']), inText) },
+    ].flatMap(({ lines, path }) => (Object.keys(lines).length > 0 ? edit(at, path, lines) : []))
+    return (
+      edits.join('\n  ') || `A node must listen at {listen.${port}}. In a list of all nodes, write {all.seen.${port}}`
+    )
+  },
+
   raft: (at: Definition) => edit(at, [], { protocol: "'raft'" }),
 
   retries: (at: Definition) => edit(at, [], { retries: 'true' }),

@@ -46,7 +46,10 @@ test('a request that the store cannot decode ends the trial after one attempt', 
 
 test.each([1, 2, 3, 4, 5, 6])('a store that sends a bare 400 to the first %i requests passes', async (refused) => {
   const { error, shown } = await tried((_value, count) => (count > refused ? [200, ''] : [400, '']))
-  expect([error, shown]).toEqual([undefined, [expect.stringContaining('→ PUT /k {"value":5}')]])
+  expect([error, shown]).toEqual([
+    undefined,
+    [expect.stringMatching(/^waiting up to 15 s for an election.*n1: write: .*400.*$/)],
+  ])
 })
 
 test('a refusal that names the election is neither shown at once nor final', async () => {
@@ -66,4 +69,31 @@ test('the quoted request and the advice have no secret', async () => {
   vi.unstubAllEnvs()
   expect(error).toContain('{value|json}')
   expect(error).not.toContain('made-up')
+})
+
+/** Tries a read, a write and a read at nodes that share their values. Each responds to an absent key with its own status. */
+async function triedWithAbsent(...statuses: readonly number[]): Promise<unknown> {
+  const written = new Set<string | undefined>()
+  const portOf = (status: number) =>
+    listening(
+      createServer(({ method, url }, response) => {
+        if (method === 'PUT') written.add(url)
+        response.writeHead(written.has(url) ? 200 : status).end(written.has(url) ? '5' : `error at ${url}`)
+      }),
+    )
+  const entries = statuses.map(async (status, at) => [`n${at + 1}`, { api: await portOf(status) }])
+  const ports = Object.fromEntries(await Promise.all(entries))
+  const operations = "{ read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}', body: '{value}' } }"
+  const definition = templateDefinition(`ports: { api: both }\nstart: store\noperations: ${operations}`)
+  const nodes = definedNodes({ definition, directory: '/', ports, shared: {}, options: {} })
+  const trial = (key: string) => [{ request: { f: 'read', key } }, { request: { f: 'write', key, value: 5 } }]
+  return prepareSystem({ definition, workload: { ...base, trial }, onRefusal: () => undefined }, nodes).catch(String)
+}
+
+test('an error for each absent key gets the line for `absent`, and a warning', { tags: ['slow'] }, async () => {
+  expect(await triedWithAbsent(500, 500)).toContain("absent: { $status: 500, $body: '/^error at/' }\n  A real failure")
+})
+
+test('such an error at one node does not fail the trial', { tags: ['slow'] }, async () => {
+  expect(await triedWithAbsent(500, 404)).toBeUndefined()
 })

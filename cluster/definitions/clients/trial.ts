@@ -8,6 +8,7 @@ import { type Json, type Reply, type Request, resultOf } from '../../interfaces/
 import type { RealSetup, Setup } from '../../interfaces/runtime.ts'
 import { OtherWorkload, trialValues, type WorkloadSpec } from '../../interfaces/workload-spec.ts'
 import { realClock } from '../../machine/processes/clock.ts'
+import { readable } from '../../machine/processes/program-output.ts'
 import type { DefinedNode, SystemDefinition } from '../definition.ts'
 import { servingNodes } from '../nodes.ts'
 import { advice, writtenOf } from './advice.ts'
@@ -29,7 +30,7 @@ import {
   wrongForm,
   wrongRole,
 } from './trial-messages.ts'
-import { isAboutNode, isBadRequest, isUnreadable, whyOnlyStrings } from './trial-refusals.ts'
+import { isAboutNode, isBadRequest, isUnreadable, whyOnlyStrings, whyOnlyWritten } from './trial-refusals.ts'
 
 /** A system, and the workload whose operations are tried. */
 interface Subject {
@@ -58,6 +59,8 @@ interface Failure {
   readonly text: string
   /** The call that ended with an error. */
   readonly call?: Call
+  /** If that call was the first read of an unused key, the change of this key that was to follow. */
+  readonly write?: Request | undefined
   /** An operation ignored a value that was written before. */
   readonly isMissing?: boolean
 }
@@ -174,13 +177,16 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
     if (failure.isMissing) missing.add(node)
     if (attempt.timeoutMs < longMs && isTimeout(failure.call)) slow.add(node)
     failures.set(node, failure)
-    if (!isSimulated) await refuseNumbers(subject, node, failure)
+    if (!isSimulated && failure.call && !isAboutNode(failure.call))
+      await refuseLastingError(subject, failure, { node, nodes })
     const calls = callsIn(failures)
     if (calls.length === nodes.length && calls.every(isUnreadable)) break
     if (failures.size === nodes.length && !isShown) isShown = showRefusal(subject, failures, { startMs, withinMs })
     await sleep(performance.now() < startMs + usualMs ? 50 : 500, undefined, { signal: subject.signal })
   }
-  if (isSimulated) for (const [node, failure] of failures) await refuseNumbers(subject, node, failure)
+  for (const [node, failure] of failures)
+    if (isSimulated || (failure.call && isAboutNode(failure.call)))
+      await refuseLastingError(subject, failure, { node, nodes })
   const calls = subject.hasKnownCause?.() ? [] : callsIn(failures)
   const remedy = calls.length === nodes.length ? failuresAdvice(calls, withinMs) : refusedRequest(calls)
   const slowAdvice = calls.some(isTimeout)
@@ -202,15 +208,28 @@ function errorsOf(failures: Failures): string {
   return Array.from(failures, ([node, { text }]) => `\n  ${node.id}: ${text}`).join('')
 }
 
-/** Throws a `TrialError` if the node has refused a write only because its value is a number. */
-async function refuseNumbers(subject: Subject, node: DefinedNode, { call }: Failure): Promise<void> {
+/** Throws a `TrialError` if an experiment shows that the node's error comes from the value or the key of the request. */
+async function refuseLastingError(
+  subject: Subject,
+  { call, write }: Failure,
+  { node, nodes }: { readonly node: DefinedNode; readonly nodes: readonly DefinedNode[] },
+): Promise<void> {
   if (call === undefined) return
-  const { close, send } = trialClient(subject, { node, timeoutMs: callMs }, () => undefined)
-  const why = await whyOnlyStrings(call, send).finally(close)
-  if (why !== undefined) throw new TrialError(why)
+  const clientOf = (each: DefinedNode) => trialClient(subject, { node: each, timeoutMs: callMs }, () => undefined)
+  const { close, send } = clientOf(node)
+  const why = await (write ? whyOnlyWritten(call, write, send) : whyOnlyStrings(call, send)).finally(close)
+  if (why === undefined) return
+  // A follower may turn the leader's response for an absent key into an error. The leader then completes the trial.
+  const unused = { ...call.request, key: `${call.request.key}-unused` }
+  const others = write ? nodes.filter((each) => each !== node).map(clientOf) : []
+  const reads = await Promise.all(others.map((each) => each.send(unused).finally(each.close)))
+  if (!reads.some(({ reply }) => reply.type === 'ok')) throw new TrialError(why)
 }
 
-/** Shows the refusals while the trial goes on, and returns whether it has. A run shows only rejected requests. */
+/**
+ * Says in one line that the trial waits, and returns whether it has. A run says so only for rejected requests. Advice comes
+ * when the trial has failed, because a correct node may respond with any error until it has a leader.
+ */
 function showRefusal(
   { onRefusal }: Subject,
   failures: Failures,
@@ -220,9 +239,11 @@ function showRefusal(
   const isLate = calls.length > 0 && performance.now() > startMs + quietMs
   const isDue = onRefusal ? isLate || !calls.every(isAboutNode) : calls.some(isBadRequest)
   if (!isDue) return false
-  const what = `no node serves each operation yet. In case of an election, the trial goes on for up to ${withinMs / 1000} s`
+  const errors = Array.from(failures, ([node, { text }]) => `${node.id}: ${readable(text.split('\n')[0] ?? '', 120)}`)
   const show = onRefusal ?? warn
-  show(`${what}:${errorsOf(failures)}${failuresAdvice(calls, withinMs)}`)
+  show(
+    `waiting up to ${withinMs / 1000} s for an election, as no node serves each operation yet (${errors.join('; ')})`,
+  )
   return true
 }
 
@@ -281,7 +302,8 @@ async function attemptAt(subject: Subject, attempt: Attempt): Promise<Failure | 
   try {
     const results: Json[] = []
     let change: Call | undefined
-    for (const step of workload.trial?.(`faultline-trial-${number}`, operationNames(definition), values) ?? []) {
+    const steps = workload.trial?.(`faultline-trial-${number}`, operationNames(definition), values) ?? []
+    for (const step of steps) {
       const { request, expected, accepts, otherwise } = typeof step === 'function' ? step(results) : step
       let sent = await send(request)
       const endMs = performance.now() + visibleMs
@@ -297,7 +319,11 @@ async function attemptAt(subject: Subject, attempt: Attempt): Promise<Failure | 
         const remedy = mistake.error instanceof MalformedResult ? wrongForm(sent) : ''
         throw errorOfMistake(workload, `${mistake.what}${remedy}`, mistake.error?.cause)
       }
-      if (reply.type !== 'ok') return { text: `${request.f}: ${reply.error}${unreadError(sent)}`, call: sent }
+      if (reply.type !== 'ok') {
+        const [first, next] = steps
+        const write = step === first && request.f === 'read' && typeof next === 'object' ? next.request : undefined
+        return { text: `${request.f}: ${reply.error}${unreadError(sent)}`, call: sent, write }
+      }
       if (isMissing())
         return { text: otherwise ?? missingValue(expected?.[0], visibleMs, { change, read: sent }), isMissing: true }
       const result = resultOf(reply.output)

@@ -19,13 +19,17 @@ export const lists = record(
   v.union([...element.options, byPosition], 'a string, a list of words, or an object with first and others'),
 )
 
-/** Adds each list as a property of all nodes: with `sites: '{id}=http://{shown.http}'`, `{all.sites}` is the whole list. */
+/**
+ * Adds each list as a property of all nodes: with `sites: '{id}=http://{shown.http}'`, `{all.sites}` is the whole list. Also
+ * adds `seen`, which is `listen` for this node and `shown` for the others. A function in TypeScript can make that choice itself.
+ */
 export function withLists(node: DefinedNode, given: Lists | null | undefined): object {
   const entries = Object.entries(given ?? {})
-  const add = (each: DefinedNode): object => ({
-    ...each,
-    ...Object.fromEntries(entries.map(([name, list]) => [name, valueFor(each, list)])),
-  })
+  const add = (each: DefinedNode): object => {
+    const [seen, seenPort] = each.id === node.id ? [each.listen, each.port] : [each.shown, each.shownPort]
+    const viewed = { ...each, seen, seenPort }
+    return { ...viewed, ...Object.fromEntries(entries.map(([name, list]) => [name, valueFor(viewed, list)])) }
+  }
   const members = 'members' in (given ?? {}) ? {} : { members: (node.members ?? node.all).map(add) }
   return { ...add(node), ...members, all: node.all.map(add), others: node.others.map(add) }
 }

@@ -25,7 +25,7 @@ export function parseText(text: string, check?: (document: Document) => void): u
 }
 
 const placeholderName =
-  /^(key|value|from|to|requestId|clientId|serial|member|id|index|number|dir|host|hostname|address|joins|generation|version)($|[.|])|^(port|listen|shown|shownPort|options|env|steps|all|others?|members)\./
+  /^(key|value|from|to|requestId|clientId|serial|member|id|index|number|dir|host|hostname|address|joins|generation|version)($|[.|])|^(port|listen|shown|shownPort|seen|seenPort|options|env|steps|all|others?|members)\./
 
 /** Finds the values that would be read differently than they look, and corrects those whose meaning is clear. */
 function checkValues(document: Document): void {

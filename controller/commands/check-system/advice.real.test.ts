@@ -9,6 +9,7 @@ import { prepareSystem } from '../../../cluster/definitions/clients/trial.ts'
 import type { SystemDefinition } from '../../../cluster/definitions/definition.ts'
 import { definedNodes, nodeNamed } from '../../../cluster/definitions/nodes.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
+import { proxyAdvice } from '../../../cluster/runtimes/third-party/start-advice.ts'
 import { thirdPartySystem } from '../../../cluster/runtimes/third-party/system.ts'
 import { workloadNamed } from '../../../workloads/index.ts'
 import { checkResponses } from '../../run/responses/healthy.ts'
@@ -83,6 +84,10 @@ const cases: Record<keyof typeof advice, Readonly<Record<string, Case>>> = {
     'an error': {
       forms: ['HTTP', 'gRPC', 'client', 'TypeScript'],
       quirk: unwritten([500, { error: 'key not found' }]),
+    },
+    'an error that names no reason': {
+      forms: ['HTTP', 'gRPC', 'client', 'TypeScript'],
+      quirk: unwritten([500, { error: 'oops' }]),
     },
     'a second form': {
       forms: inYaml,
@@ -206,6 +211,19 @@ const cases: Record<keyof typeof advice, Readonly<Record<string, Case>>> = {
       hasCode: true,
     },
   },
+  ownAddress: {
+    'its entry in the list of members': { complaints: bindAdvice, fields: () => ({ start: 'store {all.shown.api}' }) },
+    'its entry in a list of the definition': {
+      forms: ['HTTP'],
+      complaints: bindAdvice,
+      fields: () => ({ start: 'store {id} {all.peers}', lists: { peers: '{id}=:{shownPort.api}' } }),
+    },
+    'a flag': {
+      forms: ['HTTP'],
+      complaints: bindAdvice,
+      fields: () => ({ start: 'store --me {shown.api} --peers {others.shown.api}' }),
+    },
+  },
   retries: {
     'a client that repeats a write': {
       forms: ['TypeScript'],
@@ -272,20 +290,36 @@ async function responseComplaints(definition: SystemDefinition, form: Form, quir
   const ports = { n1: await portOf('n1'), n2: await portOf('n2') }
   const nodes = definedNodes({ definition, directory: '/', ports, shared: {}, options: {} })
   const workload = workloadNamed('register')
-  const refused = new AbortController()
+  // These nodes hold no election, so the wait for one is skipped.
+  const now = performance.now.bind(performance)
+  const clock = vi.spyOn(performance, 'now')
   try {
     await prepareSystem(
-      { definition, workload, signal: refused.signal, onRefusal: (text) => refused.abort(text) },
+      { definition, workload, onRefusal: () => clock.mockImplementation(() => now() + 60_000) },
       nodes,
     )
   } catch (error) {
-    return String(refused.signal.reason ?? error)
+    return String(error)
+  } finally {
+    clock.mockRestore()
   }
   const connect = (id: string) =>
     new ClientConnection({ definition, workload, node: nodeNamed(id, nodes), clock: realClock(), onMistake: () => {} })
   const subject = { workload, operations: ['read', 'write', 'cas'], written: writtenOf(definition), timeoutMs: 60_000 }
   const findings = await checkResponses({ ...subject, system: { connect }, nodes: ['n1', 'n2'], visibleMs: 0 })
   return findings.flatMap(({ text, type }) => (type === 'passed' ? [] : text)).join('\n')
+}
+
+/** The second of two nodes cannot open its port, as long as its command has the port of its proxy. */
+function bindAdvice(definition: SystemDefinition): string {
+  const [ports, shared] = [7000, 8000].map((first) => ({ n1: { api: first + 1 }, n2: { api: first + 2 } }))
+  const node = nodeNamed(
+    'n2',
+    definedNodes({ definition, directory: '/', ports: ports!, shared: shared!, options: {} }),
+  )
+  const isInCode = writtenOf(definition).format === 'TypeScript'
+  if (!isInCode) expect(String(definition.start(node))).toContain('8001')
+  return proxyAdvice(`${isInCode ? '8002: ' : ''}Address already in use`, definition, node) ?? ''
 }
 
 function paceAdvice(definition: SystemDefinition): string {

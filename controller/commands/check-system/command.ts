@@ -36,7 +36,7 @@ import {
 } from '../options.ts'
 import { Checklist } from './checklist.ts'
 import { adviseExclusions } from './faults.ts'
-import { NodeJudge, repeatedErrors } from './nodes.ts'
+import { NodeJudge } from './nodes.ts'
 import { checkSimulated } from './simulation.ts'
 import { type Check, runSteps } from './steps.ts'
 
@@ -121,7 +121,7 @@ async function checkProcesses(
     seed,
     workload: withGuardedResults(workload),
     opTimeoutMs: plan.opTimeoutMs,
-    onRefusal: (text) => checklist.note(`${text}${repeatedErrors(system)}`),
+    onRefusal: (text) => checklist.note(text),
   })
   const events: SystemEvent[] = []
   system.subscribe((event) => events.push(event))

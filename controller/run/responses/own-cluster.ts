@@ -56,6 +56,8 @@ export async function onProcesses<Result>(
       directory,
       logDirectory,
       clock,
+      // The check or the run itself says that it waits for an election.
+      onRefusal: () => undefined,
     })
     const stop = (): Promise<void> => new Promise((done) => system.stop(done))
     return await Promise.race([startAndTest({ plan, system, clock, signal }, test), aborted]).finally(stop)
