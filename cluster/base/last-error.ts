@@ -9,10 +9,18 @@ export interface LastError {
   readonly kind: 'defect' | 'panic' | 'exception'
   /** Its first line, with its type. */
   readonly error: string
-  /** The innermost frame of the program's own code, as `function (file:line)` or `file:line`. */
+  /** The innermost frame outside the language's runtime, as `function (file:line)` or `file:line`. */
   readonly frame?: string | undefined
+  /** Only if `frame` is a library's: the frame of the program's own code that called the library. */
+  readonly caller?: string | undefined
   /** The index of the first line of its report. */
   readonly line: number
+}
+
+interface Frame {
+  readonly name: string | undefined
+  /** `path:line`. */
+  readonly place: string
 }
 
 type Reader = (lines: readonly string[]) => LastError | undefined
@@ -32,6 +40,9 @@ export function lastErrorIn(lines: readonly string[]): LastError | undefined {
 /** Frames of the runtime, and of loggers whose method `Panic` was called. */
 const goLibrary = /^(panic$|runtime[./]|log\.|testing\.)|zap|logrus|zerolog|capnslog|klog|\.(panic|fatal|assert)\w*$/i
 
+/** The cache of modules, also after `-trimpath`, vendored modules, and the usual places of the standard library. */
+const goPackages = /@v\d|(^|\/)vendor\/|\/(local\/go|lib\/go(lang)?|go-?1[\d.]+)\/src\//
+
 function goPanic(lines: readonly string[]): LastError | undefined {
   const line = lines.findLastIndex((text) => /^(panic|fatal error): /.test(text))
   const stack = lines.findIndex((text, at) => at > line && /^goroutine \d+ .*\]:$/.test(text))
@@ -40,13 +51,18 @@ function goPanic(lines: readonly string[]): LastError | undefined {
   const kind = /^(fatal error|panic: (runtime error|.*(closed channel|nil map)|assert))/i.test(error)
     ? 'defect'
     : 'panic'
+  const frames: Frame[] = []
   for (let at = stack + 1; lines[at + 1]?.startsWith('\t'); at += 2) {
     const name = (lines[at] ?? '').replace(/\([^()]*\)$/, '')
     const place = /\S+:\d+/.exec(lines[at + 1] ?? '')?.[0] ?? ''
-    if (!goLibrary.test(name)) return { kind, error, frame: frameOf(baseName(name), place), line }
+    // The last entry has started the goroutine, and is no caller.
+    if (frames.length > 0 && name.startsWith('created by ')) break
+    if (!goLibrary.test(name)) frames.push({ name: baseName(name), place })
   }
-  return { kind, error, line }
+  return { kind, error, ...placesOf(frames, ({ place }) => goPackages.test(place)), line }
 }
+
+const rustPackages = /cargo\/(registry|git)\/|(^|\/)vendor\/|^\/rustc\/|\/rustlib\/|^library\//
 
 /** Uses the first panic, because those of other threads, such as on a poisoned lock, follow from it. */
 function rustPanic(lines: readonly string[]): LastError | undefined {
@@ -55,7 +71,14 @@ function rustPanic(lines: readonly string[]): LastError | undefined {
   const [, payload = lines[line + 1] ?? '', place] = pattern.exec(lines[line] ?? '') ?? []
   if (place === undefined) return undefined
   const isDefect = /^(assertion|index out of bounds|attempt to|internal error|called `Option::unwrap)/.test(payload)
-  return { kind: isDefect ? 'defect' : 'panic', error: `panic: ${payload}`, frame: baseName(place), line }
+  const next = lines.findIndex((text, at) => at > line && pattern.test(text))
+  const backtrace = lines.slice(line, next < 0 ? undefined : next).flatMap((text, at, all) => {
+    const name = /^ +\d+: +(?:0x\w+ - )?(.*?)(?:::h[\da-f]{16})?$/.exec(text)?.[1]
+    const source = /^ +at (\S+:\d+):\d+$/.exec(all[at + 1] ?? '')?.[1]
+    return name === undefined || source === undefined ? [] : { name, place: source }
+  })
+  const places = placesOf([{ name: undefined, place }, ...backtrace], (frame) => rustPackages.test(frame.place))
+  return { kind: isDefect ? 'defect' : 'panic', error: `panic: ${payload}`, ...places, line }
 }
 
 /** The forms of glibc, musl, PostgreSQL and Redis. */
@@ -90,12 +113,20 @@ function pythonTraceback(lines: readonly string[]): LastError | undefined {
     const [, file, row, name] = /^ +File "(.*)", line (\d+), in (.*)/.exec(text) ?? []
     return file === undefined ? [] : { name, place: `${file}:${row}` }
   })
-  const top = frames.findLast(({ place }) => !/^<|\/lib\/python[\d.]+\/(?!site-|dist-)/.test(place)) ?? frames.at(-1)
+  const calls = frames.filter(({ place }) => !/^<|\/lib\/python[\d.]+\/(?!site-|dist-)/.test(place)).reverse()
+  // An installed store is a package itself, and a script in `bin` only starts it.
+  const isInstalled = ({ name, place }: Frame): boolean =>
+    /\/(site|dist)-packages\//.test(place) || (name === '<module>' && /\/bin\/[^/]+$/.test(place))
+  const places = placesOf(calls.length > 0 ? calls : frames.slice(-1), isInstalled)
   const isDefect =
     end === lines.length - 1 &&
     /^(Assertion|Attribute|Index|Key|Name|Recursion|Type|UnboundLocal|ZeroDivision)Error\b/.test(error)
-  return { kind: isDefect ? 'defect' : 'exception', error, frame: top && frameOf(top.name, top.place), line }
+  return { kind: isDefect ? 'defect' : 'exception', error, ...places, line }
 }
+
+/** A frame of Java does not say where its class came from, so only the packages of common libraries are known. */
+const javaPackages =
+  /^(io\.(grpc|netty)|com\.(google|fasterxml)|org\.(apache\.(commons|hc|http|thrift)|eclipse\.jetty|rocksdb|springframework)|okhttp3|okio|kotlinx?|scala)\./
 
 /** Names the root cause, because the exceptions around it are the same for many errors. */
 function javaException(lines: readonly string[]): LastError | undefined {
@@ -107,13 +138,16 @@ function javaException(lines: readonly string[]): LastError | undefined {
   const error = headPattern.exec(lines[head] ?? '')?.[1]
   if (error === undefined) return undefined
   const line = lines.slice(0, head + 1).findLastIndex((text) => !/^(\t|Caused by: )/.test(text))
-  const frames = stack.frames.map((text) => framePattern.exec(text) ?? [])
-  const [, name = '', place = ''] = frames.find(([, each = '']) => !/^(javax?|jdk|sun)\./.test(each)) ?? frames[0] ?? []
+  const frames = stack.frames.map((text) => {
+    const [, method = '', place = ''] = framePattern.exec(text) ?? []
+    return { method, name: method.split('.').slice(-2).join('.'), place }
+  })
+  const calls = frames.filter(({ method }) => !/^(javax?|jdk|sun)\./.test(method))
+  const places = placesOf(calls.length > 0 ? calls : frames.slice(0, 1), ({ method }) => javaPackages.test(method))
   const isDefect =
     lines[line]?.startsWith('Exception in thread') &&
     /^java\.lang\.(Assertion|NullPointer|\w*IndexOutOfBounds|ClassCast|Arithmetic|StackOverflow)/.test(error)
-  const frame = frameOf(name.split('.').slice(-2).join('.'), place)
-  return { kind: isDefect ? 'defect' : 'exception', error, frame, line: Math.max(0, line) }
+  return { kind: isDefect ? 'defect' : 'exception', error, ...places, line: Math.max(0, line) }
 }
 
 function nodeException(lines: readonly string[]): LastError | undefined {
@@ -131,10 +165,11 @@ function nodeException(lines: readonly string[]): LastError | undefined {
     const [, name, place, only = ''] = framePattern.exec(text) ?? []
     return { name, place: place ?? only }
   })
-  const top = frames.find(({ place }) => /^(?!node:).*:\d+$/.test(place))
+  const calls = frames.filter(({ place }) => /^(?!node:).*:\d+$/.test(place))
+  const places = placesOf(calls, ({ place }) => /(^|\/)node_modules\//.test(place))
   // `fetch` reports errors of the network as a `TypeError`.
   const isDefect = isUncaught && /^(Assertion|Range|Reference|Type)Error\b(?!: (fetch failed|terminated))/.test(error)
-  return { kind: isDefect ? 'defect' : 'exception', error, frame: top && frameOf(top.name, top.place), line }
+  return { kind: isDefect ? 'defect' : 'exception', error, ...places, line }
 }
 
 /** The last run of frames, unless more than `limit` lines follow it. */
@@ -149,8 +184,31 @@ function lastStack(
   return { start, frames: lines.slice(start, end + 1) }
 }
 
+/**
+ * Takes the frames with the innermost first. A library is often called in an anonymous function, such as that of a
+ * `new Promise`. The caller is then the next function of the same file that has a name.
+ */
+function placesOf<Each extends Frame>(
+  frames: readonly Each[],
+  isInLibrary: (frame: Each) => boolean,
+): Pick<LastError, 'frame' | 'caller'> {
+  const [top] = frames
+  if (top === undefined) return {}
+  const frame = frameOf(top.name, top.place)
+  const own = frames.filter((each) => !isInLibrary(each))
+  const [first] = own
+  if (first === undefined || first === top) return { frame }
+  const fileOf = ({ place }: Frame): string => place.replace(/:\d+$/, '')
+  const { name, place } = own.find((each) => isNamed(each.name) && fileOf(each) === fileOf(first)) ?? first
+  return { frame, caller: frameOf(name, place) }
+}
+
+function isNamed(name: string | undefined): boolean {
+  return name !== undefined && !name.includes('<anonymous>')
+}
+
 function frameOf(name: string | undefined, place: string): string {
-  return name === undefined || name.includes('<anonymous>') ? baseName(place) : `${name} (${baseName(place)})`
+  return isNamed(name) ? `${name} (${baseName(place)})` : baseName(place)
 }
 
 /** Directories differ between machines. */

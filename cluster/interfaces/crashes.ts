@@ -67,13 +67,29 @@ export function isCrashAtStart(death: Omit<Death, 'timeUs'>, readyNodes: Readonl
   return readyNodes.size > 0 && isDefect(death)
 }
 
-type Named = Pick<Death, 'how' | 'error' | 'frame' | 'exitCode' | 'signal'>
+type Named = Pick<Death, 'how' | 'error' | 'errorKind' | 'frame' | 'caller' | 'exitCode' | 'signal'>
 
-/** The error and the top frame of a crash, without the parts that differ between runs, nodes and builds. */
-export function crashName({ error, exitCode, frame, how, signal }: Named): string {
+/**
+ * The error and the top frame of a crash, without the parts that differ between runs, nodes and builds. An error of a
+ * library is named after its caller in the store: `Error in notifyPeer`. One missing `catch` lets through errors of many
+ * types and texts, so the name has neither. Only a defect or a panic keeps its type.
+ */
+export function crashName(death: Named): string {
+  const { caller, error, errorKind } = death
+  if (caller === undefined || error === undefined) return nameByTopFrame(death)
+  const type = errorKind === 'exception' ? 'Error' : withoutData(error.replace(/(:| \[).*/, ''))
+  return `${type} in ${functionIn(caller)}`
+}
+
+/** Releases up to 0.8.0 gave this name to the errors of libraries too. */
+export function nameByTopFrame({ error, exitCode, frame, how, signal }: Named): string {
   if (error === undefined) return signal ?? (exitCode === undefined ? withoutData(how) : `exit ${exitCode}`)
-  const place = frame?.replace(/ \(.*\)$|:\d+$/, '')
-  return place === undefined ? withoutData(error) : `${withoutData(error)} in ${place}`
+  return frame === undefined ? withoutData(error) : `${withoutData(error)} in ${functionIn(frame)}`
+}
+
+/** The file stands for an anonymous function. */
+function functionIn(frame: string): string {
+  return frame.replace(/ \(.*\)$|:\d+$/, '')
 }
 
 const maxNameLength = 120
@@ -92,16 +108,18 @@ function withoutData(error: string): string {
 }
 
 /** The exit of a process with its error, for readers. */
-export function crashText({ error, frame, how }: Named): string {
+export function crashText({ caller, error, frame, how }: Named): string {
   if (error === undefined) return how
-  const text = frame === undefined ? error : `${error}, at ${frame}`
+  const text =
+    frame === undefined ? error : `${error}, at ${frame}${caller === undefined ? '' : `, called from ${caller}`}`
   // biome-ignore lint/plugin: looks for the node's own error, to print it only once
   return how.includes(error) ? text : `${how}; ${text}`
 }
 
-/** Whether one of the strings of `expectedCrashes` occurs in the name of a crash or in its error. */
+/** Whether one of the strings of `expectedCrashes` occurs in a name of a crash or in its error. */
 export function isListed(death: Named, expected: readonly string[]): boolean {
-  return expected.some((part) => crashName(death).includes(part) || death.error?.includes(part))
+  const texts = [crashName(death), nameByTopFrame(death), death.error]
+  return expected.some((part) => texts.some((text) => text?.includes(part)))
 }
 
 /** The exits of removed nodes with an error code, but without a panic in their logs. They are no crashes. */

@@ -44,6 +44,8 @@ export type SystemEvent = { readonly timeUs: number } & (
       readonly error?: string
       readonly errorKind?: LastError['kind']
       readonly frame?: string
+      /** Only if the top frame is a library's: the frame of the store that called the library. */
+      readonly caller?: string
       readonly logEnd?: string
       /** What a runaway node did, as the end of a sentence about it. `error` has the kind, such as `endless loop`. */
       readonly what?: string

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { addSecret } from '../base/secrets.ts'
-import { crashName } from '../interfaces/crashes.ts'
+import { crashName, nameByTopFrame } from '../interfaces/crashes.ts'
 import type { Exit } from '../machine/processes/children.ts'
 import { watchLog } from './last-words.ts'
 
@@ -126,6 +126,63 @@ test.each([
 ])('the name of the panic `%s` has none of its data', (...errors) => {
   const [one, other] = errors.map((error) => crashName(deathWith(go(`panic: ${error}`))))
   expect(one).toBe(other)
+})
+
+const nodeLibrary = 'Error: 14 UNAVAILABLE\n    at Client.call (/kv/node_modules/rpc/index.js:4:19)\n'
+const pythonLibrary = (file: string, name: string): string => `Traceback (most recent call last):
+  File "${file}", line 5, in ${name}
+  File "/venv/lib/python3.11/site-packages/rpc/client.py", line 3, in call
+rpc.Unavailable: no peer
+`
+const goLibrary = (caller: string): string => `panic: no peer
+
+goroutine 7 [running]:
+example.org/rpc.Call()
+\t/go/pkg/mod/example.org/rpc@v1.2.0/call.go:4 +0x1
+${caller}
+\t/src/kv/main.go:7 +0x1
+`
+
+test.each([
+  [
+    `${nodeLibrary}    at file:///kv/kv.mjs:7:47\n    at new Promise (<anonymous>)\n    at notify (file:///kv/kv.mjs:7:10)`,
+    'Error in notify',
+    'Error: N UNAVAILABLE in Client.call',
+  ],
+  [
+    `${nodeLibrary}    at onStatus (node:events:1:1)\nfor call at\n    at request (/kv/node_modules/rpc/a.js:1:1)\n    at /kv/kv.js:7:4`,
+    'Error in kv.js',
+    'Error: N UNAVAILABLE in request',
+  ],
+  [
+    `Type${nodeLibrary}    at send (/kv/kv.js:7:4)\nNode.js v22.1.0`,
+    'TypeError in send',
+    'TypeError: N UNAVAILABLE in Client.call',
+  ],
+  [pythonLibrary('/kv/kv.py', 'notify'), 'Error in notify', 'rpc.Unavailable: no peer in call'],
+  [goLibrary('main.notify()'), 'panic in main.notify', 'panic: no peer in rpc.Call'],
+  [
+    'io.grpc.StatusException: UNAVAILABLE\n\tat io.grpc.Calls.get(Calls.java:4)\n\tat org.kv.Peer.notify(Peer.java:7)',
+    'Error in Peer.notify',
+    'io.grpc.StatusException: UNAVAILABLE in Calls.get',
+  ],
+  [
+    `thread 'main' panicked at /u/.cargo/registry/src/rpc/lib.rs:4:5:\nno peer\nstack backtrace:
+   0: rpc::call\n             at /u/.cargo/registry/src/rpc/lib.rs:4:5\n   1: kv::notify\n             at ./src/main.rs:7:5`,
+    'panic in kv::notify',
+    'panic: no peer in lib.rs',
+  ],
+])('the error of library %# is named after its caller in the store', (log, name, older) => {
+  const death = deathWith(log)
+  expect([crashName(death), nameByTopFrame(death)]).toEqual([name, older])
+})
+
+test.each([
+  [nodeLibrary, 'Error: N UNAVAILABLE in Client.call'],
+  [pythonLibrary('/venv/bin/kv', '<module>'), 'rpc.Unavailable: no peer in call'],
+  [goLibrary('created by main.main in goroutine 1'), 'panic: no peer in rpc.Call'],
+])('installed code %# that the store has not called keeps its error and top frame', (log, name) => {
+  expect(crashName(deathWith(log))).toBe(name)
 })
 
 test('an error is not blamed for a clean exit, a kill, or the exit of a later start', () => {

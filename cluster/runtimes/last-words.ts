@@ -7,7 +7,7 @@ import type { Death } from '../interfaces/crashes.ts'
 import type { Exit } from '../machine/processes/children.ts'
 import { readable } from '../machine/processes/program-output.ts'
 
-export type LastWords = Pick<Death, 'error' | 'errorKind' | 'frame' | 'logEnd'>
+export type LastWords = Pick<Death, 'error' | 'errorKind' | 'frame' | 'caller' | 'logEnd'>
 
 /** A dump of all threads can follow the error. */
 const maxBytes = 1 << 20
@@ -28,6 +28,7 @@ export function lastWordsIn(lines: readonly string[], { exitCode, signal }: Exit
   return {
     ...(last && { error: readable(last.error), errorKind: last.kind }),
     ...(last?.frame !== undefined && { frame: readable(last.frame) }),
+    ...(last?.caller !== undefined && { caller: readable(last.caller) }),
     ...(lines.length > 0 && {
       logEnd: readable(endOf(lines, last).join('\n').replaceAll('\t', '    '), Number.POSITIVE_INFINITY),
     }),

@@ -132,14 +132,15 @@ export function annotate(level: 'error' | 'warning' | 'notice', title: string, m
   const properties = Object.entries({ title, ...placeOf(clues) }).map(
     ([name, value]) => `${name}=${escaped(String(value)).replaceAll(':', '%3A').replaceAll(',', '%2C')}`,
   )
-  // The annotated line is often in a helper, so the text names its callers.
+  // The annotated line may be in a helper, so the text names its callers.
   const text = [message, ...(clues?.sources.slice(0, 1).map(sourceLine) ?? [])].join('\n')
   printWorkflowCommand(`${level} ${properties.join(',')}`, escaped(text))
 }
 
 /** GitHub counts paths from the root of the checkout. */
 function placeOf(clues: Clues | undefined): { file: string; line: number } | undefined {
-  const frame = clues?.sources[0]?.stack[0]
+  const [source] = clues?.sources ?? []
+  const frame = source?.stack[source.decision ?? 0]
   const file = frame && relative(process.env.GITHUB_WORKSPACE ?? '.', frame.file)
   return frame && file && !file.startsWith('../') ? { file, line: frame.line } : undefined
 }

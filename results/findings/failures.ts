@@ -18,6 +18,8 @@ export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
   readonly signature: string
   /** Names the symptom instead of the cause: `raft-kv/illegal/stale-read`. Absent if that is the same. */
   readonly formerSignature?: string
+  /** Only for a crash in a library: its signatures in releases up to 0.8.0. */
+  readonly olderSignatures?: readonly string[]
   /** Another signature that fits all its problems. */
   readonly alias?: string
   /** The outcome of its worst problem. */
@@ -55,7 +57,11 @@ export function kindNamed(signature: string): Kind {
 export function kindsOf(failures: readonly RunFailure[]): Kind[] {
   const symptoms = [...new Set(failures.flatMap(({ explains, layer }) => (layer === 'crash' ? [] : explains)))]
   return [
-    ...failures.map(({ signature, layer, alias }) => ({ signature, ...(layer && { layer }), ...(alias && { alias }) })),
+    ...failures.map(({ signature, layer, olderSignatures = [], alias = olderSignatures[0] }) => ({
+      signature,
+      ...(layer && { layer }),
+      ...(alias && { alias }),
+    })),
     ...symptoms.map((signature): Kind => ({ signature, isSymptom: true })),
   ]
 }
@@ -64,6 +70,10 @@ export function kindsOf(failures: readonly RunFailure[]): Kind[] {
 export function crashSignature(system: string, name: string): string {
   const problem = { type: 'crash', outcome: 'node-crash', name, cause: '', count: 1, timesUs: [] } as const
   return signatureOf(caused(system, problem).failure)
+}
+
+function olderSignaturesOf(system: string, { olderNames = [] }: Problem): string[] {
+  return olderNames.map((name) => crashSignature(system, name))
 }
 
 /** The outcome with the worst problem of the first wanted failure as its headline. Unchanged if there is none. */
@@ -85,7 +95,12 @@ export function withProblemNamed(
   const group = isBySymptom && groupsOf(system, judged).find(({ failure }) => hasName(failure, name))
   if (group) return group.focused
   const [problem] = [hasName, isSame].flatMap((fits) =>
-    judged.problems.filter((each) => fits(signatureOf(caused(system, each).failure), name)),
+    judged.problems.filter((each) =>
+      fits(
+        { signature: signatureOf(caused(system, each).failure), olderSignatures: olderSignaturesOf(system, each) },
+        name,
+      ),
+    ),
   )
   if (problem === undefined) return focusedOn(system, judged, isOtherForm)
   const isHeadline = problem === judged.problems[0] && outcomes[judged.outcome].exitCode === 1
@@ -119,9 +134,11 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
     const shown = example === worst.problem ? focused : withHeadline(judged, example, example)
     const mayBe = mayAllBe(causes)
     const alias = causes.every((each) => each.alias === root.cause.alias) && root.cause.alias
+    const olderSignatures = members.flatMap(({ problem }) => olderSignaturesOf(system, problem))
     const failure: RunFailure = {
       signature,
       ...(formerSignature !== signature && { formerSignature }),
+      ...(olderSignatures.length > 0 && { olderSignatures }),
       ...(alias && { alias: signatureOf({ ...root.failure, cause: alias }) }),
       outcome: worst.problem.outcome,
       layer: root.cause.layer,

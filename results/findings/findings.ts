@@ -140,8 +140,9 @@ function namedAfterWorst({ cause, members }: Group, stored: Finding | undefined)
   const own = members.filter(({ failures }) => hasName(failures[0], stored ?? { signature: cause }))
   if (own.length === 0) return undefined
   const { run, failures } = own.reduce((worst, each) => (isWorse(each.failures[0], worst.failures[0]) ? each : worst))
-  const { signature, formerSignature = signature, outcome } = failures[0]
-  const kept = hasName(signature, cause) ? cause : formerSignature
+  const { signature, formerSignature = signature, olderSignatures = [], outcome } = failures[0]
+  const older = olderSignatures.find((each) => causeOf(each) === cause)
+  const kept = older ?? (hasName(signature, cause) ? cause : formerSignature)
   return {
     signature: causeOf(signature) === cause ? signature : kept,
     outcome,

@@ -3,6 +3,7 @@ import { illegalRun } from '../store/examples.fixture.ts'
 import type { Fact, Origin, OriginKind, Response } from '../store/origin.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { anomalyProblem, type Problem, ruleProblem } from '../store/problems.ts'
+import { causeOf } from './causes.ts'
 import { failuresOf, focusedOn } from './failures.ts'
 import type { CampaignRun, Finding } from './finding.ts'
 import { findingsOf, withSighting } from './findings.ts'
@@ -375,6 +376,40 @@ test.each([
   expect(headedBy({ signature }, run).outcome).toMatchObject({ cause: text, clues })
   expect(otherFailuresOf(run)).toMatchObject([{ run: { outcome: { clues } } }])
   expect(headedBy({ signature: 'x/illegal/stale-read' }, run)).toBe(run)
+})
+
+describe('a crash in a library', () => {
+  const [older, name] = ['x/node-crash/error-unavailable-in-call', 'x/node-crash/error-in-notify']
+  const before = crash('Error: unavailable in call')
+  const renamed = { ...crash('Error in notify'), olderNames: [before.name] }
+
+  test('stays in the finding of an earlier release', () => {
+    const known = campaign('monday', [[before]])
+    const [failure] = runOf([renamed]).failures
+    expect(campaign('tuesday', [[renamed]], known)).toMatchObject([
+      { signature: older, sightings: [{ status: 'new' }, { status: 'known', hits: 1 }] },
+    ])
+    expect([failure!.signature, shows(failure!, { signature: older, sightings: [] })]).toEqual([name, true])
+  })
+
+  test.each([
+    [older, false, true],
+    [older, true, true],
+    [name, false, true],
+    [name, true, true],
+    ['x/node-crash/error-other-in-call', false, false],
+  ])('with the line %s (a finding is stored: %s) passes: %s', (line, isStored, passes) => {
+    const runs = [runOf([renamed])]
+    const night = {
+      name: 'b',
+      modes: ['sim'] as const,
+      system: 'x',
+      runs,
+      finished: 1,
+      issues: new Map([[causeOf(line), '1']]),
+    }
+    expect(isExplained(runs[0]!, findingsOf(night, isStored ? campaign('a', [[before]]) : []))).toBe(passes)
+  })
 })
 
 describe('a known issue beside a newer rule', () => {

@@ -36,8 +36,9 @@ export function relatedIssueText(row: FindingRow): string {
   if (relatedIssue === undefined) return ''
   const { name, signature } = relatedIssue
   const [line] = linesExempting(row, name).split('\n')
+  const renamer = row.outcome === 'node-crash' ? 'This release' : 'A newer rule'
   return listedIssue
-    ? `A newer rule gives the runs of issue ${name} another name. Add this line to ${issuesFile}: ${line}`
+    ? `${renamer} gives the runs of issue ${name} another name. Add this line to ${issuesFile}: ${line}`
     : `${name} covers ${signature}. If this is the same bug, add this line to ${issuesFile}: ${line}`
 }
 

@@ -24,7 +24,7 @@ type RelatedIssue = NonNullable<Sighting['relatedIssue']>
 /** A line of the file exempts its cause with all workloads and traits. Each joined cause needs its own line. */
 export function listingOf(finding: Finding, seen: Sighting, options: ListingOptions): Listing {
   const { issues } = options
-  const own = lineFor(finding.signature, issues)
+  const own = lineFor(finding.signature, issues) ?? lineOfRenamed(options)
   const inherited = own === undefined && !finding.issue ? inheritedIssue(finding, seen, options) : undefined
   const name = own ?? inherited?.name
   if (name === undefined) {
@@ -34,6 +34,12 @@ export function listingOf(finding: Finding, seen: Sighting, options: ListingOpti
   if (isOutdated(name, finding, seen)) return { outdatedIssue: name }
   const joined = Object.keys(seen.joined ?? {}).filter((cause) => isCovered(cause, ...issues.keys()))
   return { listedIssue: { name, workloads: seen.workloads, joined }, ...(inherited && { relatedIssue: inherited }) }
+}
+
+/** The finding of a crash may have an older name than its line. */
+function lineOfRenamed({ issues, members }: ListingOptions): string | undefined {
+  const lines = members.map(({ failures: [first] }) => first.olderSignatures && lineFor(first.signature, issues))
+  return lines.includes(undefined) ? undefined : lines[0]
 }
 
 function lineFor(signature: string, issues: ListedIssues): string | undefined {
@@ -47,11 +53,16 @@ function lineFor(signature: string, issues: ListedIssues): string | undefined {
  * - A run that breaks both rules passes the issue on, also to later campaigns.
  * - A run that breaks only the newer rule changes nothing. It had no failure without that rule.
  * - A run that breaks the newer rule and loses a write prevents it. That loss needed its own line before, too.
+ *
+ * A crash in a library inherits the issue of its older names in the same way.
  */
 function inheritedIssue(finding: Finding, seen: Sighting, options: ListingOptions): RelatedIssue | undefined {
   const found: RelatedIssue[] = []
   for (const { failures, run } of options.members) {
-    const older = failures.flatMap(({ withoutNewerRules = [] }) => withoutNewerRules)
+    const older = failures.flatMap(({ olderSignatures = [], withoutNewerRules = [] }) => [
+      ...withoutNewerRules,
+      ...olderSignatures.map((signature) => ({ signature, layer: 'crash' as const })),
+    ])
     const listed = older.filter(({ signature }) => issueFor(signature, seen, options))
     // As in `joinedIn`, only an anomaly needs its own line beside a cause that can explain it.
     const isCoveredInRun = (failure: (typeof older)[number]): boolean =>

@@ -15,7 +15,9 @@ const effects: Readonly<Record<Layer, readonly Layer[]>> = {
 }
 
 /** A failure of a run, or only its signature. */
-type Seen = string | { readonly signature: string; readonly formerSignature?: string }
+type Seen =
+  | string
+  | { readonly signature: string; readonly formerSignature?: string; readonly olderSignatures?: readonly string[] }
 /** A finding, or any other stored or typed name. It can be more general than that of a failure. */
 export type Name = string | { readonly signature: string; readonly isBySymptom?: boolean }
 
@@ -55,12 +57,18 @@ export function namesOf(signature: string): Names {
   return { own, covering, same: isStaleRead(failure) ? [...covering, ...staleReads.map(keyOf)] : covering }
 }
 
-/** A finding that is named after a symptom has all failures with that symptom. */
+/** A finding that is named after a symptom has all failures with that symptom. A renamed crash keeps its older names. */
 function isIn(list: keyof Names, failure: Seen, name: Name): boolean {
-  const { signature, formerSignature } = typeof failure === 'string' ? { signature: failure } : failure
+  const {
+    signature,
+    formerSignature,
+    olderSignatures = [],
+  } = typeof failure === 'string' ? { signature: failure } : failure
   const finding = typeof name === 'string' ? { signature: name } : name
   const symptoms = finding.isBySymptom && formerSignature !== undefined ? namesOf(formerSignature).own : []
-  return [...namesOf(signature)[list], ...symptoms].includes(causeOf(finding.signature))
+  return [...namesOf(signature)[list], ...symptoms, ...olderSignatures.map(causeOf)].includes(
+    causeOf(finding.signature),
+  )
 }
 
 const staleReads = [

@@ -49,14 +49,13 @@ export function decisiveIn(stack: Stack, isCrash: boolean): number {
   return caller ? stack.indexOf(caller) : 0
 }
 
-/** For a terminal: the lines around the decisive frame, below one line of each function that it called. */
-export function codeLines({ stack, type }: Source, code: Code): string[] {
-  const decisive = decisiveIn(stack, type === 'crash')
-  const frames = stack.slice(0, decisive + 1)
+/** For a terminal: the lines around the decisive frame, below one line of each function that it called, unless that is transport. */
+export function codeLines({ decision, stack, type }: Source, code: Code): string[] {
+  const frames = stack.slice(decision, (decision ?? decisiveIn(stack, type === 'crash')) + 1)
   const width = Math.max(...frames.map(({ line }) => String(line + linesAfter).length))
   return frames.flatMap((frame, at) => {
     const lines = excerptOf(frame, code)
-      .filter(({ number }) => at === decisive || number === frame.line)
+      .filter(({ number }) => at === frames.length - 1 || number === frame.line)
       .map(({ number, text }) => `${number === frame.line ? '>' : ' '} ${String(number).padStart(width)} │ ${text}`)
     return lines.length === 0 ? [] : [`❯ ${sourceText(frame)}`, ...lines.map((line) => `  ${line}`.trimEnd())]
   })

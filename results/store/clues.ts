@@ -106,7 +106,13 @@ export interface LastInput {
 }
 
 /** A place in the user's code. The mistake may be earlier. */
-export type Source = { readonly node: string; readonly timeUs: number; readonly stack: Stack } & (
+export type Source = {
+  readonly node: string
+  readonly timeUs: number
+  readonly stack: Stack
+  /** The index of the first frame after the store's transport. Absent if the run does not show it, and in older releases. */
+  readonly decision?: number
+} & (
   | { readonly type: 'message'; readonly to: string }
   | { readonly type: 'response'; readonly f: string }
   | { readonly type: 'crash' }

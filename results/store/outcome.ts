@@ -160,6 +160,8 @@ export interface Problem extends Reason {
   readonly type: 'anomaly' | 'crash' | 'rule' | 'recovery'
   /** The same in all runs: the class of the anomaly, the name of the crash or the rule, or how the recovery failed. */
   readonly name: string
+  /** Only for a crash in a library: its names in releases up to 0.8.0, one for each text of its errors. */
+  readonly olderNames?: readonly string[]
   /** Which rule of the invariant `name` was broken. Absent for other problems, and for invariants without rules. */
   readonly rule?: string
   /** The kind of stall of a majority that made no progress. Absent for other problems, and in older releases. */
@@ -243,7 +245,7 @@ export interface Outcome extends AuditResult {
   readonly usualLogErrors?: readonly string[]
   /** A sentence about a simulated node that did not crash only because it has a handler for uncaught errors. */
   readonly ignoredError?: string
-  /** The names of the crashes that the definition has tolerated. */
+  /** The names of the crashes that the definition has tolerated, each followed by its `olderNames`. */
   readonly expectedCrashes?: readonly string[]
   /** Those notes of a simulation that a campaign lists among its hints. */
   readonly simulationHints?: readonly { readonly name: 'shared-file' | 'retry-loop'; readonly text: string }[]

@@ -42,7 +42,7 @@ export interface TestFailure {
   readonly details: string
   /** The lines of its trail. */
   readonly trail: readonly string[]
-  /** The decisive events, with the stacks of the store's code. Only a simulation has them. */
+  /** The decisive events, with the stacks of the store's code after its transport. Only a simulation has them. */
   readonly sources: readonly { readonly text: string; readonly stack: readonly { file: string; line: number }[] }[]
   /** The directory of the run, with `report.txt`, `report.html` and `logs/`. */
   readonly dir?: string

@@ -222,7 +222,7 @@ function resultText(
 /** The rate also counts other forms of the bug, such as a stale read for a lost write. A proof may not be able to. */
 export function otherForms(signature: string, failedTries: readonly FailedTry[] = []): string[] {
   const hits = failedTries.filter(({ isHit }) => isHit)
-  const others = hits.filter(({ failures }) => !failures.some((each) => isSame(each.signature, signature)))
+  const others = hits.filter(({ failures }) => !failures.some((each) => isSame(each, signature)))
   const names = new Set(others.flatMap(({ failures, form = failures[0]?.signature }) => form ?? []))
   return others.length === 0
     ? []

@@ -168,7 +168,7 @@ function failureOf(row: FindingRow): TestFailure {
     title: findingTitle(row),
     details: detailsOf(row),
     trail: trailLines(trail),
-    sources: sources.map((source) => ({ text: sourceLine(source), stack: source.stack })),
+    sources: sources.map((source) => ({ text: sourceLine(source), stack: source.stack.slice(source.decision) })),
     ...(dir && { dir }),
   }
 }

@@ -1,5 +1,5 @@
 /** Turns the deaths of nodes into problems, one for each name of a crash. */
-import { crashName, crashText, type Death } from '../../../cluster/interfaces/crashes.ts'
+import { crashName, crashText, type Death, nameByTopFrame } from '../../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { type FaultEvidence, isStillActive } from '../../../nemesis/plan/plan.ts'
 import { count, moment, shortenedAtWord } from '../../../results/format/figures.ts'
@@ -9,13 +9,14 @@ import { causeWithLog, occurrences, type Problem } from '../../../results/store/
 /** In order of their first occurrence. The cause quotes the end of the log of that one. */
 export function crashProblems(deaths: readonly Death[]): Problem[] {
   const crashes = deaths.filter(({ cause }) => cause !== 'runaway')
-  return byName(crashes).map(({ first, name, same }) => {
+  return byName(crashes).map(({ first, name, olderNames, same }) => {
     const detail = isOnceEach(same) ? nodesOf(same) : `${nodesOf(same)} (${count(same.length)} crashes)`
     const times = isOnceEach(same) ? '' : `, ${count(same.length)} times in all`
     return {
       outcome: 'node-crash',
       type: 'crash',
       name,
+      ...(olderNames.length > 0 && { olderNames }),
       title: `${outcomeTitles['node-crash']}: ${detail}${first.error === undefined ? '' : ` with ${shortenedAtWord(name, 80)}`}`,
       ...causeWithLog(`${nodesOf(same)} exited unexpectedly${times} (${crashText(first)})`, first),
       ...occurrences(same.map(({ timeUs }) => timeUs)),
@@ -60,8 +61,11 @@ export function expectedCrashes(events: readonly SystemEvent[]): ReturnType<type
   return byName(events.flatMap((event) => (event.type === 'node-dead' && event.isExpected ? event : [])))
 }
 
-function byName(deaths: readonly Death[]): { name: string; first: Death; same: Death[] }[] {
-  return [...Map.groupBy(deaths, crashName)].flatMap(([name, same]) => (same[0] ? { name, first: same[0], same } : []))
+function byName(deaths: readonly Death[]): { name: string; olderNames: string[]; first: Death; same: Death[] }[] {
+  return [...Map.groupBy(deaths, crashName)].flatMap(([name, same]) => {
+    const olderNames = [...new Set(same.map(nameByTopFrame))].filter((older) => older !== name)
+    return same[0] ? { name, olderNames, first: same[0], same } : []
+  })
 }
 
 function nodesOf(deaths: readonly Death[]): string {

@@ -133,6 +133,7 @@ const sentences = new Set(['text', 'effect', 'skipped', 'error', 'how', 'where',
 const ignored = new Set([
   'logEnd',
   'frame',
+  'caller',
   'errorKind',
   'hadUnsyncedData',
   'cause',

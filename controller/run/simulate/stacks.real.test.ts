@@ -106,6 +106,18 @@ test('the repetition of a failure takes the stack of the wrong response, and sta
   expect([repeated.digest, repeated.history]).toEqual([plain.digest, plain.history])
 })
 
+test('the code beside a failure begins after the helpers that all kinds of messages share', async () => {
+  const head = 'function send(response, body) {\n  reply(response, body)\n}'
+  const code = store({ head, onWrite: tells.fetch })
+    .replace('response.end(onPeer())', 'send(response, {})')
+    .replace(/reply\(response, \{/g, 'send(response, {')
+  const system = project({ 'store.mjs': code })
+  const run = await withStacks(system)
+  const stored = await storeSimulated(planFor(system), run, { root: join(system, '../runs') })
+  expect(clues(run)[0]).toMatch(/ was sent from reply .* ← send .* ← serve /)
+  expect(printedCode(stored.dir, run.outcome.clues, true)[0]).toMatch(/^❯ serve /)
+})
+
 test('a response that a package sends by itself has no frame, and the report says nothing', async () => {
   const later = 'export const later = (response, text) => void setImmediate(() => response.end(text))'
   const code = store({
@@ -204,11 +216,12 @@ test.each([
     "if (role !== 'leader' && command.f !== 'read') return respond",
   )
   writeFileSync(join(dir, 'kv/raft.mjs'), code)
-  const line = code.split('\n').findIndex((each) => each.includes('const respond = ')) + 1
+  const lineOf = (text: string): number => code.split('\n').findIndex((each) => each.includes(text)) + 1
+  const [helper, line] = [lineOf('const respond = '), lineOf('{ value: data.get(command.key) }')]
   const words = ['simulate', '--system', 'raft.yaml', '--faults', 'none', '--time', '3', ...flags]
   const { stdout } = await faultline(join(dir, 'kv'), words, { GITHUB_ACTIONS: 'true', GITHUB_WORKSPACE: dir })
   expect(stdout).toMatch(new RegExp(`^::error title=[^:]*,file=kv/raft.mjs,line=${line}::`, 'm'))
-  expect(stdout).toContain(` was sent from respond (raft.mjs:${line}) ← serve`)
+  expect(stdout).toContain(` was sent from respond (raft.mjs:${helper}) ← serve (raft.mjs:${line})`)
 })
 
 test('a single valid run is stored with its logs and messages', { tags: ['long'] }, async () => {

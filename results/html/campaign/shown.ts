@@ -59,7 +59,7 @@ export function runsOf(signature: string, { runs, findings = [] }: CampaignSumma
   const names = findings.map((row) => row.signature).filter((name) => causeOf(name) === causeOf(signature))
   return runs.flatMap((run) => {
     if (![run.signature ?? '', ...(run.findings ?? [])].some((name) => names.includes(name))) return []
-    const own = run.failures.find((failure) => isSame(failure.signature, signature))
+    const own = run.failures.find((failure) => isSame(failure, signature))
     return own?.headline === undefined ? run : { ...run, outcome: own.outcome, ...own.headline }
   })
 }

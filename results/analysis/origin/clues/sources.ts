@@ -11,6 +11,7 @@ import type { Trail } from '../../../store/trail.ts'
 import { brokenBefore, type Records, responsesOf } from '../../records/records.ts'
 import { writesOf } from '../../trail/evidence/finder.ts'
 import type { Seen } from './clues.ts'
+import { decisionIn, type Sent } from './decision.ts'
 
 interface Explained {
   readonly facts: readonly Fact[]
@@ -27,7 +28,24 @@ export function sourcesOf({ facts, seen, trail }: Explained, records: Records): 
   const looping = ['loop', 'oversize'].includes(seen.standstill?.type ?? '') ? seen.messages.flatMap(ofMessage) : []
   const wrong = wrongResponseOf(facts, records)
   const [rule, response] = [ofRule(records), wrong ? ofResponse(wrong, trail, records) : []]
-  return [crash, looping, ...(facts.some(isAtWrongNode) ? [response, rule] : [rule, response])].flat()
+  const acts = [looping, ...(facts.some(isAtWrongNode) ? [response, rule] : [rule, response])].flat()
+  const sent = acts.length === 0 ? [] : sentIn(records)
+  const decided = acts.map((source) => {
+    const decision = decisionIn(source.stack, sent)
+    return decision === undefined ? source : { ...source, decision }
+  })
+  return [...crash, ...decided]
+}
+
+/** Reads and writes may share the line that decides their result, so responses are only successes or refusals. */
+function sentIn({ operations, stacks, tape }: Records): Sent[] {
+  const responses = operations.flatMap((operation) => {
+    const { node, returnUs } = shownOperation(operation)
+    const type = operation.completion?.type
+    if (node === undefined || returnUs === undefined || (type !== 'ok' && type !== 'fail')) return []
+    return { kind: `response ${type}`, stack: stacks?.ofResponse(node, returnUs) }
+  })
+  return [...(tape?.().messages ?? []).map(({ type, stack }) => ({ kind: type, stack })), ...responses]
 }
 
 /** If a write was lost, or refused and yet applied, its response was wrong, and not that of the read which shows this. */

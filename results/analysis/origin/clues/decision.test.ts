@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest'
+import { decisionIn } from './decision.ts'
+
+/** `net:1 raft:2` has two frames, the innermost first. */
+const stackOf = (text: string) =>
+  text.split(' ').map((frame) => ({ file: frame.split(':')[0]!, line: Number(frame.split(':')[1]) }))
+
+test.each([
+  ['a helper', 'raft:1 raft:2 raft:3', { vote: 'raft:1 raft:4' }, 1],
+  ['two helpers in one file', 'raft:1 raft:2 raft:3', { vote: 'raft:1 raft:2 raft:4' }, 2],
+  ['helpers in two files', 'net:1 rpc:2 raft:3 main:4', { vote: 'net:1 rpc:2 raft:5' }, 2],
+  ['a helper beside the decisions', 'raft:1 raft:2 main:3', { vote: 'raft:1 raft:4' }, 1],
+  ['a method for each kind', 'net:1 net:2 raft:3', { vote: 'net:1 net:4 raft:5' }, 2],
+  [
+    'a line that only some kinds share',
+    'raft:1 raft:2 raft:3',
+    { snapshot: 'raft:1 raft:2', vote: 'raft:1 raft:4' },
+    1,
+  ],
+  ['no other kind from its first line', 'raft:1 raft:2', { vote: 'raft:3 raft:2' }, undefined],
+  ['only shared lines', 'net:1 net:2', { vote: 'net:1 net:2' }, undefined],
+])('the decision in a stack with %s', (_title, append, others, decision) => {
+  const sent = Object.entries({ append, ...others }).map(([kind, text]) => ({ kind, stack: stackOf(text) }))
+  expect(decisionIn(stackOf(append), sent)).toBe(decision)
+})
