@@ -55,6 +55,8 @@ export interface Covered {
   readonly runs: number
   /** The number of faults of each kind that took effect in those. */
   readonly faults: Readonly<Record<string, number>>
+  /** What looked suspicious in them without failing a run. It may be a bug. `dir` is a run that shows it. */
+  readonly hints: readonly { readonly name: string; readonly text: string; readonly dir?: string }[]
   /** What they did not cover, each with its remedy. */
   readonly gaps: readonly { readonly text: string; readonly fix: string }[]
 }

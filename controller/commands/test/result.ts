@@ -1,4 +1,5 @@
 /** Derives the result of `faultline test` from its campaign, and prints the end of its screen. */
+
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import pc from 'picocolors'
@@ -17,6 +18,7 @@ import { type Ending, endingText, openFindingsIn } from '../../campaign/ending.t
 import type { Looped } from '../../campaign/loop/loop.ts'
 import type { Covered, TestFailure, TestResult } from '../../campaign/loop/result.ts'
 import type { Standing } from '../../campaign/loop/standings.ts'
+import { usualVerifyMs } from '../../investigate/verify/verify.ts'
 import { wrapped } from '../../terminal/display.ts'
 import type { Setup } from './setup.ts'
 
@@ -146,12 +148,15 @@ function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Stan
   ]
   const command = (...words: readonly string[]): string =>
     ['npx faultline', ...[...words, ...flags].map(quoted)].join(' ')
-  const proof = { purpose: 'Prove the fixes', command: command('verify') }
+  const fixes = earlier.filter(({ status }) => status === 'passes' || status === 'other failure').length
+  // The findings share the time of `verify`.
+  const limit = fixes > 1 ? ['--for', `${(fixes * usualVerifyMs) / 60_000}m`] : []
+  const proof = { purpose: 'Prove the fixes', command: command('verify', ...limit) }
   const night = {
     purpose: 'Search for longer, such as each night',
     command: command('nightly', '--system', system, ...(bug ? ['--bug', bug] : [])),
   }
-  return earlier.some(({ status }) => status === 'passes' || status === 'other failure') ? [proof, night] : [night]
+  return fixes > 0 ? [proof, night] : [night]
 }
 
 function again({ system, typed }: Call): string {
@@ -179,6 +184,7 @@ function coveredIn({ ending: { summary }, reruns }: Looped): Covered {
     reruns,
     runs: summary.finished,
     faults: Object.fromEntries(faults.map(({ times, title }) => [title, times])),
+    hints: (summary.hints ?? []).map(({ dir, name, text }) => ({ name, text, ...(dir && { dir }) })),
     gaps: gaps.map(({ fix, text }) => ({ text, fix })),
   }
 }
