@@ -387,7 +387,8 @@ export class CampaignResults implements Results {
     )
     const [mode, other] = modes
     const findings = this.findings()
-    const settingsOf = (each: Mode): Settings => (each === 'sim' || this.#isEndless ? 'drawn' : 'named')
+    const settingsOf = (each: Mode): Settings =>
+      this.#options.isLoop ? 'brief' : each === 'sim' || this.#isEndless ? 'drawn' : 'named'
     const moreValidOf = (each: Mode): number => (each === 'sim' ? this.#onlyCounted : 0)
     const codeOf = (each: Mode): number => {
       const ofMode = runs.filter((run) => run.mode === each)

@@ -2,8 +2,11 @@
 import { count, plural } from '../../results/format/figures.ts'
 import { exitCodeOf, type OutcomeName } from '../../results/store/outcome.ts'
 
-/** Some drawn faults have no effect by chance, so a tenth of the runs with drawn settings may be vacuous. */
-export type Settings = 'drawn' | 'named'
+/**
+ * Some drawn faults have no effect by chance, so a tenth of the runs with drawn settings may be vacuous. The search of
+ * `faultline test` is `brief`, and often has fewer than ten runs. Two of them may be vacuous, if as many have a result.
+ */
+export type Settings = 'drawn' | 'brief' | 'named'
 
 /** The worst exit code of these runs and `moreValid` others. No runs at all are vacuous. */
 export function exitCodeOfRuns(settings: Settings, seen: readonly OutcomeName[], moreValid = 0): number {
@@ -20,7 +23,8 @@ export function vacuousText(
   const finished = seen.length + moreValid
   if (finished === 0) return `no ${noun} finished`
   const vacuous = seen.filter((outcome) => outcome === 'vacuous').length
-  if (vacuous <= (settings === 'drawn' ? finished / 10 : 0)) return undefined
+  const most = { named: 0, drawn: finished / 10, brief: Math.max(finished / 10, Math.min(2, finished / 2)) }
+  if (vacuous <= most[settings]) return undefined
   const text = `${count(vacuous)} of ${plural(finished, noun)} ${vacuous === 1 ? 'was' : 'were'} vacuous`
   return settings === 'drawn' ? `${text}, which is more than a tenth` : text
 }

@@ -107,7 +107,7 @@ function verdictOf(
     return { outcome: 'undecided', reason: 'The test was interrupted.', next: retry('To finish it, run') }
   if (exitCode !== 0) {
     const reason = tooFewResults ?? 'The runs could not decide whether the store is correct.'
-    return { outcome: 'undecided', conclusion: reason, next: retry('Change the definition or raise --for, and run') }
+    return { outcome: 'undecided', reason, next: retry('Change the definition or raise --for, and run') }
   }
   if (setup.checked?.result === 'failed') {
     const [conclusion, reason] = ['No run failed, but the check above did.', failedChecks(setup)]
