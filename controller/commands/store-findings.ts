@@ -3,12 +3,14 @@
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { findingTitle } from '../../results/findings/advice.ts'
 import { findingNamed } from '../../results/findings/causes.ts'
 import type { Example, Finding } from '../../results/findings/finding.ts'
 import { findingOf, isNamedAfter } from '../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../results/findings/life-cycle.ts'
 import { hasName, isSame } from '../../results/findings/relation.ts'
 import { failsOften, runsOf } from '../../results/findings/reproducers.ts'
+import { shownBy, showsOtherCode } from '../../results/findings/shown-run.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
 import { shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import { visible } from '../../results/format/html.ts'
@@ -38,8 +40,8 @@ export class OtherFindings {
     this.#root = root
     this.isKept = keepingOthers([wanted, ...readFindings(root)], (finished, failures) => {
       this.#found.push(...failures.map((failure) => ({ finished, failure })))
-      for (const { signature, headline = finished.run } of failures)
-        print(visible(`also found ${signature}: ${headline.cause}`))
+      for (const { signature, outcome, headline = finished.run } of failures)
+        print(visible(`also found ${signature}: ${findingTitle({ ...headline, signature, outcome })}.`))
     })
   }
 
@@ -101,6 +103,27 @@ export function storeAnswer(
       ? { type: 'fixed', signature, by: { ...by, ...provedIn(verification) } }
       : { type: 'unfixed', signature, by, definition },
   )
+}
+
+/** Lets a try describe its finding, if the run that does so now has other code. The reproducer stays. */
+export async function storeNewest(root: string, finished: FinishedRun, signature: string): Promise<void> {
+  const { plan, run } = finished
+  const finding = findingNamed(readFindings(root), signature)
+  const failure = finding && run.failures.find((each) => isSame(each, finding))
+  if (!failure || !showsOtherCode(finding, root, run.codeFingerprint) || definitionElsewhere(root, plan)) return
+  const { dir, mode = 'real' } = run
+  const example =
+    dir === undefined
+      ? await exampleFrom(root, { finished, failure })
+      : exampleOf({ ...finished, mode, dir }, soughtOf(failure))
+  if (example) record(root, shownBy(finding, example, root))
+}
+
+/** The same for each failure of a verification. Tries with other options say nothing about those that campaigns use. */
+export async function storeNewestOf(root: string, { changes, failure, named, others }: Verification): Promise<void> {
+  if (Object.keys(changes).length > 0) return
+  if (failure) await storeNewest(root, failure, named)
+  for (const other of others) await storeNewest(root, other.made.finished, other.failure.signature)
 }
 
 /** What `verify` has left when it has answered. */

@@ -122,9 +122,16 @@ async function followAdvice(project: ScriptedProject, name: string): Promise<voi
     ({ command }) => !command.startsWith('npx faultline test '),
   )
   const seen: string[] = []
+  let current = name
   for (let step = adviceIn({ text: `${first?.purpose}:\n  ${first?.command}`, isRefused: false }); step; ) {
-    const { line, purpose } = step
-    const bug = originalSignatureOf(line.split(' ')[1] ?? '')
+    const { purpose } = step
+    // The scripted store cannot run `test`. It would show the open findings, and then advise their proof.
+    const isLoop = step.line.startsWith('test ')
+    const target = /^Fix (\S+?),? /.exec(purpose)?.[1] ?? current
+    if (isLoop && statusOf(stored(name)) === 'gone') break
+    const line: string = isLoop ? `verify ${purpose.startsWith('Go on') ? name : target}` : step.line
+    current = line.split(' ')[1] ?? ''
+    const bug = originalSignatureOf(current)
     if (/^(Fix|After your)/.test(purpose)) project.edit(bug, 0)
     if (/code that (has the bug|failed)/.test(purpose)) project.edit(bug, 1)
     const state = JSON.stringify([line, project.shares, findings().map((each) => [statusOf(each), rateOf(each)])])
@@ -138,6 +145,6 @@ async function followAdvice(project: ScriptedProject, name: string): Promise<voi
 /** Returns `undefined` if the next step is no further work on a finding. */
 function adviceIn({ isRefused, text }: Printed) {
   const [, before = '', line, after = ''] =
-    /(.*)\n.*npx faultline ((?:shrink|verify|save) [^,\n]+)(.*)\s*$/.exec(text) ?? []
+    /(.*)\n.*npx faultline ((?:shrink|verify|save|test) [^,\n]+)(.*)\s*$/.exec(text) ?? []
   return line === undefined ? undefined : { line, purpose: isRefused ? after : before }
 }

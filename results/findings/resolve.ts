@@ -12,6 +12,7 @@ import type { Finding, FindingName } from './finding.ts'
 import { statusOf } from './findings.ts'
 import { joinedCauses } from './grouping.ts'
 import { hasName, isSame, namesWithRole } from './relation.ts'
+import { shownRunOf } from './shown-run.ts'
 import { anomalyWord, failureNamed, labelOf, originalSignatureOf, signatureOf, word } from './signatures.ts'
 import { readFindings } from './store.ts'
 import { type Wanted, wantedNamed } from './wanted.ts'
@@ -58,6 +59,15 @@ export function resolveRunOrFinding(root: string, given: string): Resolved {
     // The finding has a copy of the plan, but its command may name the file in the missing run.
     type: plan === undefined ? (repeat ?? 'npx faultline campaign') : commandOn('verify', finding.signature, root),
   })
+}
+
+/** The same for a command that describes a finding instead of repeating it. See `shownRunOf`. */
+export function resolveShown(root: string, given: string): Resolved {
+  const found = findingGiven(root, given)
+  const run = found && !found.isListed ? shownRunOf(found.finding, root).run : undefined
+  return run !== undefined && isRun(join(root, run))
+    ? { ...found, run, dir: resolve(root, run) }
+    : resolveRunOrFinding(root, given)
 }
 
 /** The run with the failure of this finding as its headline. A run can have several failures. */

@@ -37,7 +37,7 @@ const planLengthAtMost = 3_000
 const configurationBytes = 4_000
 const configurations = new Set(['.cnf', '.conf', '.ini', '.json', '.toml', '.yaml', '.yml'])
 
-/** `run` is the reproducer of the finding, or a failed run that belongs to none; `options` are those that its system knows. */
+/** `run` describes the finding, or is a failed run that belongs to none; `options` are those that its system knows. */
 export function issueText(
   finding: Finding | undefined,
   run: LoadedRun,
@@ -77,7 +77,7 @@ export function issueText(
     `faultline is a test tool. It ${system.names ? '' : 'starts the nodes, '}sends requests, injects faults, and checks the responses. These commands repeat the failure ${isSimulated ? 'exactly, in simulation' : 'on real processes'}:`,
     ...repeatLines(run),
     installText(environment),
-    ...(finding === undefined ? [] : [seenLines(finding).join('\n')]),
+    ...(finding === undefined ? [] : [seenLines(finding, run).join('\n')]),
   ].join('\n\n')}\n`
 }
 
@@ -255,7 +255,9 @@ function logsAround(run: LoadedRun, timeUs: number): string[] {
   })
 }
 
-function seenLines({ sightings, example: { rate }, confirmation }: Finding): string[] {
+function seenLines({ sightings, example, confirmation }: Finding, { name }: LoadedRun): string[] {
+  const { rate, run = name } = example
+  const plan = run === name ? 'this plan' : 'its plan'
   const hits = sightings.reduce((sum, sighting) => sum + sighting.hits, 0)
   const runs = sightings.reduce((sum, sighting) => sum + sighting.runs, 0)
   const campaigns = sightings.filter((sighting) => sighting.runs > 0)
@@ -263,9 +265,10 @@ function seenLines({ sightings, example: { rate }, confirmation }: Finding): str
   return [
     `- Seen in ${count(hits)} of ${plural(runs, 'run')} (${share(hits, Math.max(1, runs))}) of ${plural(campaigns.length, 'campaign')}.`,
     ...(symptoms ? [`- Symptoms in the runs of the last one: ${escapeMarkdown(symptomsText({ symptoms }))}.`] : []),
+    ...(run === name ? [] : [`- This is the newest failure. The reproducer is the run ${inlineCode(run)}.`]),
     ...(!rate?.tries
       ? []
-      : [`- When its timing varies, this plan fails in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}.`]),
+      : [`- When its timing varies, ${plan} fails in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}.`]),
     ...(confirmation ? [`- Found in simulation, and ${escapeMarkdown(confirmationText(confirmation))}.`] : []),
   ]
 }

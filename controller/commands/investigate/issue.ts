@@ -11,13 +11,7 @@ import type { Finding } from '../../../results/findings/finding.ts'
 import { findingOf } from '../../../results/findings/grouping.ts'
 import { issuesFile } from '../../../results/findings/issues-file.ts'
 import { workloadsOf } from '../../../results/findings/known-issues.ts'
-import {
-  completed,
-  findingGiven,
-  headedBy,
-  resolveRunOrFinding,
-  runOrFinding,
-} from '../../../results/findings/resolve.ts'
+import { completed, findingGiven, headedBy, resolveShown, runOrFinding } from '../../../results/findings/resolve.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
 import type { Wanted } from '../../../results/findings/wanted.ts'
@@ -47,7 +41,7 @@ export function issueCommand(): Command {
     .action((given: string, options: { root: string; known?: string; delete: boolean }) => {
       const { root, known } = options
       if (options.delete) return forget(root, given)
-      const { dir, finding: stored, isListed, named } = resolveRunOrFinding(root, given)
+      const { dir, finding: stored, isListed, named } = resolveShown(root, given)
       if (stored !== undefined && known !== undefined) return remember(root, stored, known)
       if (named !== undefined) return print(isListed ? undefined : stored, readRun(dir), named)
       const run = readJudged(dir)

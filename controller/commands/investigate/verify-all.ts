@@ -1,12 +1,14 @@
 /** `faultline verify` without a name: repeats the stored run of each open finding, and then proves those that pass. */
 
 import { rmSync } from 'node:fs'
+import { basename } from 'node:path'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { byImportance, statusOf } from '../../../results/findings/findings.ts'
 import { issueOf } from '../../../results/findings/known-issues.ts'
 import { isSame } from '../../../results/findings/relation.ts'
+import { runsOf } from '../../../results/findings/reproducers.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
@@ -23,7 +25,7 @@ import { firstRunText } from '../../investigate/verify/text.ts'
 import type { Answer, Verification } from '../../investigate/verify/verify.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { showProgress } from '../../terminal/display.ts'
-import { storeAnswer } from '../store-findings.ts'
+import { storeAnswer, storeNewest } from '../store-findings.ts'
 
 export type Proof = Pick<Verification, 'answer' | 'lacksTime'>
 
@@ -144,10 +146,14 @@ async function repeatOnce(
     const [made] = experiments.made
     if (made === undefined) return { answer: 'undecided', text: 'No try ended in time.' }
     const { dir } = made.finished.run
-    if (dir !== undefined) rmSync(dir, { recursive: true, force: true })
-    if (made.result !== 'failed') return { text: firstRunText(made), ...(made.isExact && { storedRun: made.finished }) }
+    if (made.result === 'failed' && Object.keys(experiments.changes).length === 0)
+      await storeNewest(root, made.finished, name)
+    if (dir !== undefined && !runsOf(readFindings(root)).includes(basename(dir)))
+      rmSync(dir, { recursive: true, force: true })
+    if (made.result !== 'failed')
+      return { text: firstRunText(made, reproducer), ...(made.isExact && { storedRun: made.finished }) }
     storeAnswer(root, [reproducer], { answer: 'still failing', changes: experiments.changes })
-    return { answer: 'still failing', text: firstRunText(made) }
+    return { answer: 'still failing', text: firstRunText(made, reproducer) }
   } catch (error) {
     // Each finding may have another definition, with other options.
     if (!(error instanceof UsageError || error instanceof DamagedRunError)) throw error

@@ -34,9 +34,7 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
     said(1, /^still failing: .+\n {2}Fix .+\n +before +now\n {2}stale read.* seen +4 of \d+$/m),
   )
   expect(await typed(`verify ${finding} --set bug= --for 0s`)).toEqual(said(2, /^undecided: /m))
-  expect(await typed(`verify ${finding} --set bug=`)).toEqual(
-    said(0, /^fixed: .*^ {2}npx faultline simulate --system raft-kv$/ms),
-  )
+  expect(await typed(`verify ${finding} --set bug=`)).toEqual(said(0, /^fixed: .*^ {2}npx faultline test raft-kv$/ms))
   const printed = async (words: string): Promise<unknown> => JSON.parse((await shell.typed(...words.split(' '))).out)
   expect(await printed(`verify ${finding} --set bug= --for 0s --json`)).toMatchObject({
     finding: `${finding}-from-follower`,

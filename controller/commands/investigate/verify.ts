@@ -5,8 +5,10 @@ import { Command, Option } from 'commander'
 import pc from 'picocolors'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import type { NextStep } from '../../../results/findings/advice.ts'
+import { findingNamed } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { runOrFinding } from '../../../results/findings/resolve.ts'
+import { readFindings } from '../../../results/findings/store.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { commandOn } from '../../../results/format/shell.ts'
@@ -16,8 +18,8 @@ import { progressText } from '../../investigate/shrink/shrink.ts'
 import { nowOf, type Runner } from '../../investigate/try-plans.ts'
 import { nearbyPlansIn } from '../../investigate/verify/nearby/nearby.ts'
 import { stateOf } from '../../investigate/verify/next.ts'
-import type { Assignments } from '../../investigate/verify/options.ts'
-import { runOf } from '../../investigate/verify/reproducer.ts'
+import { type Assignments, changesOf } from '../../investigate/verify/options.ts'
+import { reproducerOfFinding, runOf } from '../../investigate/verify/reproducer.ts'
 import { reproducerNamed } from '../../investigate/verify/reproducer-file.ts'
 import { storeRates } from '../../investigate/verify/stored-rates.ts'
 import {
@@ -43,9 +45,10 @@ import {
   storeAnswer,
   storeExample,
   storeMoved,
+  storeNewestOf,
   storeRemaining,
 } from '../store-findings.ts'
-import { stepAfter } from './verify-advice.ts'
+import { commandFor, stepAfter } from './verify-advice.ts'
 import { type Proof, verifyAll } from './verify-all.ts'
 
 interface VerifyCommandOptions {
@@ -133,14 +136,36 @@ async function verifyOpen(call: Call): Promise<Answered> {
   const on = (name: string): string => `${commandOn('verify', name, call.trials.root)} ${setFlags(call.set)}`.trimEnd()
   if (failing) {
     const purpose = `Fix ${failing} (report: ${commandOn('report', failing, call.trials.root)}), and then run`
-    return { answer: 'still failing', facts, step: { purpose, command: on(failing) } }
+    return {
+      answer: 'still failing',
+      facts,
+      step: { purpose, command: forStoreOf(failing, 'test', call) ?? on(failing) },
+    }
   }
-  if (undecided === undefined) return { answer: 'fixed', facts, step: [...proofs.values()].at(-1)?.step }
+  if (undecided === undefined) {
+    const last = [...proofs.keys()].at(-1)
+    const command = last && forStoreOf(last, 'nightly --system', call)
+    const step = command ? { purpose: 'Search for longer, such as each night', command } : undefined
+    return { answer: 'fixed', facts, step }
+  }
   return {
     answer: 'undecided',
     facts,
     step: proofs.get(undecided)?.step ?? { purpose: 'Then run', command: on(undecided) },
   }
+}
+
+/** Returns `undefined` if the finding has no plan that names its definition. */
+function forStoreOf(
+  name: string,
+  command: Parameters<typeof commandFor>[0],
+  { set, trials }: Call,
+): string | undefined {
+  const { root } = trials
+  const finding = findingNamed(readFindings(root), name)
+  const reproducer = finding && reproducerOfFinding(root, finding)
+  if (reproducer === undefined) return undefined
+  return commandFor(command, reproducer, { changes: changesOf(reproducer.plan, reproducer.mode, set), root })
 }
 
 async function verifyOne(given: string, call: Call): Promise<Answered & Proof> {
@@ -189,7 +214,7 @@ async function verifyOne(given: string, call: Call): Promise<Answered & Proof> {
       const isFirst =
         !hasFirstRun && made.code === 'current' && (mode === 'real' || made.reproducer === idOf(reproducer))
       hasFirstRun ||= isFirst
-      if (isFirst) print(firstRunText(made))
+      if (isFirst) print(firstRunText(made, reproducer))
     },
   }).finally(progress?.stop)
   storeAnswer(root, [reproducer, verification.used], verification)
@@ -202,6 +227,7 @@ async function verifyOne(given: string, call: Call): Promise<Answered & Proof> {
     storeMoved(reproducer, verification, afterwards)
     remaining = await storeRemaining(verification, afterwards)
     await searched.store(campaign)
+    await storeNewestOf(root, verification)
     removeUncited(root, verification)
     storeRates(root)
   }

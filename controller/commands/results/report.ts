@@ -1,11 +1,18 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { Command } from 'commander'
+import type { Finding } from '../../../results/findings/finding.ts'
 import { withRates } from '../../../results/findings/reproducers.ts'
-import { headedBy, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
+import { headedBy, resolveShown, runOrFinding } from '../../../results/findings/resolve.ts'
 import { readFindingsIfWhole } from '../../../results/findings/store.ts'
+import { plural } from '../../../results/format/figures.ts'
+import { visible } from '../../../results/format/html.ts'
 import { writeReport } from '../../../results/html/write-report.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
+import { files, type LoadedRun } from '../../../results/store/run.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
 import { type RunSummary, summaryOf } from '../../../results/text/run/of-run.ts'
+import { editedSince } from '../../run/edited-since.ts'
 import { readJudged } from '../../run/judge/judge-interrupted.ts'
 import { withCode } from '../../run/simulate/kept-code/excerpts.ts'
 import { mayAddTrail } from '../../run/simulate/late-trail.ts'
@@ -16,7 +23,9 @@ import { jsonOption } from '../options.ts'
 
 export function reportCommand(): Command {
   return new Command('report')
-    .description('Regenerate the report of a stored run. The exit code is that of its outcome.')
+    .description(
+      'Regenerate the report of a stored run, or of the newest failure of a finding. The exit code is that of its outcome.',
+    )
     .argument('[run]', runOrFinding, 'latest')
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .addOption(jsonOption('the summary of the run'))
@@ -27,7 +36,7 @@ export function reportCommand(): Command {
 }
 
 async function report(given: string, root: string): Promise<RunSummary & { readonly dir: string }> {
-  const { dir, finding, named } = resolveRunOrFinding(root, given)
+  const { dir, finding, isListed, named } = resolveShown(root, given)
   const loaded = readJudged(dir)
   const stored = mayAddTrail(loaded) ? await replayForTrail(loaded) : loaded
   const owner = (finding ? [finding] : readFindingsIfWhole(root)).find(({ example }) => example.run === stored.name)
@@ -39,6 +48,22 @@ async function report(given: string, root: string): Promise<RunSummary & { reado
       ? text
       : coloured(withCode({ dir, paragraphs }, shown.outcome.clues), shown.outcome.outcome),
   )
+  if (finding && !isListed) for (const note of notesOn(finding, run, root)) console.log(visible(note))
   const { exitCode } = outcomes[run.outcome?.outcome ?? 'unknown']
   return { ...summaryOf(shown), exitCode, dir }
+}
+
+/** Names the reproducer if another run is shown, and an edit that the shown run does not have. */
+function notesOn({ example, sightings }: Finding, { environment, name, plan }: LoadedRun, root: string): string[] {
+  const { rate, run = name } = example
+  const page = join(root, run, files.page)
+  const measured = rate?.tries ? ` Its plan failed in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}.` : ''
+  // `verify` can make a run with the kept code after an edit. The campaign that ran this code came earlier.
+  const seen = sightings.findLast(({ failedCode }) => failedCode && failedCode === environment.codeFingerprint)
+  const [since = ''] = [environment.startedAt, seen?.startedAt ?? environment.startedAt].sort()
+  const edited = editedSince(plan.system.name, since)
+  return [
+    run !== name && existsSync(page) && `This is the newest failure. The reproducer is ${page}.${measured}`,
+    edited && `This run was made before your last edit, of ${edited}. Its failures and line numbers may be outdated.`,
+  ].flatMap((note) => note || [])
 }

@@ -175,3 +175,13 @@ describe('the old code', () => {
     expect(resultOf({})).toBe('fixed')
   })
 })
+
+test.for([
+  ['its stored run has failed', [now('F', { isExact: true }), now('Fp')], 1],
+  ['its first draw has failed', [now('p', { isExact: true }), now('F')], 2],
+  ['a nearby plan has failed after its passes', [now('pp'), now('F', { isExact: true })], 2],
+  ['a try was unfinished', [now('-', { isExact: true, isUnfinished: true }), now('F', { isExact: true })], 2],
+] as const)('a call is a count only if it had a chance of a lucky streak: %s', ([, tries, attempt]) => {
+  const earlier = tries.flat().map((each) => ({ ...each, call: 'earlier' }))
+  expect(stateOf(evidenceOf([old('FFFp'), earlier])).attempt).toBe(attempt)
+})

@@ -26,6 +26,8 @@
  *     still needs the first m tries of unfixed code in that count to pass, however many edits lie between them.
  * 11. When a count ends in a failure, its passes of other code belong to the rate too. That code may have had the bug, and
  *     leaving out only passes would overstate the rate.
+ * 12. A count begins with its first random draw. A call whose stored run fails before that had no chance of a lucky streak,
+ *     so it is no count in the sense of 3. The draws of the next call are independent of that run.
  *
  * An example on real processes, with a reproducer that has failed in 3 of 5 tries:
  *
@@ -111,7 +113,10 @@ export function compare(question: Question): Comparison {
   const calls = [...Map.groupBy(current.toReversed(), (each) => each.call).values()].reverse()
   let [count, attempt]: [Try[], number] = [[], 1]
   for (const own of calls.filter(([first]) => first?.call !== call).map((each) => each.reverse())) {
-    const [hasFailed, isCounted] = [own.some(hadBug), own[0]?.purpose === 'test' || count.length > 0]
+    const [hasFailed, isCounted] = [
+      own.some(hadBug),
+      count.length > 0 || (own[0]?.purpose === 'test' && !failsBeforeDraws(own)),
+    ]
     count.push(...own)
     if (
       hasFailed ||
@@ -131,6 +136,12 @@ export function compare(question: Question): Comparison {
   const now =
     own.some(isFailed) || own.some(isUnfinished) || newer.length > 0 ? own : all.slice(Math.max(start, count.length))
   return { ...question, before, now, count: all.slice(start), outdated: all.slice(0, start), attempt, newer }
+}
+
+/** Whether a call has failed while it only repeated earlier runs, see 12. */
+function failsBeforeDraws(tries: readonly Try[]): boolean {
+  const first = tries.find((each) => isFailed(each) || !each.isExact || isUnfinished(each))
+  return first?.isExact === true && isFailed(first)
 }
 
 /** Whether these tries have another form of the bug, and the earlier rates consist of such forms. */

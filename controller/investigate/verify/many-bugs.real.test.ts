@@ -57,7 +57,7 @@ test('a store with two bugs is fixed one bug at a time, by the last line of each
     said(
       0,
       new RegExp(
-        `^fixed: ${termOrWorse}\n.*term went back +\\d+ of \\d+ +0 of \\d+\n.*lost write +\\d+ of \\d+ +\\d+ of \\d+ +remains: ${writes}\n.*verify ${writes}(?!\n)$`,
+        `^fixed: ${termOrWorse}\n.*term went back +\\d+ of \\d+ +0 of \\d+\n.*lost write +\\d+ of \\d+ +\\d+ of \\d+ +remains: ${writes}\n.*report ${writes}\\).*faultline test two-bugs.yaml(?!\n)$`,
         'ms',
       ),
     ),

@@ -1,12 +1,15 @@
 /** Words the experiments and the answer of a verification, for the terminal and the library. */
 import { dirname } from 'node:path'
 import { failuresOf, withProblemNamed } from '../../../results/findings/failures.ts'
+import { storedRun } from '../../../results/findings/shown-run.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { count, plural } from '../../../results/format/figures.ts'
 import { quoted } from '../../../results/format/shell.ts'
 import { explanationOf, headlineOf } from '../../../results/headline/headline.ts'
+import { trailLines } from '../../../results/headline/trail.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { compare, drawnFrom, hasKind, isFailed, isRarer, mayRefute, rateOf, standingOf } from '../ledger/comparison.ts'
+import { idOf } from '../ledger/rated-plan.ts'
 import { changedFields, hidingFields } from './changes.ts'
 import { codeText, codeWarning, isUnedited, returnedText } from './code-text.ts'
 import type { Made } from './experiments.ts'
@@ -33,7 +36,6 @@ const usualRuns = 25
 
 /** A longer proof is not worth its time, if a better rate would shorten it. */
 const longestProofMs = 30 * 60_000
-const wayToRate = 'run this command or shrink on the code that has the bug'
 
 /** The first lines of a call: the finding, and how long its proof may take. */
 export function openingText({ finding, title }: Reproducer, evidence: Evidence, forMs: number): string {
@@ -47,7 +49,7 @@ function estimateOf(state: State): string {
   if (searchOfOldCode(state))
     return `A proof takes about ${roughly(usualRuns * plan.passMs)}, because the failure is first measured with the old code`
   if (isOutOfReach(state))
-    return `A proof needs a failure rate. ${old ? 'It is first measured with the old code' : `To measure it, ${wayToRate}`}`
+    return `A proof needs a failure rate${old ? '. It is first measured with the old code' : ', which is not known'}`
   const more = passes > 0 ? 'more ' : ''
   const cost = (all: number): string => {
     const left = Math.max(1, all - passes)
@@ -90,12 +92,29 @@ export function experimentText(experiment: VerifyExperiment): string {
 }
 
 /** What the first try of the current code has shown. */
-export function firstRunText({ finished, isExact, reason, result }: Made): string {
+export function firstRunText(made: Made, reproducer: Reproducer): string {
+  const { finished, isExact, reason, result } = made
   const run = isExact ? 'The stored run' : 'The plan of the stored run'
+  const rule = otherRule(reproducer, [made])
+  if (rule) return `${run} no longer breaks ${reproducer.rule}, but breaks ${rule}.`
   if (result === 'failed') return `${run} still fails.`
   if (result === 'neither') return `${run} could not show the failure. ${reason}.`
   const [other] = finished.run.failures
   return `${run} ${other ? `no longer has this failure, but has ${other.signature}` : 'passes now'}. One pass is no proof.`
+}
+
+/** One finding can have several rules. Returns the one that the reproducer breaks after an edit, if no try breaks its old one. */
+function otherRule(reproducer: Reproducer, tries: readonly Made[]): string | undefined {
+  const { codeFingerprint, finding, rule: before } = reproducer
+  const failed = tries.find(isFailed)
+  if (before === undefined || failed?.reproducer !== idOf(reproducer) || isNearby(failed)) return undefined
+  if (codeFingerprint !== undefined && failed.codeFingerprint === codeFingerprint) return undefined
+  const { outcome, plan } = failed.finished
+  const remains = tries.some(({ finished }) =>
+    finished.outcome.problems.some(({ name, rule = name }) => rule === before),
+  )
+  if (remains || outcome.audited?.uncheckedRules.includes(before)) return undefined
+  return withProblemNamed(labelOf(plan), outcome, finding.signature).invariant?.rule
 }
 
 /** `passed   12.3 s  3 of 5 passes`. */
@@ -158,6 +177,7 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
     ...tableOf(verification),
     '',
     ...rows.flatMap(([label, text]) => (text === '' ? [] : `  ${label.padEnd(11)}  ${text}`)),
+    ...trailOfOtherRule(reproducer, verification),
     ...advice,
   ].join('\n')
 }
@@ -229,6 +249,14 @@ function failureText({ finding }: Reproducer, { failure }: Verification): string
   return explanationOf(withProblemNamed(labelOf(plan), outcome, finding.signature))
 }
 
+/** The user has seen only the trail of the old rule. A simulated try has its trail in its stored run. */
+function trailOfOtherRule(reproducer: Reproducer, { failure, named, now }: Verification): string[] {
+  const dir = otherRule(reproducer, now) && failure?.run.dir
+  const { outcome, plan } = (dir && storedRun(dir)) || {}
+  const clues = outcome && plan && withProblemNamed(labelOf(plan), outcome, named).clues
+  return trailLines(clues?.trail ?? []).map((line) => `  ${line}`)
+}
+
 function otherText({ failure, made }: OtherFailure): string {
   return failure.headline?.cause ?? explanationOf(made.finished.outcome)
 }
@@ -264,9 +292,13 @@ function hasFewNearby(verification: Verification): boolean {
   return !verification.isFromFile && 2 * nearbyPlansIn(passed) < nearbyPlansIn(tried) + skippedNearby(verification)
 }
 
-function failingAdvice({ plan: { system } }: Reproducer, verification: Verification): string[] {
+function failingAdvice(reproducer: Reproducer, verification: Verification): string[] {
   const { changes, failure, named, now, plan, rate } = verification
-  const { bug, name, options } = system
+  const { bug, name, options } = reproducer.plan.system
+  const rule = otherRule(reproducer, now)
+  const lead = rule
+    ? `${reproducer.rule} no longer occurs. The run now breaks ${rule}. Fix that next.`
+    : 'Fix the failure below.'
   const own = Object.entries(systemNamed(name).options).flatMap(([option, { default: usual }]) =>
     option in changes || (options[option] ?? usual) === usual ? [] : `${option}=${options[option]}`,
   )
@@ -278,12 +310,12 @@ function failingAdvice({ plan: { system } }: Reproducer, verification: Verificat
     rate,
   )
   return [
-    isSymptom ? 'Fix the other failure first.' : 'Fix the failure below, and repeat the command.',
+    isSymptom ? 'Fix the other failure first.' : lead,
     returnedText(verification),
     failure?.outcome.expectedCrashes &&
       'The definition lists a crash in expectedCrashes, which tolerates it but is no fix.',
     occurrences.length === 0 && 'The failure is another one, but a saved reproducer must pass in every way.',
-    isPartial && 'The failure has become rarer, so the edit may be a partial fix.',
+    isPartial && !rule && 'The failure has become rarer, so the edit may be a partial fix.',
     isSymptom && 'It occurred only after another failure, which may cause it.',
     all.length > 0 && `The reproducer has its own options, unless you set them: ${all.join(', ')}.`,
   ].flatMap((text) => text || [])
@@ -303,7 +335,7 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
   const ignored = newer.includes(ignoredError) && now.find(({ finished }) => finished.outcome.ignoredError)
   if (ignored)
     return ['Catch the error below where it occurs, or prevent it.', `${ignored.finished.outcome.ignoredError}.`]
-  const fixOther = 'Fix the other failure below, and repeat the command.'
+  const fixOther = 'Fix the other failure below.'
   const form = others.find(({ isNew, made }) => isNew && mayRefute(made))
   if (form)
     return [
@@ -358,18 +390,26 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
     ]
   if (verification.isGone)
     return [again, `The reproducer passes, but ${plural(missingNearby(verification), 'nearby plan')} must pass too.`]
+  const wayToRate = isUnedited(verification)
+    ? 'run shrink before your fix'
+    : 'undo your fix, run shrink, and fix it again'
   const way = old ? `allow more time to measure the old code, or ${wayToRate}` : wayToRate
   const known =
     rate.tries === 0
       ? 'has no failure rate yet'
       : `has failed in only ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}`
   return [
-    ...(isOutOfReach(verification) && !isFromFile && old === undefined
-      ? ['Measure how often the unfixed code fails.']
+    ...(lacksRate(verification)
+      ? ['The failure has not occurred again, but that is no proof.']
       : [isFromFile ? 'It needs more time.' : `${again}${addsUp ? ' The passes add up.' : ''}`]),
     ...(searches.some(({ code }) => code === 'current') ? ['A search found no plan that fails with this code.'] : []),
-    ...(rate.hits < 2 ? [`The reproducer ${known}. To measure it, ${way}.`] : []),
+    ...(rate.hits < 2 ? [`The reproducer ${known}. For a proof, ${way}.`] : []),
   ]
+}
+
+/** Whether a proof needs a rate that no further call with this code can measure. */
+export function lacksRate(verification: Verification): boolean {
+  return isOutOfReach(verification) && !verification.isFromFile && verification.old === undefined
 }
 
 /** The other form of the bug that prevents a proof, unless more time with the old code may still give a rate. */

@@ -51,7 +51,7 @@ test('a bug is fixed after enough passes, each with a new seed', async () => {
 test('a bug that fails is still failing', async () => {
   expect((await verified(() => stuck)).text).toMatchInlineSnapshot(`
     "still failing: raft-kv/stuck
-      Fix the failure below, and repeat the command.
+      Fix the failure below.
                              before     now
       stuck                  4 of 5     1 of 1
 
@@ -302,7 +302,7 @@ test('passes with different options are counted apart', async () => {
 test('the run that found a bug is no measure of its rate', async () => {
   const { answer, needed, text } = await verified(() => ({}), { reproducer: unmeasured })
   expect([answer, needed]).toEqual(['undecided', 390])
-  expect(text).toContain('on the code that has the bug')
+  expect(text.match(/undo your fix/g)).toHaveLength(1)
 })
 
 test('without a rate, the answer has the rate that its passes exclude, and asks for no number of them', async () => {
@@ -310,7 +310,7 @@ test('without a rate, the answer has the rate that its passes exclude, and asks 
   const { needed, text } = await verified(() => ({}), { reproducer, tries: 10 })
   expect(needed).toBe(1_270)
   expect(text).toMatch(
-    /^undecided: \S+\n {2}Measure how often .*10 in a row, which excludes a failure rate above 26 %/s,
+    /^undecided: \S+\n {2}The failure has not occurred again, .*10 in a row, which excludes a failure rate above 26 %/s,
   )
   expect(text).not.toContain('1,270')
 })

@@ -23,14 +23,14 @@ import { sourceLine } from '../../headline/clues.ts'
 import { lookOf } from '../../store/outcome.ts'
 import { timeText } from '../../text/campaign/of-campaign.ts'
 import { commandBox, definitions, type Links, linked, type Place } from './frame.ts'
-import { hasDirectory, isNew, lastSeen, runName, type ShownFinding } from './shown.ts'
+import { hasDirectory, isNew, lastSeen, runName, type ShownFinding, shownName } from './shown.ts'
 
 export const sightingsAtMost = 14
 
 export function findingCard(finding: ShownFinding, { root, links }: Place): Html {
   const { row } = finding
   const steps = nextSteps(row, root).slice(0, row.status === 'not seen' ? undefined : 1)
-  const stored = hasDirectory(root, runName(row)) ? { ...row, dir: join(root, runName(row)) } : undefined
+  const stored = hasDirectory(root, shownName(row)) ? { ...row, newestDir: join(root, shownName(row)) } : undefined
   const clues = stored
     ? [...payloadLinesOf(stored), ...(cluesOf(stored)?.sources.slice(0, 1).map(sourceLine) ?? [])]
     : []
@@ -38,6 +38,7 @@ export function findingCard(finding: ShownFinding, { root, links }: Place): Html
     seen: [seenSince(finding, links), issueText(row)],
     back: backText(row),
     revision: revisionsText(row),
+    'newest failure': newestLink(row, links),
     reproducer: reproducerText(row, links),
     retest: retestText(row),
     next: steps.length === 0 ? undefined : steps.map(({ command, purpose }) => [`${purpose}:`, commandBox(command)]),
@@ -99,16 +100,22 @@ export function seenSince(finding: ShownFinding, links: Links): Html {
   return html`in ${frequencyText(last)} of ${last.campaign}, ${first}${startedAt && ` (${timeText(startedAt)} UTC)`}`
 }
 
-/** The report of the reproducer, which opens with this finding even if the run has a worse one. */
-export function reportOfFinding(row: FindingRow, links: Links): string | undefined {
-  const report = links.report(runName(row))
+/** Present if a later run than the reproducer describes the finding. */
+export function newestLink(row: FindingRow, links: Links): Part {
+  const href = row.newestDir && reportOfFinding(row, links)
+  return href && linked(href, 'report')
+}
+
+/** The report of a run, which opens with this finding even if the run has a worse one. */
+export function reportOfFinding(row: FindingRow, links: Links, run = shownName(row)): string | undefined {
+  const report = links.report(run)
   return report && `${report}#${anchorOf(row.signature)}`
 }
 
 export function reproducerText(row: FindingRow, links: Links): Part {
   const { confirmation, dir, isShrunk } = row
   if (dir === undefined) return 'none is stored'
-  const href = reportOfFinding(row, links)
+  const href = reportOfFinding(row, links, runName(row))
   const size = exampleText(row)
   return [
     href === undefined ? 'no report' : linked(href, 'report'),

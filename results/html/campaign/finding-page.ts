@@ -25,6 +25,7 @@ import { experimentsHeading } from '../../text/run/experiments.ts'
 import { leadOf, quotesOf } from '../run/lead.ts'
 import {
   frequencyText,
+  newestLink,
   reportOfFinding,
   reproducerText,
   seenSince,
@@ -43,7 +44,7 @@ import {
   type Place,
   tableOf,
 } from './frame.ts'
-import { type Excerpt, lastSeen, runName, type ShownFinding } from './shown.ts'
+import { type Excerpt, lastSeen, runName, type ShownFinding, shownName } from './shown.ts'
 
 const runsAtMost = 20
 
@@ -53,12 +54,12 @@ export function findingPage(finding: ShownFinding, excerpt: Excerpt | undefined,
   const body = html`<section class="panel verdict tone-${toneOf(row)}">
 <p>${statusBadge(row)} <span class="class">${row.signature}${issueText(row)}</span></p>
 <h1>${title}</h1>
-${story(row, excerpt, links.report(runName(row)))}
+${story(row, excerpt, links.report(shownName(row)))}
 ${facts(finding, links)}
 ${nextSteps(row, root).map(step)}
 </section>
 ${excerpt?.code}
-${excerpt && reproducerPanel(excerpt, reportOfFinding(row, links))}
+${excerpt && runPanel(row, excerpt, reportOfFinding(row, links))}
 ${historyPanel(finding, links)}
 ${runsPanel(finding, links)}
 <section class="panel"><h2>Other steps</h2>${otherSteps(row, root).map(step)}</section>
@@ -86,6 +87,7 @@ function facts(finding: ShownFinding, links: Links): Html {
     'in common': common,
     workloads: last.workloads.join(', '),
     'planted bugs': Object.keys(last.bugs).join(', '),
+    'newest failure': newestLink(row, links),
     reproducer: reproducerText(row, links),
   })
 }
@@ -121,8 +123,8 @@ function otherSteps(row: FindingRow, root: string): NextStep[] {
   ].flatMap(({ command, purpose }) => (command && !next.includes(command) ? { command, purpose } : []))
 }
 
-function reproducerPanel({ title, picture, experiments }: Excerpt, report: string | undefined): Html {
-  return html`<section class="panel"><h2>The reproducer</h2>
+function runPanel(row: FindingRow, { title, picture, experiments }: Excerpt, report: string | undefined): Html {
+  return html`<section class="panel"><h2>${row.newestDir ? 'The newest failure' : 'The reproducer'}</h2>
 <p class="note">${title}.${report && html` <a href="${report}">Open its report</a> for the state of the nodes and the whole history.`}</p>
 ${picture}
 ${experiments.length === 0 ? undefined : html`<h3>${experimentsHeading}</h3><ul>${experiments.map((line) => html`<li>${line}</li>`)}</ul>`}

@@ -5,7 +5,8 @@ import { causeOf, findingNamed } from '../../findings/causes.ts'
 import type { CampaignRun, Finding, FindingName, Sighting } from '../../findings/finding.ts'
 import { isSame } from '../../findings/relation.ts'
 import { headedBy } from '../../findings/resolve.ts'
-import type { FindingRow } from '../../findings/rows.ts'
+import { type FindingRow, shownDir } from '../../findings/rows.ts'
+import { storedRun } from '../../findings/shown-run.ts'
 import { type Html, html } from '../../format/html.ts'
 import { sourceLine } from '../../headline/clues.ts'
 import { type Code, type CodeOf, excerptsOf } from '../../headline/code.ts'
@@ -73,13 +74,18 @@ export function runName({ dir = '' }: { readonly dir?: string }): string {
   return basename(dir)
 }
 
+/** The run that describes a finding: its newest failure, or its reproducer. */
+export function shownName(row: FindingRow): string {
+  return basename(shownDir(row) ?? '')
+}
+
 /** Stored names may come from elsewhere, so neither a path nor a symbolic link counts. */
 export function hasDirectory(parent: string, name: string): boolean {
   if (!/^[^./\0][^/\0]{0,254}$/.test(name)) return false
   return lstatSync(join(parent, name), { throwIfNoEntry: false })?.isDirectory() === true
 }
 
-/** The top of the reproducer's report, with the failure of one finding as its headline. */
+/** The top of the report of the shown run, with the failure of one finding as its headline. */
 export interface Excerpt extends Headline {
   readonly picture: Html | undefined
   /** Only in `serve`. */
@@ -90,24 +96,30 @@ export interface Excerpt extends Headline {
 /** Loading a larger file would stall a campaign for seconds. */
 const maxFileBytes = 32e6
 
-/** Returns `undefined` if the reproducer is removed, damaged or very long. The page then has only its stored sentences. */
+/** Returns `undefined` if that run is removed, damaged or very long. The page then has only its stored sentences. */
 export function readExcerpt({ row, name }: ShownFinding, root: string, codeOf?: CodeOf): Excerpt | undefined {
-  if (!hasDirectory(root, runName(row))) return undefined
-  const dir = join(root, runName(row))
+  if (!hasDirectory(root, shownName(row))) return undefined
+  const dir = join(root, shownName(row))
   try {
     if (!mayLoad(dir)) return undefined
     const run = headedBy(name, readRun(dir))
     if (run.outcome === undefined) return undefined
     const [source, code] = [run.outcome.clues?.sources[0], codeOf?.(run)]
+    const measured = (row.newestDir === undefined ? run : reproducerOf(row, root))?.outcome?.reproducer
     return {
       ...headlineOf(run.outcome),
       code: source && code && codePanel(source, code),
       picture: failurePicture(run, endOfRun(run)),
-      experiments: reproducerLines(run.outcome.reproducer && { ...run.outcome.reproducer, ...row.rate }),
+      experiments: reproducerLines(measured && { ...measured, ...row.rate }),
     }
   } catch {
     return undefined // Loading checks only the main fields, so damage can cause any error.
   }
+}
+
+function reproducerOf(row: FindingRow, root: string): ReturnType<typeof storedRun> {
+  const dir = join(root, runName(row))
+  return hasDirectory(root, runName(row)) && mayLoad(dir) ? storedRun(dir) : undefined
 }
 
 /** Whether no file of a run is very large, or a link to another file. */

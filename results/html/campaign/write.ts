@@ -26,6 +26,7 @@ import {
   runsWithoutResult,
   type ShownFinding,
   shownFindings,
+  shownName,
 } from './shown.ts'
 
 interface SiteOptions {
@@ -116,7 +117,7 @@ export class SiteWriter {
     const few = (runs: ShownFinding['runs']): string[] => runs.map(runName).filter(sizeOf).slice(0, furtherRuns)
     const open = findings.filter(({ row }) => isOpen(row))
     const wanted = new Set([
-      ...[...open, ...findings].map(({ row }) => runName(row)),
+      ...[...open, ...findings].flatMap(({ row }) => [shownName(row), runName(row)]),
       ...open.flatMap(({ row }) => row.confirmation?.run ?? []),
       ...open.flatMap(({ runs }) => few(runs)),
       ...[...(summary.passedRuns ?? []), ...(summary.hints ?? [])].map(runName),
@@ -172,7 +173,7 @@ export class SiteWriter {
 
   #excerptOf(finding: ShownFinding): Excerpt | undefined {
     const { row } = finding
-    const key = JSON.stringify([row.signature, row.dir, row.rate])
+    const key = JSON.stringify([row.signature, row.dir, row.newestDir, row.rate])
     if (!this.#excerpts.has(key)) this.#excerpts.set(key, readExcerpt(finding, this.#root))
     return this.#excerpts.get(key)
   }
@@ -194,7 +195,9 @@ function runsIn({ findings = [], hints = [], passedRuns = [], runs }: CampaignSu
 }
 
 function namesOfRuns({ row, runs }: Pick<ShownFinding, 'row' | 'runs'>): string[] {
-  return [...new Set([runName(row), row.confirmation?.run ?? '', ...runs.map(runName)])].filter((name) => name !== '')
+  return [...new Set([runName(row), shownName(row), row.confirmation?.run ?? '', ...runs.map(runName)])].filter(
+    (name) => name !== '',
+  )
 }
 
 /** Returns `undefined` unless the path is a regular file that can be reached. */

@@ -23,8 +23,10 @@ function reportWithCode({ root, codeOf }: Served, dir: string): string | undefin
     const code = mayLoad(dir) ? codeOf?.(readSmallFiles(dir)) : undefined
     if (code === undefined) return undefined
     const stored = readRun(dir)
-    const owner = readFindingsIfWhole(root).find(({ example }) => example.run === stored.name)
-    const run = owner ? headedBy(owner, withRates(stored, owner.example)) : stored
+    const findings = readFindingsIfWhole(root)
+    const owner = findings.find(({ example }) => example.run === stored.name)
+    const shown = owner ?? findings.find(({ recent }) => recent?.[0]?.run === stored.name)
+    const run = shown ? headedBy(shown, owner ? withRates(stored, owner.example) : stored) : stored
     return reportHtml(run, undefined, { others: otherFailuresOf(run), code })
   } catch {
     return undefined // Loading checks only the main fields, so damage can cause any error.

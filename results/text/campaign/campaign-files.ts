@@ -15,7 +15,10 @@ export function writeCampaignSummaries(
   const { findings = [] } = facts
   const summary = campaignSummary({
     ...facts,
-    findings: findings.map((row) => relativeTo(dir, row)),
+    findings: findings.map((row) => ({
+      ...relativeTo(dir, row),
+      ...(row.newestDir && { newestDir: relativeTo(dir, { dir: row.newestDir }).dir }),
+    })),
     ...(facts.hints && { hints: facts.hints.map((row) => relativeTo(dir, row)) }),
     ...(facts.passedRuns && { passedRuns: facts.passedRuns.map((run) => relativeTo(dir, run)) }),
     runs: facts.runs.map((run) => relativeTo(dir, run)),

@@ -14,6 +14,7 @@ import {
   kindsText,
   otherTexts,
   seenText,
+  shownDir,
   statusText,
   symptomsText,
 } from '../../findings/rows.ts'
@@ -119,7 +120,8 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
 
 /** An indented block keeps the columns, and no quoted text can end it. */
 function trailMarkdown(row: FindingRow, root: string): string[] {
-  const clues = row.dir === undefined ? undefined : cluesOf({ ...row, dir: join(root, basename(row.dir)) })
+  const dir = shownDir(row)
+  const clues = dir === undefined ? undefined : cluesOf({ ...row, newestDir: join(root, basename(dir)) })
   const lines = trailLines(clues?.trail ?? []).map((line) => `    ${visible(line)}`)
   return lines.length === 0 ? [] : ['', ...lines]
 }
@@ -158,7 +160,7 @@ function nextCommands(findings: readonly FindingRow[], root: string, artifacts?:
   const commands = findings.filter(isOpen).flatMap((row) => {
     const { signature, repeat, dir } = row
     if (dir === undefined) return []
-    const report = `# ${signature}: the report is ${join(root, basename(dir), files.page)}`
+    const report = `# ${signature}: the report is ${join(root, basename(row.newestDir ?? dir), files.page)}`
     const steps = nextSteps(row, root).map(({ command }) => command)
     return ['', report, ...(repeat === undefined ? [] : [repeat]), ...steps, issueCommand(signature, root)]
   })
