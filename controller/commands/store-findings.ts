@@ -17,9 +17,9 @@ import { visible } from '../../results/format/html.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { idOf } from '../investigate/ledger/rated-plan.ts'
 import { exampleFrom, exampleOf, type Found } from '../investigate/shrink/example.ts'
-import { keepingOthers, type Trials } from '../investigate/try-plans.ts'
+import { keepingOthers } from '../investigate/try-plans.ts'
 import { hasMoved, refutingTry } from '../investigate/verify/next.ts'
-import { hasRepeated, isOutdated, sharedWith } from '../investigate/verify/other-failures.ts'
+import { hasRepeated, sharedWith } from '../investigate/verify/other-failures.ts'
 import { type Reproducer, reproducerOfFinding } from '../investigate/verify/reproducer.ts'
 import { rateEvents } from '../investigate/verify/stored-rates.ts'
 import { provedIn, type Verification } from '../investigate/verify/verify.ts'
@@ -126,16 +126,8 @@ export async function storeNewestOf(root: string, { changes, failure, named, oth
   for (const other of others) await storeNewest(root, other.made.finished, other.failure.signature)
 }
 
-/** What `verify` has left when it has answered. */
-export interface Afterwards {
-  readonly trials: Omit<Trials, 'mode'>
-  readonly leftMs: () => number
-  readonly print: (text: string) => void
-}
-
 /** Makes the failed try the reproducer of its finding, if the old reproducer now passes. */
-export function storeMoved(given: Reproducer, verification: Verification, afterwards: Afterwards): void {
-  const { root } = afterwards.trials
+export function storeMoved(root: string, given: Reproducer, verification: Verification): void {
   const { changes, failure, mode, named, now, used } = verification
   const stored = findingNamed(readFindings(root), named)
   const dir = failure?.run.dir
@@ -147,12 +139,9 @@ export function storeMoved(given: Reproducer, verification: Verification, afterw
   // A search of this call may have given the finding a better reproducer.
   const passing = isRefuted ? [idOf(given), ...now.map(({ reproducer }) => reproducer)] : [idOf(used)]
   if (own === undefined || !passing.includes(idOf(own)) || found === undefined) return
-  replaceReproducer(stored, exampleOf({ ...failure, mode, dir }, soughtOf(found)), afterwards)
-}
-
-function replaceReproducer({ signature }: Finding, example: Example, { print, trials }: Afterwards): void {
-  record(trials.root, { type: 'outdated', signature, example })
-  print(`The reproducer of ${signature} now passes, so the run ${example.run} takes its place.`)
+  const example = exampleOf({ ...failure, mode, dir }, soughtOf(found))
+  record(root, { type: 'outdated', signature: stored.signature, example })
+  console.log(visible(`The reproducer of ${stored.signature} now passes, so the run ${example.run} takes its place.`))
 }
 
 /** Beside fewer tries without the named failure, another form of it is still taken for a symptom. */
@@ -162,9 +151,7 @@ const fewestTries = 5
  * Groups the other failures of a verification into findings, as a campaign does. Each gets a try as its reproducer, with
  * the rate of the other tries, unless it has a good one. Returns these findings.
  */
-export async function storeRemaining(verification: Verification, afterwards: Afterwards): Promise<Finding[]> {
-  const { leftMs, trials } = afterwards
-  const { root } = trials
+export async function storeRemaining(root: string, verification: Verification): Promise<Finding[]> {
   const { answer, now, used } = verification
   const isApart = answer === 'fixed' || (answer === 'undecided' && now.length >= fewestTries)
   const others = verification.others.filter(
@@ -197,10 +184,9 @@ export async function storeRemaining(verification: Verification, afterwards: Aft
     const measured = sharedWith(verification, other)
     const isWanted = known.run === undefined || (!failsOften(known) && measured && hasRepeated(verification, other))
     found.push(signature)
-    if (!isWanted && !(await isOutdated(finding, verification, { trials, forMs: leftMs() }))) continue
+    if (!isWanted) continue
     const example = await exampleFrom(root, { ...other, finished: other.made.finished }, measured)
-    if (example && isWanted) record(root, { type: 'reproduced', signature, example })
-    else if (example) replaceReproducer(finding, example, afterwards)
+    if (example) record(root, { type: 'reproduced', signature, example })
   }
   const stored = readFindings(root)
   return found.flatMap((signature) => findingNamed(stored, signature) ?? [])

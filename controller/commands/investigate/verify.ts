@@ -221,11 +221,10 @@ async function verifyOne(given: string, call: Call): Promise<Answered & Proof> {
   const { colour } = answers[verification.answer]
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
   console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
-  const afterwards = { trials, leftMs, print: (text: string) => console.log(visible(text)) }
   let remaining: readonly Finding[] = []
   if (searched) {
-    storeMoved(reproducer, verification, afterwards)
-    remaining = await storeRemaining(verification, afterwards)
+    storeMoved(root, reproducer, verification)
+    remaining = await storeRemaining(root, verification)
     await searched.store(campaign)
     await storeNewestOf(root, verification)
     removeUncited(root, verification)

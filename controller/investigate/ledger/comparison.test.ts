@@ -165,23 +165,19 @@ describe('the old code', () => {
     expect(resultOf(old(rarely))).toMatchObject({ reason: 'search', code: 'old' })
     expect(resultOf(old('FFFFFF'), now(rarely, { call: 'earlier' }))).toMatchObject({ reason: 'test', code: 'current' })
   })
-
-  test('completes the count of a remaining failure, if its earlier tries have ended too soon for that', () => {
-    const resultOf = (more: Partial<Try>) => {
-      const before = [old('F', { isExact: true, failures: [{ signature: named }, other] }), old('FFFFFF', more)]
-      return next(evidenceOf([...before, now(tenPasses, { failures: [other] })], kept), hourMs)
-    }
-    expect(resultOf({ isCutShort: true })).toMatchObject({ reason: 'other failure', code: 'old', other })
-    expect(resultOf({})).toBe('fixed')
-  })
 })
 
 test.for([
-  ['its stored run has failed', [now('F', { isExact: true }), now('Fp')], 1],
-  ['its first draw has failed', [now('p', { isExact: true }), now('F')], 2],
-  ['a nearby plan has failed after its passes', [now('pp'), now('F', { isExact: true })], 2],
-  ['a try was unfinished', [now('-', { isExact: true, isUnfinished: true }), now('F', { isExact: true })], 2],
-] as const)('a call is a count only if it had a chance of a lucky streak: %s', ([, tries, attempt]) => {
+  ['its stored run has failed', [now('F', { isExact: true }), now('FFFF')], 1],
+  ['too few tries have measured the rate that is left', [now('F', { isExact: true }), now('Fp')], 2],
+  ['its first draw has failed', [now('p', { isExact: true }), now('FFFF')], 2],
+  ['a nearby plan has failed after its passes', [now('pp'), now('F', { isExact: true }), now('FFFF')], 2],
+  [
+    'a try was unfinished',
+    [now('-', { isExact: true, isUnfinished: true }), now('F', { isExact: true }), now('FFFF')],
+    2,
+  ],
+] as const)('the number of the next count after a call in which %s', ([, tries, attempt]) => {
   const earlier = tries.flat().map((each) => ({ ...each, call: 'earlier' }))
   expect(stateOf(evidenceOf([old('FFFp'), earlier])).attempt).toBe(attempt)
 })

@@ -16,7 +16,7 @@
  *    no number of passes is a proof: a plan that was shrunk to a broken rule may be too short for the named stale read.
  *    If all rates have only other forms, the call also ends the count, so that they can prove a later fix of those forms.
  * 6. A failure that is new since the edit may be the same bug in another form, such as a failed assertion. Leaving out
- *    its tries would leave only the passes, so it prevents the answer, and its call ends the count. `newerIn` has the
+ *    its tries would leave only the passes, so it prevents the answer, and its call ends the count. `beside.ts` has the
  *    exceptions, in which a failure of another bug accounts for it.
  * 7. The run that found the bug is no part of the rate: it was chosen because it failed. See `assumedRate`.
  * 8. A failing try may take longer than a pass, so a time limit could leave only the passes. An unfinished try that may
@@ -27,7 +27,8 @@
  * 11. When a count ends in a failure, its passes of other code belong to the rate too. That code may have had the bug, and
  *     leaving out only passes would overstate the rate.
  * 12. A count begins with its first random draw. A call whose stored run fails before that had no chance of a lucky streak,
- *     so it is no count in the sense of 3. The draws of the next call are independent of that run.
+ *     so it is no count in the sense of 3. The draws of the next call are independent of that run. The call must have
+ *     measured its own rate, though. Otherwise the longer count is the margin for a partial fix that it has missed.
  *
  * An example on real processes, with a reproducer that has failed in 3 of 5 tries:
  *
@@ -41,14 +42,12 @@
  * rate as in 4, and `mostAfterFewTries` limits the passes that they add. The bound then holds for that joint rate.
  */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import { causeOf } from '../../../results/findings/causes.ts'
-import type { Kind } from '../../../results/findings/failures.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
-import { wilson } from '../../../results/findings/findings.ts'
-import { explains, isSame, isStaleRead, isVague, type Layer } from '../../../results/findings/relation.ts'
-import { failureNamed } from '../../../results/findings/signatures.ts'
+import type { Layer } from '../../../results/findings/relation.ts'
+import { failsAsBefore, newerIn } from './beside.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from './chance.ts'
-import type { TriedKind, Try } from './try.ts'
+import { drawnFrom, hadBug, isFailed, isRarer, isUnfinished, rateOf } from './counting.ts'
+import type { Try } from './try.ts'
 
 export interface Question {
   /** The signature of the failure that may be fixed. */
@@ -115,7 +114,7 @@ export function compare(question: Question): Comparison {
   for (const own of calls.filter(([first]) => first?.call !== call).map((each) => each.reverse())) {
     const [hasFailed, isCounted] = [
       own.some(hadBug),
-      count.length > 0 || (own[0]?.purpose === 'test' && !failsBeforeDraws(own)),
+      count.length > 0 || (own[0]?.purpose === 'test' && !onlyMeasures(own)),
     ]
     count.push(...own)
     if (
@@ -138,17 +137,15 @@ export function compare(question: Question): Comparison {
   return { ...question, before, now, count: all.slice(start), outdated: all.slice(0, start), attempt, newer }
 }
 
-/** Whether a call has failed while it only repeated earlier runs, see 12. */
-function failsBeforeDraws(tries: readonly Try[]): boolean {
+/** Whether a call has failed before its first draw, and has then measured its rate, see 12. */
+function onlyMeasures(tries: readonly Try[]): boolean {
   const first = tries.find((each) => isFailed(each) || !each.isExact || isUnfinished(each))
-  return first?.isExact === true && isFailed(first)
+  const rate = rateOf(tries, isFailed, ({ isExact, result }) => !isExact && result !== 'neither')
+  return first?.isExact === true && isFailed(first) && isMeasured(rate)
 }
 
-/** Whether these tries have another form of the bug, and the earlier rates consist of such forms. */
-function failsAsBefore(tries: readonly Try[], before: readonly Try[]): boolean {
-  if (!tries.some(({ isRelated }) => isRelated)) return false
-  const drawn = before.filter(({ isExact }) => !isExact)
-  return drawn.some(({ isRelated }) => isRelated) && !drawn.some(isFailed)
+function isMeasured({ hits, tries }: Rate): boolean {
+  return hits >= measured.hits || tries >= measured.tries
 }
 
 function hasSameCode(tried: Try, { call, codeFingerprint }: Question): boolean {
@@ -174,8 +171,7 @@ export function standingOf(comparison: Comparison, reproducer: string): Standing
     latest,
     rateOf(drawn, isHit, (each) => !isLatest(each)),
   )
-  const isMeasured = latest.hits >= measured.hits || latest.tries >= measured.tries
-  const rated = isLowered && isMeasured ? drawn.filter(isLatest) : drawn
+  const rated = isLowered && isMeasured(latest) ? drawn.filter(isLatest) : drawn
   const rate = rateOf(rated, isHit)
   const isSecondTest = isNarrowed && drawn.some(({ isRelated }) => isRelated)
   const earlier = rate.hits > 0 ? rate : assumedRate(comparison.runsPerFailure, rate.tries)
@@ -222,10 +218,6 @@ export function isTooShort({ result, waitMs = Infinity }: Try, servedMs: number)
   return result === 'failed' && waitMs <= servedMs
 }
 
-export function isRarer(rate: Rate, other: Rate): boolean {
-  return rate.tries > 0 && wilson(rate).high < other.hits / other.tries && rate.hits / rate.tries < wilson(other).low
-}
-
 /** Few runs say little about a bug, as nothing records how many others passed before them. */
 const fewestRunsPerFailure = 10
 
@@ -238,113 +230,4 @@ const fewestRunsPerFailure = 10
  */
 export function assumedRate(runsPerFailure: number, tries: number): Rate {
   return { hits: 1, tries: Math.max(fewestRunsPerFailure, Math.ceil(runsPerFailure)) + tries }
-}
-
-/** The failures of these tries that are neither old nor a symptom. Old tries count only if their call saw the bug. */
-function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }: Question): string[] {
-  // The old code had the other forms of its bug too, so it cannot exempt them.
-  const forms = kindsIn(tries, ({ isOtherForm }) => isOtherForm === true).map(({ signature }) => signature)
-  const others = kindsIn(tries, ({ isAside, isSymptom, signature }) => !isAside && !isSymptom && signature !== named)
-  if (others.length === 0 || forms.length > 0) return forms
-  const unfixed = new Set(before.filter((each) => each.code === 'old' && hadBug(each)).map(({ call }) => call))
-  const known = before.filter(({ call, code }) => code === 'current' || unfixed.has(call))
-  const older = kindsIn(known).map(({ signature }) => signature)
-  const isOld = ({ alias = named, signature }: Kind): boolean =>
-    isSame(signature, ...older) || (!isSame(alias, named) && isSame(alias, ...older))
-  const all = tries.flatMap(({ failures }) => failures)
-  const remaining = others.filter(({ signature }) => all.every((each) => each.signature !== signature || isOld(each)))
-  // An old stale read stands for a rare one with another role, unless it may have been a form of the named failure.
-  const mayBeRead = layer === undefined || isVague(failureNamed({ signature: named, layer }))
-  const hadReads =
-    !mayBeRead &&
-    kindsIn(known, ({ isSymptom }) => !isSymptom)
-      .map(failureNamed)
-      .some(isStaleRead)
-  const rules = remaining.filter((kind) => kind.layer === 'rule')
-  // A broken rule corrupts the state, which can crash a node. An assertion of the named bug would be about as frequent as that.
-  const followsRule = (showing: readonly Try[]): boolean =>
-    showing.every((each) => rules.some(({ signature }) => hasKind(each, signature))) &&
-    isRarerThanNamed(showing.length, { known, tries })
-  const isNew = (kind: Kind): boolean => {
-    const showing = tries.filter((each) =>
-      each.failures.some((own) => !own.isAside && isSame(own.signature, kind.signature)),
-    )
-    const isRare = showing.length <= rareShare * tries.length
-    if (remaining.includes(kind)) return hasNewRole(kind, { known, tries }) && !(isRare && hadReads)
-    return (
-      !remaining.some((other) => standsFor(other, kind)) && !(isRare && kind.layer === 'crash' && followsRule(showing))
-    )
-  }
-  return others.filter(isNew).map(({ signature }) => signature)
-}
-
-/** Chance decides the name of a lost write or a wrong read, so one that remains stands for the others that it can explain. */
-export function standsFor(remaining: Kind, other: Kind): boolean {
-  const [a, b] = [failureNamed(remaining), failureNamed(other)]
-  return isVague(a) && isVague(b) && !explains(b, a)
-}
-
-/** Whether the named failure had clearly more than so many hits, with the reproducers of these tries. */
-function isRarerThanNamed(hits: number, { known, tries }: Record<'known' | 'tries', readonly Try[]>): boolean {
-  const drawn = tries.filter(({ isExact }) => !isExact)
-  const earlier = [...new Set(drawn.map(({ reproducer }) => reproducer))].flatMap((id) => drawnFrom(known, id))
-  return isRarer({ hits, tries: drawn.length }, rateOf(earlier, isFailed))
-}
-
-/** The old code could easily pass all its tries if a failure has this rate. */
-const rareShare = 0.1
-
-/** Whether stale reads now occur only under names that the old code did not have. The edit may cause them. */
-function hasNewRole(kind: Kind, { known, tries }: Record<'known' | 'tries', readonly Try[]>): boolean {
-  const { signature } = kind
-  if (!isStaleRead(failureNamed(kind))) return false
-  const namesIn = (some: readonly Try[]): string[] =>
-    some.flatMap(({ failures }) => failures.map((each) => each.signature)).filter((name) => isSame(name, signature))
-  const old = new Set(namesIn(known).map(causeOf))
-  return old.size > 0 && !namesIn(tries).some((name) => old.has(causeOf(name)))
-}
-
-/** Each cause once, in the order of their first tries. */
-export function kindsIn(tries: readonly Try[], isWanted: (kind: TriedKind) => boolean = () => true): Kind[] {
-  const all = tries.flatMap(({ failures }) => failures.filter(isWanted))
-  const distinct = [...Map.groupBy(all, ({ signature }) => signature).values()].flatMap((same) => same.slice(0, 1))
-  const names = distinct.map(({ signature }) => signature)
-  return distinct.filter(({ signature }, at) => !isSame(signature, ...names.slice(0, at)))
-}
-
-export function drawnFrom(tries: readonly Try[], reproducer: string): Try[] {
-  return tries.filter((each) => each.reproducer === reproducer && !each.isExact)
-}
-
-export function rateOf(tries: readonly Try[], isHit: (each: Try) => boolean, counts = (_each: Try) => true): Rate {
-  const counted = tries.filter(counts)
-  return { hits: counted.filter(isHit).length, tries: counted.length }
-}
-
-export function isFailed({ result }: Try): boolean {
-  return result === 'failed'
-}
-
-/** Whether the code of a try is known to have had the bug. */
-function hadBug(tried: Try): boolean {
-  return isFailed(tried) || tried.purpose === 'rate'
-}
-
-/** Whether a nearby plan had a failure that may be the named one. See `judgedNearby`. */
-export function mayRefute({ failures }: Try): boolean {
-  return failures.some(({ isOtherForm }) => isOtherForm)
-}
-
-/** Whether only nearby plans had this failure, and it does not affect the answer. */
-export function isOnlyAside(tries: readonly Try[], signature: string): boolean {
-  const occurrences = tries.flatMap(({ failures }) => failures.filter((each) => isSame(each.signature, signature)))
-  return occurrences.length > 0 && occurrences.every(({ isAside }) => isAside)
-}
-
-export function isUnfinished(tried: Try): boolean {
-  return tried.isUnfinished === true
-}
-
-export function hasKind({ failures }: Try, signature: string): boolean {
-  return failures.some((each) => each.signature === signature || isSame(each.signature, signature))
 }

@@ -1,7 +1,7 @@
 /** Words what the fingerprints of the code say about a call of `verify`. */
 import { plural } from '../../../results/format/figures.ts'
 import { areComparable } from '../../../results/store/older-fingerprints.ts'
-import { drawnFrom, isFailed } from '../ledger/comparison.ts'
+import { drawnFrom, isFailed } from '../ledger/counting.ts'
 import type { State } from './next.ts'
 
 const unknown = 'only the passes of this call count'

@@ -8,8 +8,9 @@ import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.ts'
 import { hasOldCode, type OldCode, type OldCodeOptions, oldCodeOf } from '../../run/simulate/old-code.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
-import { isBeyondChance } from '../ledger/chance.ts'
-import { compare, hasKind, isFailed, kindsIn, longestServedMs } from '../ledger/comparison.ts'
+import { type Beside, besideIn, isOfSystem } from '../ledger/beside.ts'
+import { compare, longestServedMs } from '../ledger/comparison.ts'
+import { isFailed, kindsIn } from '../ledger/counting.ts'
 import { branchOf, idOf } from '../ledger/rated-plan.ts'
 import { newCall } from '../ledger/rates.ts'
 import { enter, type NewTry, readTries, storeTries } from '../ledger/tries.ts'
@@ -29,7 +30,7 @@ import {
 } from '../try-plans.ts'
 import { hidingFields, observedIn, type RunBehaviour } from './changes.ts'
 import { inOrder } from './in-order.ts'
-import { type Beside, isOfSystem, judged, judgedNearby, remainingGrowth } from './judged.ts'
+import { judged, judgedNearby, remainingGrowth } from './judged.ts'
 import { isNearby, nearbySeed, nearbySeedOf } from './nearby/nearby.ts'
 import {
   type Evidence,
@@ -213,16 +214,8 @@ export class Experiments {
 
   #besideNearby(): Beside {
     const { before, count, outdated } = compare(this.evidence)
-    const unfixed = before.filter((each) => !isNearby(each) && each.seed !== '' && (isFailed(each) || each.isRelated))
-    const now = [...outdated, ...count].filter((each) => !isNearby(each))
-    // A rare failure can be absent by chance. A try that has ended early says nothing about the failures that it lacks.
-    const isRemoved = (signature: string): boolean => {
-      const hits = unfixed.filter((each) => hasKind(each, signature)).length
-      const misses = unfixed.filter((each) => !hasKind(each, signature) && !each.isCutShort).length
-      return misses === 0 || isBeyondChance(now.length, { hits, tries: hits + misses })
-    }
-    const signatures = kindsIn(unfixed).map(({ signature }) => signature)
-    return { before: signatures.filter(isRemoved), now: now.flatMap(({ failures }) => failures) }
+    const own = (tries: readonly Try[]): Try[] => tries.filter((each) => !isNearby(each))
+    return besideIn({ before: own(before), now: own([...outdated, ...count]) })
   }
 
   /** The old options run today's code, so their failure also ends a count of calls without `--set`. */

@@ -57,7 +57,7 @@ test('a store with two bugs is fixed one bug at a time, by the last line of each
     said(
       0,
       new RegExp(
-        `^fixed: ${termOrWorse}\n.*term went back +\\d+ of \\d+ +0 of \\d+\n.*lost write +\\d+ of \\d+ +\\d+ of \\d+ +remains: ${writes}\n.*report ${writes}\\).*faultline test two-bugs.yaml(?!\n)$`,
+        `^fixed: ${termOrWorse}\n.*term went back +\\d+ of \\d+ +0 of \\d+\n.*lost write +(seen|\\d+ of \\d+) +\\d+ of \\d+ +remains: ${writes}\n.*report ${writes}\\).*faultline test two-bugs.yaml(?!\n)$`,
         'ms',
       ),
     ),
@@ -69,26 +69,24 @@ test('a store with two bugs is fixed one bug at a time, by the last line of each
   expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(0, new RegExp(`^fixed: ${writes}$`, 'm')))
 })
 
-test('a remaining failure gets a new reproducer only if its old one passes', long, async () => {
+test('the proof of a remaining failure repeats its newest run, even if its reproducer passes', long, async () => {
   const { typed, edit, root } = project('two-bugs')
-  const example = () => findingNamed(readFindings(root), writes)?.example
+  const finding = () => findingNamed(readFindings(root), writes)
   await typed(`${twoBugs} --workload register`)
   edit('mjs', "keepsTerm === 'kept' && ", '')
   await typed(`verify ${term} --for 10m`)
-  const first = example()
+  const first = finding()?.example
   assert(first?.plan && first.rate?.hits)
-  await typed(`verify ${term} --for 10m`)
-  expect(example()).toEqual(first)
 
   // Without a kill, it passes like the reproducer of another bug with this name that has been fixed.
   const plan = withoutFaults({ plan: { ...first.plan, sweep: false } }).plan
-  record(root, { type: 'outdated', signature: writes, example: { ...first, plan, run: 'earlier' } })
-  await typed(`verify ${term} --set term=kept --for 10m`)
-  expect(example()?.plan).toEqual(plan)
-  expect(await typed(`verify ${term} --for 10m`)).toEqual(said(0, /^The reproducer of \S+missing-write now passes/m))
-  expect(example()?.run).not.toBe('earlier')
-  expect(findingNamed(readFindings(root), writes)?.otherRuns).toEqual({ [writes]: 'earlier' })
-  expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(1, /^still failing: /m))
+  record(root, { type: 'outdated', signature: writes, example: { ...first, plan } })
+  edit('mjs', '  const body =', '  // An edit.\n$&')
+  await typed(`verify ${term} --for 10m`)
+  expect(finding()).toMatchObject({ example: { plan }, recent: [{ run: expect.not.stringMatching(`^${first.run}$`) }] })
+  const [exitCode, text] = await typed(`verify ${writes} --for 10m`)
+  expect([exitCode, text]).toEqual(said(1, /^still failing: /m))
+  expect(text).not.toContain('The reproducer passes. Trying to refute')
 })
 
 test('a failure that has moved gets another reproducer, and the old one still counts', long, async () => {

@@ -6,24 +6,19 @@ import type { Rate } from '../../../results/findings/finding.ts'
 import { wilson } from '../../../results/findings/findings.ts'
 import { isRare } from '../../../results/findings/reproducers.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
+import { mayRefute } from '../ledger/beside.ts'
 import { mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from '../ledger/chance.ts'
 import {
   assumedRate,
   type Comparison,
   compare,
-  drawnFrom,
-  hasKind,
   hasOtherForm,
-  isFailed,
-  kindsIn,
-  mayRefute,
   measured,
   type Question,
-  ratedTries,
-  rateOf,
   type Standing,
   standingOf,
 } from '../ledger/comparison.ts'
+import { drawnFrom, hasKind, isFailed, kindsIn, rateOf } from '../ledger/counting.ts'
 import type { Try } from '../ledger/try.ts'
 import { isNearby, nearbyPlansIn, redrawnSeeds } from './nearby/nearby.ts'
 
@@ -140,7 +135,6 @@ const steps: readonly Step[] = [
   searchOfCurrentCode,
   onlyOtherForms,
   passes,
-  remainingFailures,
   refutation,
 ]
 /** A regression test fails at once, and has no other evidence than its file. */
@@ -400,19 +394,6 @@ function passes(state: State): Runs | undefined {
   return sideBySide(Array.from({ length: Math.min(times, mostAhead) }, (_none, at) => runAt(at)))
 }
 
-/** Completes the table, if an old failure remains and too few tries of the old code have lasted long enough to count it. */
-function remainingFailures(state: State): Runs | undefined {
-  const { leftMs, mode, named, now, old, plan } = state
-  const drawn = drawnFrom(now, plan.id)
-  const [other] = kindsIn(drawn, ({ isSymptom, signature }) => !isSymptom && signature !== named)
-  if (other === undefined || old === undefined || mode === 'real' || leftMs < 10 * plan.passMs) return undefined
-  const looks = looksSince(state, drawn.at(-1))
-  const telling = triesBefore(state).filter((each) => !each.isCutShort || hasKind(each, other.signature))
-  const same = drawn[looks]
-  if (same === undefined || looks >= fewestInTable || telling.length >= fewestInTable) return undefined
-  return { ...onOldCode(state), reason: 'other failure', isExact: true, seed: same.seed, other }
-}
-
 /** The reproducer passes. Looks for the failure beside it, first with the plans that have refuted an earlier edit. */
 function refutation(state: State): Runs | undefined {
   const { count, leftMs, mode, plan, tries } = state
@@ -432,10 +413,4 @@ function refutation(state: State): Runs | undefined {
   const firstTurn = tried.filter(({ seed }) => !seeds.has(seed)).length
   const times = Math.max(missingNearby(state), leftMs > state.refutation.reserveMs ? skippedNearby(state) : 0)
   return times > 0 ? { ...runs, firstTurn, times } : undefined
-}
-
-/** The tries that count the other failures of the old code: those of the rate, and those that have looked for one. */
-export function triesBefore({ before, call, mode, plan }: State): Try[] {
-  const isLook = (each: Try): boolean => each.call === call && each.isExact === true && each.seed !== plan.storedSeed
-  return [...ratedTries(before, plan.id, mode), ...before.filter((each) => each.reproducer === plan.id && isLook(each))]
 }

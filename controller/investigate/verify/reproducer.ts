@@ -148,12 +148,14 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
 /** Each costs a whole run. */
 const mostOtherPlans = 2
 
-function otherPlansOf({ example, otherRuns = {} }: Finding, root: string): Plan[] {
-  const dirs = [...new Set(Object.values(otherRuns))].map((name) => join(root, name))
+/** The newest failure comes first. Two bugs can have one name, and the reproducer may show only the one that is fixed. */
+function otherPlansOf({ example, otherRuns = {}, recent: [newest] = [] }: Finding, root: string): Plan[] {
+  const later = newest?.run === undefined || newest.run === example.run ? [] : [newest.run]
+  const dirs = [...new Set([...later, ...Object.values(otherRuns)])].map((name) => join(root, name))
   const runs = dirs.filter((dir) => existsSync(join(dir, files.plan))).map((dir) => relocated(readWithoutHistory(dir)))
   return runs
     .flatMap(({ environment, plan }) => (environment.mode === example.mode ? plan : []))
-    .slice(0, mostOtherPlans)
+    .slice(0, mostOtherPlans + later.length)
 }
 
 function originalIn(run: RunWithoutHistory | undefined): Plan[] {

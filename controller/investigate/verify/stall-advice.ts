@@ -1,7 +1,8 @@
 /** Says why the time limit or a long wait has left a verification undecided. */
 import { failoverBoundMs } from '../../../nemesis/liveness/bound.ts'
 import { count } from '../../../results/format/figures.ts'
-import { isTooShort, isUnfinished, longestServedMs, ratedTries } from '../ledger/comparison.ts'
+import { isTooShort, longestServedMs, ratedTries } from '../ledger/comparison.ts'
+import { isUnfinished } from '../ledger/counting.ts'
 import { isStall } from '../stalls.ts'
 import type { Reproducer } from './reproducer.ts'
 import type { Verification } from './verify.ts'

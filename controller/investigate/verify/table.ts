@@ -3,19 +3,12 @@ import type { Rate } from '../../../results/findings/finding.ts'
 import { isSame, isStaleRead } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { count, shortened } from '../../../results/format/figures.ts'
-import {
-  drawnFrom,
-  hasKind,
-  hasOtherForm,
-  isFailed,
-  isOnlyAside,
-  isRarer,
-  kindsIn,
-  rateOf,
-} from '../ledger/comparison.ts'
+import { isOnlyAside } from '../ledger/beside.ts'
+import { hasOtherForm, ratedTries } from '../ledger/comparison.ts'
+import { drawnFrom, hasKind, isFailed, isRarer, kindsIn, rateOf } from '../ledger/counting.ts'
 import type { Try } from '../ledger/try.ts'
 import { isUnedited } from './code-text.ts'
-import { fewestInTable, type State, triesBefore } from './next.ts'
+import { fewestInTable, type State } from './next.ts'
 import { ignoredError } from './reproducer.ts'
 
 const longestLabel = 36
@@ -64,6 +57,12 @@ export function tableOf(state: State): string[] {
   ]
   const widths = [22, 10, 10].map((least, at) => Math.max(least, ...rows.map((row) => (row[at]?.length ?? 0) + 1)))
   return rows.map((row) => `  ${row.map((text, at) => text.padEnd(widths[at] ?? 0)).join(' ')}`.trimEnd())
+}
+
+/** The tries that count the other failures of the old code: those of the rate, and those that have looked for one. */
+function triesBefore({ before, call, mode, plan }: State): Try[] {
+  const isLook = (each: Try): boolean => each.call === call && each.isExact === true && each.seed !== plan.storedSeed
+  return [...ratedTries(before, plan.id, mode), ...before.filter((each) => each.reproducer === plan.id && isLook(each))]
 }
 
 /** `seen`: it occurred only in a stored run, a campaign, or another plan. */

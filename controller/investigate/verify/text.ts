@@ -8,12 +8,14 @@ import { quoted } from '../../../results/format/shell.ts'
 import { explanationOf, headlineOf } from '../../../results/headline/headline.ts'
 import { trailLines } from '../../../results/headline/trail.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
-import { compare, drawnFrom, hasKind, isFailed, isRarer, mayRefute, rateOf, standingOf } from '../ledger/comparison.ts'
+import { isOfSystem, mayRefute } from '../ledger/beside.ts'
+import { compare, standingOf } from '../ledger/comparison.ts'
+import { drawnFrom, hasKind, isFailed, isRarer, rateOf } from '../ledger/counting.ts'
 import { idOf } from '../ledger/rated-plan.ts'
 import { changedFields, hidingFields } from './changes.ts'
 import { codeText, codeWarning, isUnedited, returnedText } from './code-text.ts'
 import type { Made } from './experiments.ts'
-import { isOfSystem, remainingGrowth } from './judged.ts'
+import { remainingGrowth } from './judged.ts'
 import { isNearby, nearbyPlansIn, planSeedOf } from './nearby/nearby.ts'
 import {
   type Evidence,
@@ -381,18 +383,19 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
       ...(outcome.outcome === 'valid' ? [] : [`The last one: ${explanationOf(outcome)}`]),
     ]
   }
+  const wayToRate = isUnedited(verification)
+    ? 'run shrink before your fix'
+    : 'undo your fix, run shrink, and fix it again'
   const remaining = blockingForm(verification)
   if (remaining)
     return [
       fixOther,
       'The reproducer still has a failure that may be the same bug in another form. The named one has no failure rate, so its absence proves nothing.',
       otherText(remaining),
+      ...(lacksRate(verification) ? [`For a proof, ${wayToRate}.`] : []),
     ]
   if (verification.isGone)
     return [again, `The reproducer passes, but ${plural(missingNearby(verification), 'nearby plan')} must pass too.`]
-  const wayToRate = isUnedited(verification)
-    ? 'run shrink before your fix'
-    : 'undo your fix, run shrink, and fix it again'
   const way = old ? `allow more time to measure the old code, or ${wayToRate}` : wayToRate
   const known =
     rate.tries === 0
