@@ -40,7 +40,7 @@ async function report(given: string, root: string): Promise<RunSummary & { reado
   const loaded = readJudged(dir)
   const stored = mayAddTrail(loaded) ? await replayForTrail(loaded) : loaded
   const owner = (finding ? [finding] : readFindingsIfWhole(root)).find(({ example }) => example.run === stored.name)
-  const run = owner ? withRates(stored, owner.example) : stored
+  const run = owner ? withRates(stored, owner.example) : finding && !isListed ? withoutRates(stored) : stored
   const { text, paragraphs } = writeReport(dir, run, named)
   const shown = named ? headedBy(named, run) : run
   console.log(
@@ -51,6 +51,13 @@ async function report(given: string, root: string): Promise<RunSummary & { reado
   if (finding && !isListed) for (const note of notesOn(finding, run, root)) console.log(visible(note))
   const { exitCode } = outcomes[run.outcome?.outcome ?? 'unknown']
   return { ...summaryOf(shown), exitCode, dir }
+}
+
+/** The newest failure may once have been the reproducer. Its rate from that time would contradict that of the finding. */
+function withoutRates(run: LoadedRun): LoadedRun {
+  if (run.outcome === undefined) return run
+  const { reproducer: _outdated, ...outcome } = run.outcome
+  return { ...run, outcome }
 }
 
 /** Names the reproducer if another run is shown, and an edit that the shown run does not have. */
