@@ -63,14 +63,15 @@ function withoutRates(run: LoadedRun): LoadedRun {
 /** Names the reproducer if another run is shown, and an edit that the shown run does not have. */
 function notesOn({ example, sightings }: Finding, { environment, name, plan }: LoadedRun, root: string): string[] {
   const { rate, run = name } = example
-  const page = join(root, run, files.page)
+  const place =
+    [join(root, run, files.page), join(root, run)].find((path) => existsSync(path)) ?? `${run}, which is removed`
   const measured = rate?.tries ? ` Its plan failed in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}.` : ''
   // `verify` can make a run with the kept code after an edit. The campaign that ran this code came earlier.
   const seen = sightings.findLast(({ failedCode }) => failedCode && failedCode === environment.codeFingerprint)
   const [since = ''] = [environment.startedAt, seen?.startedAt ?? environment.startedAt].sort()
   const edited = editedSince(plan.system.name, since)
   return [
-    run !== name && existsSync(page) && `This is the newest failure. The reproducer is ${page}.${measured}`,
+    run !== name && `This is the newest failure. The reproducer is ${place}.${measured}`,
     edited && `This run was made before your last edit, of ${edited}. Its failures and line numbers may be outdated.`,
   ].flatMap((note) => note || [])
 }
