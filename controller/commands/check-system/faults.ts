@@ -1,6 +1,7 @@
 /** The part of `check-system` that cuts the links, restarts a node, and tries the faults of the definition. */
 
 import type { Clock } from '../../../cluster/base/clock.ts'
+import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import type { Fault } from '../../../cluster/interfaces/fault.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
@@ -39,7 +40,8 @@ export function isRuledOut(
 
 /** Says which faults of a campaign end a process, if the definition does not claim to survive that. */
 export function adviseExclusions(checklist: Checklist, plan: Plan, given: Omit<PlanOptions, 'seed'>): void {
-  const [parts, subject] = [partsOf(plan), subjectOf(given)]
+  const isSimulated = obstacleToProcesses() !== undefined
+  const [parts, subject] = [partsOf(plan), subjectOf({ ...given, isSimulated })]
   const { usual } = faultCandidates(subject, parts.workload, { preset: subject.preset, vary: parts.system.vary ?? {} })
   for (const text of lostStateAdvice(parts, usual)) checklist.advise(text)
 }
