@@ -11,7 +11,7 @@ import { findingNamed, withOutcome } from '../../results/findings/causes.ts'
 import { type CampaignRun, type Finding, isPlanned } from '../../results/findings/finding.ts'
 import { type CampaignRuns, findingsOf, isSeen, statusOf } from '../../results/findings/findings.ts'
 import { findingOf, isSetupError } from '../../results/findings/grouping.ts'
-import { type ListedIssues, listingOf, unexplainedIn } from '../../results/findings/known-issues.ts'
+import { issueOf, type ListedIssues, unexplainedIn, withListedIssue } from '../../results/findings/known-issues.ts'
 import { withFailures } from '../../results/findings/older-releases.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { type PassedCampaign, readPasses, recordPass } from '../../results/findings/revisions.ts'
@@ -328,10 +328,8 @@ export class CampaignResults implements Results {
 
   /** The name of its issue, from `issue --known` or from the user's file as it is now. */
   issueOf(finding: Finding): string | undefined {
-    const last = finding.sightings.at(-1)
     const { issues = new Map(), known } = this.#options
-    const listed = last && listingOf(finding, last, { issues, known: known(), members: [] }).listedIssue
-    return (finding.issue ?? listed)?.name
+    return issueOf(withListedIssue(finding, { issues, known: known() }))?.name
   }
 
   /** Includes the findings that the campaign does not look for, unless their bugs were planted. */

@@ -13,6 +13,8 @@ export interface TestOptions {
   readonly systemOptions?: Readonly<Record<string, unknown>> | undefined
   /** The time of the search. Default: a minute in simulation, and three on real processes. */
   readonly forMs?: number | undefined
+  /** The number of runs at once. Default: as many as the machine carries. */
+  readonly jobs?: number | undefined
   /** The directory of the runs and findings. Default: `results/runs`. */
   readonly root?: string | undefined
   /** Ends the test early. Its outcome is then `undecided`, unless it has failed. */
@@ -23,7 +25,11 @@ export interface TestOptions {
 
 const { systemOptions, durationMs: forMs, root, signal, yes } = schemas
 const system = [v.union([v.string(), v.instance(URL)]), 'the path or URL of a definition, or a name'] as const
-const testSchemas = { system, systemOptions, forMs, root, signal, yes } satisfies Record<keyof TestOptions, unknown>
+const jobs = [v.pipe(v.number(), v.integer(), v.minValue(1)), 'a whole number of at least 1'] as const
+const testSchemas = { system, systemOptions, forMs, jobs, root, signal, yes } satisfies Record<
+  keyof TestOptions,
+  unknown
+>
 
 /** Rejects with a `UsageError` for wrong input, and with the reason of the signal if that ends the test before its first run. */
 export async function test(options: TestOptions = {}): Promise<TestResult> {
@@ -43,13 +49,14 @@ export async function test(options: TestOptions = {}): Promise<TestResult> {
   return result
 }
 
-function argumentsOf({ forMs, root, system, systemOptions = {}, yes }: TestOptions): string[] {
+function argumentsOf({ forMs, jobs, root, system, systemOptions = {}, yes }: TestOptions): string[] {
   return [
     'test',
     '--json',
     ...(system === undefined ? [] : [`--system=${typeof system === 'string' ? system : fileURLToPath(system)}`]),
     ...Object.entries(systemOptions).map(([name, value]) => `--set=${name}=${value}`),
     ...(forMs === undefined ? [] : [`--for=${forMs}ms`]),
+    ...(jobs === undefined ? [] : [`--jobs=${jobs}`]),
     ...(root === undefined ? [] : [`--root=${root}`]),
     ...(yes ? ['--yes'] : []),
   ]

@@ -101,6 +101,15 @@ function isOutdated(name: string, { sightings }: Finding, seen: Sighting): boole
   return wasListed || first.campaign === seen.campaign
 }
 
+/** The finding with the issue that the user's file lists now. That file may have changed since the last sighting. */
+export function withListedIssue(finding: Finding, options: Omit<ListingOptions, 'members'>): Finding {
+  const last = finding.sightings.at(-1)
+  if (last === undefined) return finding
+  const { listedIssue: _listed, ...seen } = last
+  const listing = listingOf(finding, last, { ...options, members: [] })
+  return { ...finding, sightings: finding.sightings.with(-1, { ...seen, ...listing }) }
+}
+
 /** The issue of a finding in its last campaign. */
 export function issueOf({ issue, sightings }: Finding): KnownIssue | undefined {
   const listed = sightings.at(-1)?.listedIssue

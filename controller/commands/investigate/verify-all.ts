@@ -6,7 +6,8 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { byImportance, statusOf } from '../../../results/findings/findings.ts'
-import { issueOf } from '../../../results/findings/known-issues.ts'
+import { readIssues } from '../../../results/findings/issues-file.ts'
+import { issueOf, withListedIssue } from '../../../results/findings/known-issues.ts'
 import { isSame } from '../../../results/findings/relation.ts'
 import { runsOf } from '../../../results/findings/reproducers.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
@@ -92,7 +93,7 @@ function openFindings(root: string): Finding[] {
       type: 'npx faultline verify latest',
     })
   const open = all.filter((finding) => isOpen(finding, root)).sort(byImportance)
-  const others = all.filter((finding) => statusOf(finding) !== 'gone' && !needsFix(finding)).length
+  const others = all.filter((finding) => statusOf(finding) !== 'gone' && !needsFix(finding, root)).length
   if (others > 0) console.log(`Leaving out ${plural(others, 'finding')} with a known issue or a failed setup.`)
   console.log(
     open.length === 0 ? 'No finding is open.' : `Repeating the runs of ${plural(open.length, 'open finding')}.`,
@@ -103,7 +104,7 @@ function openFindings(root: string): Finding[] {
 /** Prints the findings that are set aside. One that also fails without its excluded faults gets that try as its reproducer. */
 async function reportSetAside({ leftMs, set = {}, trials }: AllOptions): Promise<void> {
   const { root } = trials
-  for (const finding of readFindings(root).filter(needsFix)) {
+  for (const finding of readFindings(root).filter((each) => needsFix(each, root))) {
     const { signature } = finding
     const aside = setAside(finding, root)
     if (aside === undefined) continue
@@ -125,11 +126,13 @@ async function reportSetAside({ leftMs, set = {}, trials }: AllOptions): Promise
 }
 
 function isOpen(finding: Finding, root: string): boolean {
-  return needsFix(finding) && setAside(finding, root) === undefined
+  return needsFix(finding, root) && setAside(finding, root) === undefined
 }
 
-function needsFix(finding: Finding): boolean {
-  return statusOf(finding) !== 'gone' && issueOf(finding) === undefined && outcomes[finding.outcome].exitCode === 1
+function needsFix(finding: Finding, root: string): boolean {
+  const issue =
+    issueOf(finding) ?? issueOf(withListedIssue(finding, { issues: readIssues(), known: readFindings(root) }))
+  return statusOf(finding) !== 'gone' && issue === undefined && outcomes[finding.outcome].exitCode === 1
 }
 
 /** Without an answer, the finding needs a proof. */

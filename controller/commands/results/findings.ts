@@ -6,7 +6,7 @@ import { findingTitle, type NextStep, nextSteps } from '../../../results/finding
 import type { Finding } from '../../../results/findings/finding.ts'
 import { byImportance, isSeen, statusOf } from '../../../results/findings/findings.ts'
 import { readIssues } from '../../../results/findings/issues-file.ts'
-import { listingOf } from '../../../results/findings/known-issues.ts'
+import { withListedIssue } from '../../../results/findings/known-issues.ts'
 import { type FindingRow, retestText, rowOf, seenText, shownDir, statusText } from '../../../results/findings/rows.ts'
 import { storedRun } from '../../../results/findings/shown-run.ts'
 import { readFindings } from '../../../results/findings/store.ts'
@@ -55,18 +55,10 @@ export function findingsCommand(): Command {
 export function openFindings(root: string): ListedFinding[] {
   const known = readFindings(root)
   const issues = readIssues()
-  // The file of known issues may have changed since the last sighting.
-  const withIssuesOfNow = (finding: Finding): Finding => {
-    const last = finding.sightings.at(-1)
-    if (last === undefined) return finding
-    const { listedIssue: _listed, ...seen } = last
-    const listing = listingOf(finding, last, { issues, known, members: [] })
-    return { ...finding, sightings: finding.sightings.with(-1, { ...seen, ...listing }) }
-  }
   return known
     .filter((finding) => (outcomes[finding.outcome].exitCode === 1 ? statusOf(finding) !== 'gone' : isSeen(finding)))
     .sort(byImportance)
-    .map((finding) => listed(withIssuesOfNow(finding), root))
+    .map((finding) => listed(withListedIssue(finding, { issues, known }), root))
     .sort((a, b) => standings.indexOf(a.standing) - standings.indexOf(b.standing))
 }
 

@@ -81,7 +81,7 @@ test('each call shows one failure with the current code, until the store is clea
 
 test('a known issue does not stop it, and the library returns the same result', { timeout: 400_000 }, async () => {
   const { cwd, root } = project()
-  const options = { system: join(cwd, 'store.yaml'), root }
+  const options = { system: join(cwd, 'store.yaml'), root, jobs: 1 }
   const { failure } = await testStore(options)
   await launch(['issue', failure?.finding ?? '', '--known', '7'], { cwd })
   const next = await testStore(options)
