@@ -326,10 +326,10 @@ export class CampaignResults implements Results {
     )
   }
 
-  /** The name of its issue, from `issue --known` or from the user's file as it is now. */
-  issueOf(finding: Finding): string | undefined {
+  /** The finding with the issue that the user's file lists now. */
+  withIssue(finding: Finding): Finding {
     const { issues = new Map(), known } = this.#options
-    return issueOf(withListedIssue(finding, { issues, known: known() }))?.name
+    return withListedIssue(finding, { issues, known: known() })
   }
 
   /** Includes the findings that the campaign does not look for, unless their bugs were planted. */
@@ -338,7 +338,7 @@ export class CampaignResults implements Results {
       const { example, outcome, sightings, signature } = finding
       const last = sightings.at(-1)
       if (last?.status !== 'not seen' || outcomes[outcome].exitCode !== 1) return []
-      if (this.issueOf(finding) !== undefined) return []
+      if (issueOf(this.withIssue(finding))) return []
       if (example.plan?.system.bug !== undefined && !findingNamed(listed, signature)) return []
       return { signature, hasSameCode: last.hasSameCode, faults: this.setAside(finding)?.faults }
     })

@@ -106,7 +106,8 @@ export function withListedIssue(finding: Finding, options: Omit<ListingOptions, 
   const last = finding.sightings.at(-1)
   if (last === undefined) return finding
   const { listedIssue: _listed, ...seen } = last
-  const listing = listingOf(finding, last, { ...options, members: [] })
+  const withHits = finding.sightings.findLast(({ hits }) => hits > 0) ?? last
+  const listing = listingOf(finding, { ...withHits, campaign: last.campaign }, { ...options, members: [] })
   return { ...finding, sightings: finding.sightings.with(-1, { ...seen, ...listing }) }
 }
 
@@ -114,6 +115,12 @@ export function withListedIssue(finding: Finding, options: Omit<ListingOptions, 
 export function issueOf({ issue, sightings }: Finding): KnownIssue | undefined {
   const listed = sightings.at(-1)?.listedIssue
   return listed ? { ...listed, joined: [listed.joined ?? [], issue?.joined ?? []].flat() } : issue
+}
+
+/** The issue of a finding, if it explains the runs in which the finding was last seen. */
+export function exemptingIssue(finding: Finding): KnownIssue | undefined {
+  const [issue, seen] = [issueOf(finding), finding.sightings.findLast(({ hits }) => hits > 0)]
+  return issue && seen && unexplainedBy(issue, seen).length === 0 ? issue : undefined
 }
 
 /** The issue for all that has been seen of a finding. */

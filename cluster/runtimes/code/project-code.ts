@@ -125,7 +125,7 @@ function isCode(path: string, { mode }: FileFacts): boolean {
   return isSource(path) || compiled.test(path) || (mode & 0o100) !== 0
 }
 
-function isSource(path: string): boolean {
+export function isSource(path: string): boolean {
   return scripts.test(path) || compiledSources.test(path)
 }
 

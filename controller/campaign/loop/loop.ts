@@ -2,9 +2,11 @@
  * The campaign of `faultline test`. It reruns the plans that failed before, searches with new seeds, and stops at the first
  * failure. It leaves shrinking, rates and proofs to other commands, so a failure here lengthens no proof that has yet to begin.
  */
+
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { statusOf } from '../../../results/findings/findings.ts'
+import { exemptingIssue } from '../../../results/findings/known-issues.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { record } from '../../../results/findings/store.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
@@ -41,7 +43,9 @@ export async function loop({ forMs, search, ...place }: LoopOptions): Promise<Lo
   const campaign = new Campaign({ ...settings, modes: [mode], keepGoing: false, keepsValid: false, isLoop: true })
   const { results } = campaign
   const open = results.unfixed().sort(latestFirst)
-  const all = open.map((finding) => toRerun(finding, campaign, { ...settings, label: results.label }))
+  const all = open.map((finding) =>
+    toRerun(finding, campaign, { ...settings, label: results.label, isReal: mode === 'real' }),
+  )
   const reruns = await rerun(
     all.filter((each) => 'plans' in each),
     { ...place, campaign, forMs },
@@ -75,7 +79,7 @@ function toRerun(
     passes: 0,
     text,
   })
-  const issue = results.issueOf(finding)
+  const issue = exemptingIssue(results.withIssue(finding))?.name
   if (issue !== undefined) return skipped('known issue', `is known issue ${issue}`)
   try {
     return earlierOf(finding, settings) ?? skipped('not reached', 'was not reached, because its plan is not stored')

@@ -80,7 +80,11 @@ class Runner implements Reruns {
       },
       // With this listener, a failed simulation keeps what its report needs.
       onCutShort: () => undefined,
-      onFinished: (finished) => (signal.aborted ? discard(finished) : this.#add(finished, progress.print)),
+      // A run that has failed by the time limit still counts.
+      onFinished: (finished) =>
+        this.#options.signal.aborted || this.#stop.signal.aborted
+          ? discard(finished)
+          : this.#add(finished, progress.print),
     }).finally(progress.stop)
   }
 

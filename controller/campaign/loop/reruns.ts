@@ -43,23 +43,32 @@ export interface Rerun {
   readonly owners: readonly Earlier[]
 }
 
+interface CallSettings extends CampaignSettings {
+  readonly label: string
+  readonly root: string
+  /** The store cannot be simulated, so plans that failed in simulation run on real processes too. */
+  readonly isReal: boolean
+}
+
 /** The runs of the latest finding. A real run is far slower, and also varies without a new seed. */
 const most = { sim: { seeds: 3, nearby: 24 }, real: { seeds: 2, nearby: 6 } }
 
 /** Returns `undefined` for a finding without a plan. Throws a `UsageError` if the definition can no longer run its plans. */
-export function earlierOf(
-  finding: Finding,
-  { label, root, ...settings }: CampaignSettings & { readonly label: string; readonly root: string },
-): Earlier | undefined {
+export function earlierOf(finding: Finding, { isReal, label, root, ...settings }: CallSettings): Earlier | undefined {
   const reproducer = reproducerOfFinding(root, finding)
   if (reproducer === undefined) return undefined
   const recent = (finding.recent ?? []).flatMap(({ mode, run }) => {
     const stored = run === undefined ? undefined : storedRun(join(root, run))
     return stored ? { ...stored, mode, codeFingerprint: stored.environment.codeFingerprint } : []
   })
-  const current = ({ mode, plan }: { mode: Mode; plan: Plan }): { mode: Mode; plan: Plan } => {
+  const current = ({ mode: before, plan }: { mode: Mode; plan: Plan }): { mode: Mode; plan: Plan } => {
+    const mode = isReal ? 'real' : before
+    const { world: _world, ...real } = plan
     // The definition may have been moved.
-    const here = withLabel({ ...plan, system: { ...plan.system, name: settings.system } }, label)
+    const here = withLabel(
+      { ...(mode === 'sim' ? plan : real), system: { ...plan.system, name: settings.system } },
+      label,
+    )
     return { mode, plan: runnablePlan(withoutExcluded(here), mode, campaignOptions(here, mode, settings)) }
   }
   const [newest] = recent

@@ -2,10 +2,13 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { findingNamed } from '../../../results/findings/causes.ts'
+import type { RunFailure } from '../../../results/findings/failures.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
 import { findingOf } from '../../../results/findings/grouping.ts'
+import { exemptingIssue, isExplained, unexplainedIn } from '../../../results/findings/known-issues.ts'
 import { hasName, isSame } from '../../../results/findings/relation.ts'
 import { plural } from '../../../results/format/figures.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
 import { excludedText } from '../../../results/text/campaign/caveats.ts'
 import { hidingFields } from '../../investigate/verify/changes.ts'
 import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
@@ -36,19 +39,29 @@ export function standingOf(earlier: Earlier, done: readonly Reran[], results: Re
   const findings = results.findings()
   const { finding, reproducer } = earlier
   const own = done.filter(({ owners }) => owners.includes(earlier))
-  const passes = own.filter(({ finished }) => finished.run.outcome === 'valid').length
+  const newIn = ({ finished: { run } }: Reran): RunFailure[] =>
+    unexplainedIn(run, findings).filter(({ outcome }) => outcomes[outcome].exitCode === 1)
+  // A run goes on after a known issue, so it has tested this finding too.
+  const passed = own.filter(({ finished: { run } }) => run.outcome === 'valid' || isExplained(run, findings))
+  const [passes, failed] = [passed.length, own.find((each) => newIn(each).length > 0)]
   const facts = { finding: finding.signature, passes }
   const again = findingNamed(findings, finding.signature)
-  const failed = own.find(({ finished }) => finished.run.failures.length > 0 && finished.run.outcome !== 'harness')
   // A failure that was only joined to the finding does not show that its cause is still there.
-  if (again && isSeen(again) && !again.sightings.at(-1)?.hasOnlyJoined)
+  if (again && isSeen(again) && !again.sightings.at(-1)?.hasOnlyJoined) {
+    const issue = exemptingIssue(again)
+    if (issue) return { ...facts, status: 'known issue', text: `is known issue ${issue.name}` }
     return { ...facts, status: 'fails', ...stillFailing(earlier, failed) }
+  }
   // Its reruns had none of the excluded faults.
   const aside = results.setAside(finding)
   if (aside) return { ...facts, status: 'set aside', text: `is set aside: it ${excludedText(aside.faults)}` }
-  const cause = failed?.finished.run.failures.find(({ explains }) => explains.some((each) => hasName(each, finding)))
-  if (cause) return { ...facts, status: 'fails', text: `still fails, perhaps as a symptom of ${cause.signature}` }
-  const [other] = failed?.kind === 'stored plan' ? failed.finished.run.failures : []
+  const causeAmong = (failures: readonly RunFailure[]): string | undefined =>
+    failures.find(({ explains }) => explains.some((each) => hasName(each, finding)))?.signature
+  const cause = causeAmong(own.flatMap(newIn))
+  if (cause) return { ...facts, status: 'fails', text: `still fails, perhaps as a symptom of ${cause}` }
+  const known = causeAmong(passed.flatMap(({ finished }) => finished.run.failures))
+  if (known) return { ...facts, status: 'known issue', text: `occurs only as a symptom of ${known}, a known issue` }
+  const [other] = failed?.kind === 'stored plan' ? newIn(failed) : []
   if (other !== undefined) {
     const named = findingOf(other, findings)
     const failsWith = named && isSame(other, named) ? named.signature : other.signature
@@ -56,7 +69,7 @@ export function standingOf(earlier: Earlier, done: readonly Reran[], results: Re
     return { ...facts, status: 'other failure', failsWith, text }
   }
   if (passes === 0) {
-    const useless = own.find(({ finished }) => finished.run.failures.length === 0)?.finished.run
+    const useless = own.find((each) => newIn(each).length === 0)?.finished.run
     return { ...facts, status: 'not reached', text: useless ? `was not reached: ${useless.cause}` : 'was not reached' }
   }
   const runs = plural(passes, 'run')

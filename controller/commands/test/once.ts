@@ -36,7 +36,7 @@ export interface TestOptions extends Omit<CampaignOptions, 'database' | 'firstSe
   readonly typed: readonly string[]
 }
 
-/** The time of the search. `docs/evidence.md` has the measurements behind both. */
+/** The time of the search. In the real campaigns of `docs/evidence.md`, a failure took up to 77 s, and a stall needs 120 s. */
 export const usualSearchMs: Readonly<Record<Mode, number>> = { sim: 60_000, real: 180_000 }
 
 export async function testOnce(options: TestOptions, refusal?: string): Promise<TestResult> {
@@ -54,7 +54,10 @@ export async function testOnce(options: TestOptions, refusal?: string): Promise<
     console.log(pc.yellow('The check of the definition has failed. A run may show whether the store is at fault.'))
   try {
     const looped = await inLoop(options, { label, mode: setup.mode })
-    if (looped.ending.summary.passed && !looped.broken && setup.checked && setup.checked.result !== 'passed') {
+    // A check that has failed in this call stands. A second one might miss what it saw.
+    const isDue =
+      setup.checked?.result === 'begun' || (setup.checked?.result === 'failed' && setup.checks === undefined)
+    if (looped.ending.summary.passed && !looped.broken && isDue) {
       endAtSignals()
       setup = await setUp({ ...asked, isWhole: true })
       if (setup.isBroken) return brokenResult(options, setup)
@@ -63,6 +66,7 @@ export async function testOnce(options: TestOptions, refusal?: string): Promise<
     return resultOf(options, setup, looped)
   } catch (error) {
     if (!(error instanceof NotSimulated) || setup.mode === 'real' || obstacleToProcesses()) throw error
+    endAtSignals()
     return testOnce(options, withRemedy(error.refusal))
   }
 }

@@ -7,7 +7,7 @@ import { findingTitle, type NextStep } from '../../../results/findings/advice.ts
 import { cluesOf, detailsOf, type FindingRow, shownDir } from '../../../results/findings/rows.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
-import { commandOn, quoted } from '../../../results/format/shell.ts'
+import { commandOn } from '../../../results/format/shell.ts'
 import { sourceLine } from '../../../results/headline/clues.ts'
 import { trailLines } from '../../../results/headline/trail.ts'
 import { siteFiles } from '../../../results/html/campaign/files.ts'
@@ -19,6 +19,7 @@ import type { Looped } from '../../campaign/loop/loop.ts'
 import type { Covered, TestFailure, TestResult } from '../../campaign/loop/result.ts'
 import type { Standing } from '../../campaign/loop/standings.ts'
 import { usualVerifyMs } from '../../investigate/verify/verify.ts'
+import { typedCommand } from '../../run/environment.ts'
 import { wrapped } from '../../terminal/display.ts'
 import type { Setup } from './setup.ts'
 
@@ -118,7 +119,7 @@ function verdictOf(
       next: retry('Fix that, and run'),
     }
   }
-  const open = earlier.find(({ status }) => status === 'same code' || status === 'not reached')
+  const open = earlier.find(({ status }) => !['passes', 'known issue', 'set aside'].includes(status))
   if (open === undefined) return { outcome: 'passed', next: stepsAfterPass(call, earlier) }
   const forget = `${commandOn('issue', open.finding, call.root)} --delete`
   return {
@@ -146,9 +147,8 @@ function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Stan
     ...Object.entries(set).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
     ...(root === defaultRoot ? [] : ['--root', root]),
   ]
-  const command = (...words: readonly string[]): string =>
-    ['npx faultline', ...[...words, ...flags].map(quoted)].join(' ')
-  const fixes = earlier.filter(({ status }) => status === 'passes' || status === 'other failure').length
+  const command = (...words: readonly string[]): string => typedCommand([...words, ...flags])
+  const fixes = earlier.filter(({ status }) => status === 'passes').length
   // The findings share the time of `verify`.
   const limit = fixes > 1 ? ['--for', `${(fixes * usualVerifyMs) / 60_000}m`] : []
   const proof = { purpose: 'Prove the fixes', command: command('verify', ...limit) }
@@ -160,7 +160,7 @@ function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Stan
 }
 
 function again({ system, typed }: Call): string {
-  return ['npx faultline test', ...[system, ...typed].map(quoted)].join(' ')
+  return typedCommand(['test', system, ...typed])
 }
 
 function failureOf(row: FindingRow): TestFailure {

@@ -72,8 +72,10 @@ export async function setUp(options: SetupOptions): Promise<Setup> {
   const trial = plan && (await trialOf(plan))
   const notSimulated = obstacle ?? (trial?.why === undefined ? undefined : withRemedy({ ...trial, why: trial.why }))
   const mode = notSimulated === undefined || obstacleToProcesses() ? 'sim' : 'real'
-  if (mode === 'real' && isChecked(mode)) return { mode, notSimulated, checked }
-  const why = checked === undefined ? 'is new' : 'has changed'
+  // The check on real processes has all steps of the simulated one.
+  if (isChecked('real')) return { mode, notSimulated, checked }
+  const why =
+    checked === undefined ? 'is new' : checked.definition === definition ? 'needs real processes now' : 'has changed'
   console.log(isWhole ? `No run has failed. Checking all of ${system}.` : `Checking ${system}, because it ${why}.`)
   const checklist = new Checklist(undefined, { hasConclusion: false })
   if (mode === 'sim' && plan && trial) {

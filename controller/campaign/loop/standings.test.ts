@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest'
+import { withoutHits } from '../../../results/findings/findings.ts'
+import { knownIssue } from '../../../results/findings/known-issues.ts'
+import { validRun } from '../../../results/store/examples.fixture.ts'
+import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
+import { standingOf } from './standings.ts'
+
+const [own, known, other] = ['x/illegal/missing-write', 'x/invariant/election-safety', 'x/node-crash/boom']
+const { plan } = validRun()
+
+function findingOf(signature: string, hits: number) {
+  const sightings = [{ ...withoutHits({ campaign: 'now', runs: 1 }, 'known'), hits, workloads: ['register'] }]
+  const issue = signature === known && { issue: knownIssue('7', sightings) }
+  return { signature, outcome: signature.split('/')[1], sightings, example: { mode: 'sim', cause: '' }, ...issue }
+}
+
+/** `valid`, `vacuous`, or the signature of a failure and those of its symptoms. */
+function runOf([result = '', ...explains]: readonly string[]) {
+  const outcome = result.split('/')[1] ?? result
+  const failures = result.includes('/') ? [{ signature: result, outcome, explains }] : []
+  return { id: '1', group: 'register', workload: 'register', outcome, cause: 'why', failures }
+}
+
+test.each<[string, string[][], boolean, string]>([
+  ['its plan passes', [['valid']], true, 'passes'],
+  ['its plan passes on unchanged code', [['valid']], false, 'same code'],
+  ['its plan fails again', [[own]], true, 'fails'],
+  ['its plan fails in another way', [[other]], true, 'other failure'],
+  ['it is a symptom of another failure', [[other, own]], true, 'fails'],
+  ['its plan has no effect', [['vacuous']], true, 'not reached'],
+  ['the checker gives up on its plan', [['x/unknown']], true, 'not reached'],
+  ['another failure came first', [], true, 'not reached'],
+  ['its plan shows only a known issue', [[known]], true, 'passes'],
+  ['its plan shows only a known issue on unchanged code', [[known]], false, 'same code'],
+  ['it is a symptom of a known issue', [[known, own]], true, 'known issue'],
+])('the standing of a finding if %s', (_title, reruns, isEdited, status) => {
+  const finding = findingOf(own, 0)
+  const codeFingerprint = isEdited ? 'old' : codeFingerprintOf(plan.system, 'sim')
+  const earlier = {
+    finding,
+    reproducer: { finding, mode: 'sim', plan },
+    failed: { system: plan.system, codeFingerprint },
+  }
+  const done = reruns.map((each) => ({
+    kind: 'stored plan',
+    owners: [earlier],
+    finished: { run: runOf(each), outcome: {} },
+  }))
+  const seen = reruns.flatMap(([name = '']) => ([own, known, other].includes(name) ? findingOf(name, 1) : []))
+  const results = { findings: () => seen, setAside: () => undefined }
+  expect(standingOf(earlier as never, done as never, results as never).status).toBe(status)
+})
