@@ -35,6 +35,7 @@ export function findingCard(finding: ShownFinding, { root, links }: Place): Html
     ? [...payloadLinesOf(stored), ...(cluesOf(stored)?.sources.slice(0, 1).map(sourceLine) ?? [])]
     : []
   const facts = definitions({
+    name: html`<code>${row.signature}</code>`,
     seen: [seenSince(finding, links), issueText(row)],
     back: backText(row),
     revision: revisionsText(row),
