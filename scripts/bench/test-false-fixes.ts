@@ -1,10 +1,11 @@
-/** The first part of `bench:test`: an owner sees a failure, makes a false fix, and calls `test` with its defaults. */
+/** The first part of `bench:test`: an owner sees a failure, edits the store, and calls `test` with its defaults. */
+
 import assert from 'node:assert/strict'
 import { cpSync, existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { applyEdits } from '../../calibration/edits.ts'
 import { bugs } from '../../calibration/false-fixes/bugs.ts'
 import { type Bug, definition, writeProject } from '../../calibration/false-fixes/project.ts'
+import { casesOf } from './verify-false-fixes.ts'
 import { type Finished, faultline, type User } from './verify-user.ts'
 
 interface Owner extends Pick<User, 'projects' | 'release'> {
@@ -15,30 +16,33 @@ interface Owner extends Pick<User, 'projects' | 'release'> {
 const mostCalls = 5
 
 export async function falseFixesAfterTest(chosen: readonly string[], owner: Owner): Promise<string> {
-  const passed = { test: 0, verify: 0, of: 0 }
+  const results: { isTrue: boolean; passesTest: boolean; passesBoth: boolean }[] = []
   for (const bug of bugs) {
     const flags = ['--set', `bug=${bug.name}`, '--jobs', '1']
-    for (const [at, { edits, kind }] of bug.falseFixes.entries()) {
-      const name = `${bug.name}/${at + 1}`
-      if (chosen.length > 0 && !chosen.includes(name) && !chosen.includes(bug.name)) continue
+    for (const { edit, kind, label } of casesOf(bug)) {
+      const [name, isTrue] = [`${bug.name}/${label}`, label === 'true']
+      if (chosen.length > 0 && ![name, bug.name, String(isTrue)].some((each) => chosen.includes(each))) continue
       const project = await failedProject(bug, flags, owner)
-      const copy = `${project}.${at + 1}`
+      const copy = `${project}.${label}`
       rmSync(copy, { recursive: true, force: true })
       cpSync(project, copy, { recursive: true, verbatimSymlinks: true })
-      applyEdits(copy, edits, name)
+      edit(copy)
       const tested = await faultline(['test', definition, ...flags], copy, owner)
       assert([0, 1].includes(tested.exitCode ?? -1), `test gave no answer; see ${copy}.log`)
-      const proof =
-        tested.exitCode === 0 && owner.verifies ? await faultline(['verify', ...flags], copy, owner) : undefined
-      passed.of++
-      passed.test += Number(tested.exitCode === 0)
-      passed.verify += Number(proof?.exitCode === 0)
+      const passesTest = tested.exitCode === 0
+      const proof = passesTest && owner.verifies ? await faultline(['verify', ...flags], copy, owner) : undefined
+      results.push({ isTrue, passesTest, passesBoth: proof?.exitCode === 0 })
       console.error(`${name} (${kind}): test ${shown(tested)}${proof ? `, verify ${shown(proof)}` : ''}`)
       rmSync(copy, { recursive: true })
     }
   }
-  const both = owner.verifies ? `, and ${passed.verify} also pass verify` : ''
-  return `Of ${passed.of} false fixes, ${passed.test} pass test${both}.`
+  return [...Map.groupBy(results, ({ isTrue }) => isTrue)]
+    .map(([isTrue, same]) => {
+      const countOf = (field: 'passesBoth' | 'passesTest'): number => same.filter((each) => each[field]).length
+      const both = owner.verifies ? `, and ${countOf('passesBoth')} also pass verify` : ''
+      return `Of ${same.length} ${isTrue} fixes, ${countOf('passesTest')} pass test${both}.`
+    })
+    .join('\n')
 }
 
 /** Calls `test` until it fails, unless an earlier call has left the project in the folder. */

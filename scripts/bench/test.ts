@@ -16,8 +16,10 @@ const program = new Command('npm run bench:test --').option(
 
 program
   .command('false-fixes')
-  .description('Counts the false fixes that pass `test`, and those that also pass the `verify` that it advises.')
-  .argument('[cases...]', 'names of bugs, or of cases such as no-sync/2 (default: all)')
+  .description(
+    'Counts the false and the true fixes that pass `test`, and those that also pass the `verify` that it advises.',
+  )
+  .argument('[cases...]', 'names of bugs, of cases such as no-sync/2 and no-sync/true, or true or false (default: all)')
   .option('--no-verify', 'count only those that pass `test`')
   .action(async (chosen: string[], { verify }: { verify: boolean }) => {
     console.log(await falseFixesAfterTest(chosen, { release: checkout, projects: projects(), verifies: verify }))

@@ -45,7 +45,7 @@ function chosenCases(chosen: readonly string[], { isReal }: User): Case[] {
   return all.filter((each) => chosen.length === 0 || namesOf(each).some((name) => chosen.includes(name)))
 }
 
-function casesOf(bug: Bug): Case[] {
+export function casesOf(bug: Bug): Case[] {
   const falseFixes = bug.falseFixes.map(({ kind, edits }, at): Case => {
     const label = String(at + 1)
     return { bug, label, kind, edit: (directory) => applyEdits(directory, edits, nameOf({ bug, label })) }
