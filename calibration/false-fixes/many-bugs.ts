@@ -1,4 +1,4 @@
-/** Stores with several bugs at once, and their fixes in the order in which an owner made them. For `bench:test`. */
+/** Stores with several bugs at once, and their fixes in the order in which `faultline test` shows them. For `bench:test`. */
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { applyEdits, type Edit } from '../edits.ts'
@@ -21,17 +21,20 @@ const upToDate = '&& isUpToDate &&'
 const majority = '.sort((a, b) => b - a)[majority - 1]'
 const synced = '\\n`)\n  fdatasyncSync(file)'
 
-/** The example has only the last of these bugs. The others are put in first. */
-const raftBugs: readonly Edit[] = [
-  inRaft(majority, '.sort((a, b) => b - a)[0]'),
-  inRaft(upToDate, '&& request.lastLogIndex >= log.length - 1 &&'),
-  inRaft(synced, '\\n`) // The kernel writes it later.'),
-]
+/** The example has only the stale read. These bugs are put in first. */
+const raftBugs = {
+  sync: inRaft(synced, '\\n`) // The kernel writes it later.'),
+  commit: inRaft(majority, '.sort((a, b) => b - a)[0]'),
+  vote: inRaft(upToDate, '&& request.lastLogIndex >= log.length - 1 &&'),
+}
+
+const undone = ({ from, to }: Edit): Edit[] => [inRaft(to, from)]
 
 const raftFixes: readonly (readonly Edit[])[] = [
-  ...raftBugs.slice(0, 1).map(({ from, to }) => [inRaft(to, from)]),
+  undone(raftBugs.sync),
+  undone(raftBugs.commit),
+  undone(raftBugs.vote),
   [inRaft("command.f === 'read'", 'false')],
-  ...raftBugs.slice(1).map(({ from, to }) => [inRaft(to, from)]),
 ]
 
 const pythonFixes: readonly (readonly Edit[])[] = [
@@ -68,7 +71,7 @@ data = dict(json.loads(line) for line in whole.splitlines())
 ]
 
 export const fixedStores: readonly FixedStore[] = [
-  fromExample('raft.mjs', { isReal: false, bugs: raftBugs, fixes: raftFixes }),
+  fromExample('raft.mjs', { isReal: false, bugs: Object.values(raftBugs), fixes: raftFixes }),
   fromExample('store.py', { isReal: true, bugs: [], fixes: pythonFixes }),
 ]
 

@@ -8,12 +8,16 @@
  *
  * The last edit was most likely meant for the latest finding, so each earlier one gets half as many runs of 3 and 4.
  */
+
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { withProblemNamed } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { storedRun } from '../../../results/findings/shown-run.ts'
+import { labelOf } from '../../../results/findings/signatures.ts'
+import type { Outcome } from '../../../results/store/outcome.ts'
 import { withSeed } from '../../investigate/try-plans.ts'
 import { nearbySeed } from '../../investigate/verify/nearby/nearby.ts'
 import { type CampaignSettings, campaignOptions, runnablePlan } from '../../investigate/verify/options.ts'
@@ -81,9 +85,17 @@ export function earlierOf(finding: Finding, { isReal, label, root, ...settings }
     finding,
     reproducer: { ...reproducer, ...current(latest), otherPlans },
     plans,
-    rule: newest ? newest.outcome?.invariant?.rule : reproducer.rule,
+    rule: newest ? ruleOf(finding, newest) : reproducer.rule,
     failed: { system: latest.plan.system, codeFingerprint: latest.codeFingerprint },
   }
+}
+
+/** The rule of the audit that a finding stands for in a run, which may have broken others too. */
+export function ruleOf(
+  finding: Finding,
+  { outcome, plan }: { outcome?: Outcome | undefined; plan: Plan },
+): string | undefined {
+  return outcome && withProblemNamed(labelOf(plan), outcome, finding).invariant?.rule
 }
 
 /** Steps 1 and 2. Each plan runs once. */

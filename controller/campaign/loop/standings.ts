@@ -14,7 +14,7 @@ import { hidingFields } from '../../investigate/verify/changes.ts'
 import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
 import type { Results } from '../work/task.ts'
 import type { Reran } from './rerun.ts'
-import type { Earlier } from './reruns.ts'
+import { type Earlier, ruleOf } from './reruns.ts'
 
 export interface Standing {
   readonly finding: string
@@ -89,7 +89,7 @@ export function standingOf(earlier: Earlier, done: readonly Reran[], results: Re
 function stillFailing({ finding, rule: before }: Earlier, failed: Reran | undefined): Pick<Standing, 'rules' | 'text'> {
   if (!failed?.finished.run.failures.some((failure) => isSame(failure, finding)))
     return { text: 'still fails, with another plan' }
-  const now = failed.finished.outcome.invariant?.rule
+  const now = before === undefined ? undefined : ruleOf(finding, failed.finished)
   if (failed.kind !== 'stored plan') return { text: `still fails, with a ${failed.kind}` }
   if (before === undefined || now === undefined || now === before) return { text: 'still fails' }
   return { rules: { before, now }, text: `has changed: ${before} no longer occurs. The same plan now breaks ${now}` }
