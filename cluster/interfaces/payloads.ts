@@ -17,7 +17,7 @@ export const payloadNouns: Readonly<Record<PayloadKind, string>> = {
 /** The size of the probe's values, except for the kind `large`. */
 export const smallSampleBytes = 60
 
-/** The field `payloads` of a definition: what the store need not take. No run writes it, whatever its options. */
+/** The field `payloads` of a definition: the values that the store need not accept. No option makes a run write them. */
 export type PayloadLimit =
   | 'none'
   | {

@@ -1,4 +1,4 @@
-/** Says on the first screen of a failure what is known about its payloads, and which line of the definition limits them. */
+/** Names the payloads of a failure on its first screen, and says which line of the definition limits them. */
 import {
   type FatalSample,
   type PayloadKind,

@@ -1,4 +1,4 @@
-/** What is known about the part of payloads in a failure. `results/headline/payloads.ts` writes the sentences. */
+/** Whether a failure needs payloads, and which kinds. `results/headline/payloads.ts` writes the sentences. */
 import type { AcceptedPayloads, PayloadKind, PayloadLimit } from '../../cluster/interfaces/payloads.ts'
 
 export interface PayloadNeed {

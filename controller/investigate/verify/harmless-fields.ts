@@ -13,7 +13,7 @@ const always = [
   // These make and configure the nodes, so a fix can be there.
   ...['start', 'files', 'lists', 'options', 'projectFiles', 'allowOutside', 'directory', 'ports', 'hostname'],
   ...['startsInOrder', 'steps', 'prepare', 'upgrade', 'members.start', 'members.files'],
-  // These choose new plans. The reproducer keeps the values of its own plan.
+  // These only choose new plans. The plan of the reproducer is already stored.
   ...['defaults', 'vary', 'workload', 'nodes', 'minNodes'],
   // A try shows a crash that is now tolerated, and a rule that is now skipped.
   ...['expectedCrashes', 'audit.skip'],

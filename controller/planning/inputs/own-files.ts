@@ -19,7 +19,7 @@ export interface OwnFile {
   readonly path?: string
 }
 
-/** The stored hashes of a definition, without those of its own files. */
+/** The stored hashes of a definition's fields, without those of the user's workload and fault files. */
 export function fieldsIn(hashes: FieldHashes): FieldHashes {
   return Object.fromEntries(Object.entries(hashes).filter(([name]) => !name.startsWith('./')))
 }
