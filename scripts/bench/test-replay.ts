@@ -29,6 +29,10 @@ interface Way {
 
 /** An owner gives up after so many commands without an edit. */
 const mostCommands = 4
+/** An owner also gives up when the advice has taken so many times the CPU time that `test` needs for the whole store. */
+const mostTimes = 5
+/** The short steps depend on new seeds, so each is measured several times. */
+const samples = 5
 /** The release asks for an edit with these words. */
 const asksForEdit = /^(After your|Fix )/
 /** Both versions print such a line as soon as a run fails. */
@@ -38,23 +42,22 @@ export async function ratiosTable(stores: readonly FixedStore[], places: Places)
   const rows: number[][] = []
   const lines: string[] = []
   for (const store of stores) {
-    const [now, before] = [await withTest(store, places), await withAdvice(store, places)]
-    const pairs = [
-      [now.total, before.total],
-      await afterUselessEdit(store, places),
-      [median(now.untilNext), median(before.untilNext)],
-      await untilFirstFailure(store, places),
-    ]
+    const useless = await medians(() => afterUselessEdit(store, places))
+    const first = await medians(() => untilFirstFailure(store, places))
+    const now = await withTest(store, places)
+    const before = await withAdvice(store, places, now.total * mostTimes)
+    const next = [median(now.untilNext.slice(0, before.untilNext.length)), median(before.untilNext)]
+    const pairs = [[now.total, before.total], useless, next, first]
     rows.push(pairs.map(([a = 0, b = 0]) => a / b))
     const unclean = [now.isClean ? [] : 'test', before.isClean ? [] : 'the release'].flat().join(' and ')
     const cells = pairs.map(([a = 0, b = 0]) => `${(a / b).toFixed(2)} (${a.toFixed(1)} of ${b.toFixed(1)} s)`)
     lines.push(`| ${store.name}${unclean && `, not clean with ${unclean}`} | ${cells.join(' | ')} |`)
     console.error(lines.at(-1))
   }
-  const medians = [0, 1, 2, 3].map((at) => median(rows.map((row) => row[at] ?? 0)).toFixed(2))
+  const ratios = [0, 1, 2, 3].map((at) => median(rows.map((row) => row[at] ?? 0)).toFixed(2))
   const head =
     '| store | until clean | after an edit that fixes nothing, against `replay` | until the next bug | first call |'
-  return [head, '|---|---|---|---|---|', ...lines, `| median | ${medians.join(' | ')} |`].join('\n')
+  return [head, '|---|---|---|---|---|', ...lines, `| median | ${ratios.join(' | ')} |`].join('\n')
 }
 
 /** A store in the subfolders 0, 1, 2 and so on. It runs on real processes if its `start` has no Node.js. */
@@ -103,12 +106,12 @@ async function withTest(store: FixedStore, places: Places): Promise<Way> {
   return { isClean: exitCode === 0, total: sum(spent), untilNext: spent.slice(1, -1) }
 }
 
-async function withAdvice(store: FixedStore, places: Places): Promise<Way> {
+async function withAdvice(store: FixedStore, places: Places, mostCpuS: number): Promise<Way> {
   const { project, typed } = begin(store, 'advice', places)
   const search = searchOf(store)
   const untilNext: number[] = []
   let [words, total] = [search, 0]
-  for (let fixes = 0; fixes <= store.fixes; fixes++) {
+  for (let fixes = 0; fixes <= store.fixes && total < mostCpuS; fixes++) {
     store.write(project, fixes)
     let [sinceEdit, hasShown] = [0, false]
     for (let commands = 0; commands < mostCommands + (fixes === store.fixes ? store.fixes : 0); commands++) {
@@ -120,7 +123,7 @@ async function withAdvice(store: FixedStore, places: Places): Promise<Way> {
       if (!hasShown) sinceEdit += cpuS
       hasShown ||= exitCode === 1 || purpose.startsWith('Fix ') || purpose.startsWith('Before you fix')
       words = command === '' || /^(simulate|campaign)/.test(command) ? search : split(command)
-      if (asksForEdit.test(purpose) && fixes < store.fixes) break
+      if (total >= mostCpuS || (asksForEdit.test(purpose) && fixes < store.fixes)) break
     }
     if (fixes > 0 && fixes < store.fixes) untilNext.push(sinceEdit)
   }
@@ -150,6 +153,12 @@ async function untilFirstFailure(store: FixedStore, places: Places): Promise<[nu
   )
   const before = await begin(store, 'first-before', places).typed(searchOf(store), firstFailure)
   return [now.cpuS, before.cpuS]
+}
+
+async function medians(measure: () => Promise<[number, number]>): Promise<number[]> {
+  const pairs: [number, number][] = []
+  while (pairs.length < samples) pairs.push(await measure())
+  return [median(pairs.map(([a]) => a)), median(pairs.map(([, b]) => b))]
 }
 
 function sum(numbers: readonly number[]): number {
