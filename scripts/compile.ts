@@ -25,7 +25,7 @@ export interface PackageCode {
 
 /** Converts the path of a source file to that of the compiled file. */
 export function compiled(path: string, ending = '.js'): string {
-  return path.replace(/^\.\//, '').replace(/\.ts$/, ending)
+  return path.replace(/^\.\//, '').replace(/\.[jt]s$/, ending)
 }
 
 /** Writes JavaScript and type declarations to `dist`. */

@@ -80,7 +80,7 @@ type Subject = Pick<History, 'events' | 'model'> & Partial<Pick<History, 'initia
 const maxConfigurations = 20_000_000
 const maxUndecided = 3
 /** A shorter history takes too little time for a sweep to save any. */
-const minSweptEvents = 20_000
+const minSweptEvents = 10_000
 
 /**
  * Checks a history against its model, and explains it if it is illegal. Throws a `HistoryError` if events do not fit

@@ -18,6 +18,7 @@ import {
 import { isStoreName } from '../models/index.ts'
 import { type Chunks, chunksOf } from './file-chunks.ts'
 import { collectSooner, tuneForLongFile } from './memory.ts'
+import { noteFile } from './short-check.ts'
 
 /** Names of the history in the folder of a run: faultline's, Jepsen's, and the plain text of Jepsen and Maelstrom. */
 const names = ['history.jsonl', 'history.edn', 'history.txt', 'jepsen.log']
@@ -33,6 +34,7 @@ export async function historyAt(
   format: FormatName | undefined,
   options: ReadOptions,
 ): Promise<ReadHistory> {
+  noteFile(path)
   const isFolder = path !== '-' && statSync(path).isDirectory()
   const report = isFolder ? reportIn(path) : []
   if (report.length > 0)

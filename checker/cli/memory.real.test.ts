@@ -10,7 +10,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 /** Checks one operation with a small heap, against a model with this step. */
 function checkWith(step: string) {
   writeFileSync(join(folder, 'model.mjs'), `export const model = { init: () => 0, step() { ${step} } }`)
-  const command = join(import.meta.dirname, 'porcupine-ts.ts')
+  const command = join(import.meta.dirname, 'porcupine-ts.js')
   const input = '{"client":1,"op":"bump","start":0,"end":1}'
   const words = ['--max-old-space-size=48', command, '--model', './model.mjs', '-']
   const { status, stdout, stderr } = spawnSync(process.execPath, words, { cwd: folder, input, encoding: 'utf8' })

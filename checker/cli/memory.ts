@@ -61,7 +61,7 @@ export function isOutOfMemory(error: unknown): boolean {
  * should do the work itself, because it is that child, or because these arguments leave enough memory.
  */
 export async function runWatched(words: readonly string[], command: string): Promise<number | undefined> {
-  if (process.env[childMark] !== undefined || !(await mayRunOut(words))) return undefined
+  if (isWatched() || !(await mayRunOut(words))) return undefined
   // Most commands do not need this module, and start sooner without it.
   const { spawn } = await import('node:child_process')
   const stdio: ('inherit' | 'pipe' | 'ignore')[] = ['inherit', 'inherit', 'pipe']
@@ -100,6 +100,11 @@ export async function runWatched(words: readonly string[], command: string): Pro
   })
 }
 
+/** Whether this process is the child of `runWatched`. */
+export function isWatched(): boolean {
+  return process.env[childMark] !== undefined
+}
+
 async function mayRunOut(words: readonly string[]): Promise<boolean> {
   const isHeapSet = /--max[-_](?:old[-_]space|heap)[-_]size/.test(
     [...process.execArgv, process.env.NODE_OPTIONS].join(),
@@ -112,7 +117,7 @@ async function mayRunOut(words: readonly string[]): Promise<boolean> {
 }
 
 /** The size of the history that an argument names: 0 if there is no such file, and infinite if its size says nothing. */
-function bytesIn(word: string, depth = reportDepth): number {
+export function bytesIn(word: string, depth = reportDepth): number {
   try {
     const stats = word === '-' ? fstatSync(0) : statSync(word)
     if (stats.isDirectory() && depth > 0)

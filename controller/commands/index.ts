@@ -10,6 +10,8 @@ export interface Entry {
   readonly examples?: readonly string[]
   /** It is idle until it gets a request, so it has no heartbeat. */
   readonly isServer?: true
+  /** It is mostly so short that a thread would cost much of its time, so it calls `beginHeartbeat` itself. */
+  readonly delaysHeartbeat?: true
   /** Its standard output is meant for a file or a program, so its heartbeat goes to standard error. */
   readonly printsData?: true
   load(): Promise<Command>
@@ -104,6 +106,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
   'Check recorded data': {
     check: {
       summary: 'check histories from faultline or other tools',
+      delaysHeartbeat: true,
       printsData: true,
       load: async () => (await import('./recorded/check.ts')).checkCommand(),
     },

@@ -2,10 +2,14 @@
  * Prints a line when a command has been silent for a while. A thread does that, because builds, checks and waits for a lock
  * block the main thread and its timers.
  */
+import { readFileSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
 
 /** Leaves a busy machine some time before 30 s have passed. */
 const usualSilenceMs = 25_000
+
+/** V8 reserves up to about 600 MB of address space for a thread, and aborts the whole process if that fails. */
+const threadAddressBytes = 2 ** 31
 
 /** The memory that both threads share: the number of writes so far, and that of the pauses in progress. */
 const counters = new Int32Array(new SharedArrayBuffer(8))
@@ -26,6 +30,7 @@ for (;;) {
 
 /** Returns a function that stops the heartbeat. */
 export function startHeartbeat(stream: 'stdout' | 'stderr', silenceMs = usualSilenceMs): () => void {
+  if (freeAddressBytes() < threadAddressBytes) return () => undefined
   const { fd, isTTY } = process[stream]
   // In a terminal, the line replaces one of `showProgress` that is no longer updated.
   const workerData = { counters, fd, prefix: isTTY ? '\r\x1b[K' : '', silenceMs }
@@ -40,12 +45,23 @@ export function noteOutput(): void {
   Atomics.notify(counters, writes)
 }
 
-/** Pauses the heartbeat while the command waits for the user, or for a process that has its own. */
+/** Pauses the heartbeat while the command waits for the user. */
 export async function withoutHeartbeat<Result>(waiting: Promise<Result>): Promise<Result> {
   Atomics.add(counters, pauses, 1)
   try {
     return await waiting
   } finally {
     Atomics.sub(counters, pauses, 1)
+  }
+}
+
+/** What `ulimit -v` leaves to this process. */
+function freeAddressBytes(): number {
+  try {
+    const limit = /^Max address space +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1]
+    if (limit === undefined) return Number.POSITIVE_INFINITY
+    return Number(limit) - 1024 * Number(/^VmSize:\s+(\d+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1])
+  } catch {
+    return Number.POSITIVE_INFINITY // Only Linux has these files.
   }
 }

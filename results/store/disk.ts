@@ -30,6 +30,11 @@ export function wrapStoreError<T>(path: string, write: () => T): T {
   }
 }
 
+/** A file of a run is missing or has been changed or damaged. */
+export class DamagedRunError extends Error {
+  override readonly name = 'DamagedRunError'
+}
+
 /** Joins an error's message with those of its causes: `could not write history.jsonl: no space left on device`. */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)

@@ -7,7 +7,7 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { isPlan } from '../../nemesis/plan/plan-schema.ts'
-import { reasonOf } from './disk.ts'
+import { DamagedRunError, reasonOf } from './disk.ts'
 import { isFields } from './fields.ts'
 import { isStoredMessage } from './messages.ts'
 import { translatedMessage } from './older-messages.ts'
@@ -33,10 +33,7 @@ import {
   withoutVersion,
 } from './run.ts'
 
-/** A file of a run is missing or has been changed or damaged. */
-export class DamagedRunError extends Error {
-  override readonly name = 'DamagedRunError'
-}
+export { DamagedRunError }
 
 /**
  * Reads all files of a run. Gaps that a killed controller explains, such as a missing outcome or an incomplete last

@@ -22,6 +22,13 @@ const workPerReport = 1 << 16
 /** The number of configurations that an engine expands between two calls of `isOver`, roughly. */
 const workPerTimeCheck = 1 << 10
 
+let onWork: (() => void) | undefined
+
+/** Sets a function that all checks of this thread call regularly, also those within an explanation. */
+export function observeWork(listener: (() => void) | undefined): void {
+  onWork = listener
+}
+
 export class Watch implements StepContext {
   readonly #now: () => number
   readonly #end: number
@@ -49,6 +56,7 @@ export class Watch implements StepContext {
 
   /** Whether the time is up. Called by the engines. Once true, it stays true. */
   readonly isOver = (): boolean => {
+    onWork?.()
     if (this.#onProgress !== undefined) this.#addWork(workPerTimeCheck)
     return this.#isTimeUp()
   }

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { check } from './check.ts'
+import { check } from './check.fixture.ts'
 
 interface Wanted {
   readonly line: string

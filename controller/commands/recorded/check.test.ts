@@ -9,7 +9,7 @@ import { workloadNamed, type workloads } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { describeEnvironment } from '../../run/environment.ts'
 import { judge } from '../../run/judge/judge.ts'
-import { check } from './check.ts'
+import { check } from './check.fixture.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-check-'))
 afterAll(() => rmSync(root, { recursive: true }))

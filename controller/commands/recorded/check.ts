@@ -1,16 +1,16 @@
 /** `faultline check FILE…`: runs the command line of porcupine-ts, and tells it about stored runs. */
 import { existsSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { fileURLToPath } from 'node:url'
 import { Command } from 'commander'
 import pc from 'picocolors'
-import { main, type Output, runWatched } from 'porcupine-ts/cli'
+import { beginShortCheck, endShortCheck, isWorkloadName, main, type Output, runWatched } from 'porcupine-ts/cli'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { isRunOrFinding, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
 import { defaultRoot, latest } from '../../../results/store/run.ts'
-import { workloads } from '../../../workloads/index.ts'
-import { asWorkloadUsage } from '../../planning/inputs/parts.ts'
-import { checkRun } from '../../run/judge/check-run.ts'
-import { ownModel } from '../../run/judge/history-header.ts'
-import { withoutHeartbeat } from '../../terminal/heartbeat.ts'
+import { checkWithoutWorkload, workloadModels } from '../../run/judge/check-without-workload.ts'
+import { beginHeartbeat } from '../waiting.ts'
+
+type Runs = typeof import('./check-runs.ts')
 
 const helpOfRuns = `
 Runs of faultline
@@ -28,31 +28,42 @@ export function checkCommand(): Command {
     .description('Check whether histories from faultline or other tools are linearizable.')
     .argument('[files...]')
     .allowUnknownOption()
-    .action(async () => {
+    .action(async (_files, _options, command: Command) => {
       const words = process.argv.slice(3)
-      process.exitCode = await withoutHeartbeat(runWatched(words, 'faultline check'))
-      process.exitCode ??= await check(words, {
+      process.exitCode = await runWatched(words, 'faultline check')
+      if (process.exitCode !== undefined) return
+      beginShortCheck(() => beginHeartbeat(command))
+      const output: Output = {
         out: (text) => process.stdout.write(text),
         err: (text) => process.stderr.write(text),
         hasColour: pc.isColorSupported,
-      })
+      }
+      process.exitCode = await checkFiles(words, output, loadRuns)
     })
 }
 
 /** Returns the exit code. */
-export async function check(given: readonly string[], output: Output): Promise<number> {
+export async function checkFiles(given: readonly string[], output: Output, runs: () => Runs): Promise<number> {
   const { root, words } = withoutRoot(given)
   return main(
     words,
     { ...output, command: 'npx faultline check' },
     {
       help: helpOfRuns,
-      models: [ownModel, ...Object.values(workloads).map(({ modelName }) => modelName)],
-      pathOf: (file) =>
-        file === '-' || existsSync(file) || !isRunOrFinding(root, file) ? file : resolveRunOrFinding(root, file).dir,
-      check: (path, history, options) => asWorkloadUsage(`of ${path}`, () => checkRun(path, history, options)),
+      models: workloadModels,
+      pathOf: (file) => (file === '-' || existsSync(file) ? file : runs().pathOf(root, file)),
+      check: (path, history, options) =>
+        history.header === undefined && !isWorkloadName(history.model)
+          ? checkWithoutWorkload(history, options)
+          : runs().check(path, history, options),
     },
   )
+}
+
+/** Loads hundreds of modules. The checker asks for a verdict while it reads a file, and cannot wait for `import`. */
+function loadRuns(): Runs {
+  endShortCheck()
+  return createRequire(import.meta.url)(fileURLToPath(new URL('./check-runs.ts', import.meta.url)))
 }
 
 function withoutRoot(given: readonly string[]): { readonly root: string; readonly words: readonly string[] } {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { main } from 'porcupine-ts/cli'
 import { afterAll, expect, test } from 'vitest'
-import { check } from '../../commands/recorded/check.ts'
+import { check } from '../../commands/recorded/check.fixture.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-recorded-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -23,6 +23,7 @@ import { workloadOptions } from '../../../workloads/definition/options.ts'
 import { workloadNamed, workloads } from '../../../workloads/index.ts'
 import { workloadOf } from '../../planning/inputs/parts.ts'
 import { asEventsOfRun, withEvidenceRequired } from './check-recorded.ts'
+import { checkWithoutWorkload } from './check-without-workload.ts'
 import { decide, unfinished } from './decide.ts'
 import { ownModel } from './history-header.ts'
 
@@ -58,19 +59,11 @@ export function checkRun(path: string, history: History, options: CheckHistoryOp
 
 /** The history of another tool. */
 function checkRecorded(history: History, options: CheckHistoryOptions): CheckedHistory {
-  if (!isWorkloadName(history.model)) return withConvergenceHint(checkHistory(history, options), options)
+  if (!isWorkloadName(history.model)) return checkWithoutWorkload(history, options)
   const workload = workloadNamed(history.model)
   const guarantee = withEvidenceRequired(guaranteeOf(workload, workloadOptions(workload)), workload)
   const events = asEventsOfRun(history.events, workload)
   return checkOwn(guarantee, { ...history, events }, { ...options, run: undefined })
-}
-
-/** Without marks on its final reads, a convergent set or counter looks like a linearizable one. */
-function withConvergenceHint(checked: CheckedHistory, { model }: CheckHistoryOptions): CheckedHistory {
-  const workload = { set: 'g-set', counter: 'pn-counter' }[checked.model]
-  if (workload === undefined || model !== undefined || checked.verdict !== 'illegal') return checked
-  const hint = `if this ${checked.model} is only eventually consistent, as in Maelstrom, pass --model ${workload}`
-  return { ...checked, notes: [...checked.notes, hint] }
 }
 
 interface RunCheckOptions extends CheckHistoryOptions {
