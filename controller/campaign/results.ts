@@ -47,7 +47,7 @@ import { CampaignCoverage } from './coverage.ts'
 import { exitCodeOfRuns, type Settings, vacuousText } from './vacuous-runs.ts'
 import type { Results } from './work/task.ts'
 
-export interface ResultsOptions {
+export interface ResultsOptions extends Pick<CampaignRuns, 'joinsOnlyIssues'> {
   /** The directory of the campaign, and that of the runs. */
   readonly dir: string
   readonly root: string
@@ -63,8 +63,8 @@ export interface ResultsOptions {
   readonly modes: readonly Mode[]
   /** Otherwise the campaign ends with the first failure, and does not look for all known findings. */
   readonly keepGoing?: boolean
-  /** The campaign of `faultline test`. Default: false. */
-  readonly isLoop?: boolean
+  /** Decides how many runs may be vacuous. Default: `named` for a list of real runs, and otherwise `drawn`. */
+  readonly runSettings?: Settings
   /** Only valid runs with the first so many seeds are listed, to limit the size of the files. */
   readonly validListed?: number
   /** The most simulated runs of any outcome in `summary.json`. Default: no limit. */
@@ -285,7 +285,7 @@ export class CampaignResults implements Results {
       ...(this.#revision && { revision: this.#revision }),
       passes: this.#passes,
       issues: this.#options.issues,
-      isLoop: this.#options.isLoop,
+      joinsOnlyIssues: this.#options.joinsOnlyIssues,
       definition: this.#options.definition,
     }
   }
@@ -386,7 +386,7 @@ export class CampaignResults implements Results {
     const [mode, other] = modes
     const findings = this.findings()
     const settingsOf = (each: Mode): Settings =>
-      this.#options.isLoop ? 'brief' : each === 'sim' || this.#isEndless ? 'drawn' : 'named'
+      this.#options.runSettings ?? (each === 'sim' || this.#isEndless ? 'drawn' : 'named')
     const moreValidOf = (each: Mode): number => (each === 'sim' ? this.#onlyCounted : 0)
     const codeOf = (each: Mode): number => {
       const ofMode = runs.filter((run) => run.mode === each)

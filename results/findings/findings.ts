@@ -24,7 +24,7 @@ export interface CampaignRuns extends Pick<Sighting, 'isFromCommand' | 'startedA
    * The user is fixing one bug after another, so an earlier finding may be fixed, and explains no other cause. Only one with
    * a known issue still does. Default: false.
    */
-  readonly isLoop?: boolean | undefined
+  readonly joinsOnlyIssues?: boolean | undefined
   readonly definition?: Finding['definition']
 }
 
@@ -62,7 +62,7 @@ export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): 
 export function seenFindings(campaign: CampaignRuns, known: readonly Finding[]): Finding[] {
   const { name, runs } = campaign
   const settled = known.flatMap((finding) => (isProvisional(finding, name) ? [] : withoutCampaign(finding, name)))
-  const joinable = campaign.isLoop ? settled.filter((finding) => issueOf(finding)) : settled
+  const joinable = campaign.joinsOnlyIssues ? settled.filter((finding) => issueOf(finding)) : settled
   return groupsOf(runs, settled, [...(campaign.issues?.keys() ?? [])], joinable).flatMap(
     (group) => seenFinding(group, known, campaign) ?? [],
   )

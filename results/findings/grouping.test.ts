@@ -468,8 +468,13 @@ describe('a known issue beside a newer rule', () => {
 test('in the edit loop, only a finding with a known issue takes the failures that an earlier campaign has joined to it', () => {
   const known = campaign('first', [...times(6, lost), ...times(1, stale)])
   expect(hitsOf(known)).toEqual({ 'illegal/missing-write': 7 })
-  const later = (earlier: readonly Finding[], isLoop: boolean) =>
-    hitsOf(findingsOf({ name: 'later', modes: [], system: 'x', runs: [runOf([stale])], finished: 1, isLoop }, earlier))
+  const later = (earlier: readonly Finding[], joinsOnlyIssues: boolean) =>
+    hitsOf(
+      findingsOf(
+        { name: 'later', modes: [], system: 'x', runs: [runOf([stale])], finished: 1, joinsOnlyIssues },
+        earlier,
+      ),
+    )
   expect(later(known, false)).toEqual({ 'illegal/missing-write': 1 })
   expect(later(known, true)).toEqual({ 'illegal/stale-read-from-deposed-leader': 1 })
   expect(later(known.map(filed), true)).toEqual({ 'illegal/missing-write': 1 })

@@ -16,7 +16,7 @@ import type { RealOptions } from '../../run/parallel/real-runs.ts'
 import { Campaign } from '../campaign.ts'
 import type { Place } from '../campaign-directory.ts'
 import type { Ending } from '../ending.ts'
-import { rerun } from './rerun.ts'
+import { rerun, wasEdited } from './rerun.ts'
 import { type Earlier, earlierOf } from './reruns.ts'
 import { type Standing, standingOf } from './standings.ts'
 
@@ -40,7 +40,16 @@ export interface Looped {
 export async function loop({ forMs, search, ...place }: LoopOptions): Promise<Looped> {
   const { bug, mode, system, systemOptions } = search
   const settings = { ...place, bug, system, systemOptions }
-  const campaign = new Campaign({ ...settings, modes: [mode], keepGoing: false, keepsValid: false, isLoop: true })
+  const campaign = new Campaign({
+    ...settings,
+    modes: [mode],
+    keepGoing: false,
+    keepsValid: false,
+    doesTasks: false,
+    storesNewest: true,
+    joinsOnlyIssues: true,
+    runSettings: 'brief',
+  })
   const { results } = campaign
   const open = results.unfixed().sort(latestFirst)
   const all = open.map((finding) =>
@@ -51,7 +60,16 @@ export async function loop({ forMs, search, ...place }: LoopOptions): Promise<Lo
     { ...place, campaign, forMs },
   )
   const isSearched = !reruns.isOver && !place.signal.aborted
-  if (isSearched) await campaign.run(search, { forMs })
+  if (isSearched)
+    await campaign.run(search, {
+      forMs,
+      heading: `Searching${mode === 'sim' ? ' in simulation' : ''} for ${Math.round(forMs / 1000)} s, from ${search.idAt(0)}.`,
+      omitsCause: true,
+      stopsAtOnce: true,
+      isIgnored: wasEdited,
+      // A run must get beyond a known issue.
+      ...(campaign.hasKnownIssues && { endsAtFailure: () => false }),
+    })
   const earlier = all.map((each) => ('plans' in each ? standingOf(each, reruns.done, results) : each))
   const by = { campaign: results.name, runs: results.finished + reruns.done.length }
   const passed = earlier.filter(({ status }) => status === 'passes' || status === 'other failure')

@@ -6,13 +6,13 @@ import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { withTimeLimit, withUsualEnd } from '../../investigate/try-plans.ts'
+import { isOfTwoVersions } from '../../run/code-fingerprint.ts'
 import { doRuns } from '../../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { asWord, type PlannedRun } from '../../run/parallel/planned-run.ts'
 import type { RealOptions } from '../../run/parallel/real-runs.ts'
 import { showProgress } from '../../terminal/display.ts'
 import type { Campaign } from '../campaign.ts'
-import { wasEdited } from '../edited-run.ts'
 import { type Earlier, furtherReruns, type Rerun, storedReruns } from './reruns.ts'
 
 export interface Reran extends Rerun {
@@ -48,6 +48,16 @@ export async function rerun(all: readonly Earlier[], options: RerunOptions): Pro
   const signal = withTimeLimit(options.signal, options.forMs)
   for (const mode of modes) await runner.run(furtherReruns(all, mode), { mode, signal })
   return runner
+}
+
+/**
+ * Whether the user saved a file during the run. A node that restarts then loads code that is half edited, so the run says
+ * nothing about either version. Prints a line if so.
+ */
+export function wasEdited({ run }: FinishedRun, print: (line: string) => void): boolean {
+  const isEdited = isOfTwoVersions(run.codeFingerprint)
+  if (isEdited) print(visible(`${run.id} is not counted (${run.outcome}), because the store changed during it`))
+  return isEdited
 }
 
 class Runner implements Reruns {
