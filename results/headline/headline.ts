@@ -97,12 +97,14 @@ export function warningText(warning: Warning): string {
   if ('excuse' in warning) return `${warning.sentence} This is no failure, because ${warning.excuse}.`
   if (warning.kind === 'few-successes')
     return `Only ${count(warning.ok)} of ${plural(warning.total, 'operation')} succeeded, so bugs are easily missed.`
-  const { elected, longestFaultUs, measuredUs, waited } = warning
+  const { elected, isPromised, longestFaultUs, measuredUs, waited } = warning
   const seconds = (us: number): string => `${(us / 1e6).toFixed(1)} s`
   if (waited) {
+    const stall = `No other node acknowledged a write in the ${seconds(waited.forUs)} without ${waited.absent.join(', ')}.`
+    if (isPromised) return stall
     return (
-      `No other node acknowledged a write in the ${seconds(waited.forUs)} without ${waited.absent.join(', ')}. ` +
-      'If the system should fail over, add `promises: { progress: clean-partitions }`, which makes that a failure.'
+      `${stall} If the system should fail over, add \`promises: { progress: clean-partitions }\`. ` +
+      'That makes such a stall a failure, unless a correct system could stall too, as with nodes that never joined.'
     )
   }
   const outage = `Faults of up to ${seconds(longestFaultUs)} stopped all writes`

@@ -203,6 +203,8 @@ export type Warning =
       readonly measuredUs?: number
       /** A liveness check has waited in vain while these nodes were away. */
       readonly waited?: { readonly absent: readonly string[]; readonly forUs: number }
+      /** The system promises progress already, so a warning `no-progress` says why that wait is no failure. */
+      readonly isPromised?: true
     }
 
 /** The first line of one kind of error in the logs of the nodes. */

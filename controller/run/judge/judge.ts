@@ -58,7 +58,7 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
   const failover = result.baseline && failoverOf({ changes, evidence, events, absences, nodes: plan.system.nodes })
   const warnings =
     outcome === 'valid' && failover
-      ? warningsOf({ counts: verdict.counts, events, failover, liveness: liveness.warnings })
+      ? warningsOf({ counts: verdict.counts, events, failover, kind: conditions.kind, liveness: liveness.warnings })
       : []
   const isFailoverTested = failover && (failover.isSeen || failover.missed || failover.outages.length > 0)
   const plays = rules?.messages?.situations && shownPlays(plan, evidence, rules.messages.situations)

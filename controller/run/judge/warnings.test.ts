@@ -1,7 +1,7 @@
 import type { Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
-import { headlineOf } from '../../../results/headline/headline.ts'
+import { headlineOf, warningText } from '../../../results/headline/headline.ts'
 import { type FailoverRun, failoverOf } from './liveness/failover.ts'
 import { type ValidRun, warningsOf as warningsWith } from './warnings.ts'
 
@@ -109,4 +109,14 @@ test.each([
   const events = [{ type: 'member', node: 'n3', state, why: '', timeUs: atS * 1e6 } as const]
   const { outages } = failoverOf({ changes: stalled.flat(), evidence: [fault('n1', 2, 5)], events, nodes: 3 })
   expect(outages.length > 0).toBe(isOutage)
+})
+
+test.each([
+  [{}, /without n1\. .* add `promises: .* unless a correct system could stall too/],
+  [{ protocol: 'raft' }, /without n1\.$/],
+  [{ promises: { progress: 'clean-partitions' } }, /without n1\.$/],
+] as const)('after a wait in vain, a promise of progress is advised only if the system lacks it: %j', (kind, text) => {
+  const missed = { nodes: ['n2', 'n3'], absent: ['n1'], faults: [], refusals: [], fromUs: 0, toUs: 120e6 }
+  const failover = { isSeen: false, missed, outages: [] }
+  expect(warningsWith({ counts: many, events: [], failover, kind }).map(warningText).join()).toMatch(text)
 })

@@ -6,6 +6,7 @@
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { invokedCount } from '../../../results/store/counts.ts'
 import type { Outcome, Warning } from '../../../results/store/outcome.ts'
+import { type Promising, whyUnpromised } from './liveness/exemptions.ts'
 import { electionsIn, type Failover } from './liveness/failover.ts'
 
 export interface ValidRun {
@@ -14,6 +15,7 @@ export interface ValidRun {
   readonly failover: Failover
   /** The warnings of `livenessOf`. */
   readonly liveness?: readonly Warning[]
+  readonly kind?: Promising | undefined
 }
 
 /** A run gets a warning if it is below both this number of successful operations and this share of all. */
@@ -31,13 +33,17 @@ export function warningsOf(run: ValidRun): Warning[] {
 }
 
 /** Warns if the system was never seen to fail over, or if its faults were too short for that. */
-function failoverWarnings({ events, failover: { isSeen, measuredUs, missed, outages } }: ValidRun): Warning[] {
+function failoverWarnings({ events, failover, kind = {} }: ValidRun): Warning[] {
+  const { isSeen, measuredUs, missed, outages } = failover
   const longestFaultUs = Math.max(0, ...outages.map(({ fromUs, untilUs }) => untilUs - fromUs))
   const warning = { kind: 'no-failover', longestFaultUs } as const
   if (measuredUs !== undefined)
     return outages.length > 0 && measuredUs > longestFaultUs ? [{ ...warning, measuredUs }] : []
   if (isSeen) return []
-  if (missed) return [{ ...warning, waited: { absent: missed.absent, forUs: missed.toUs - missed.fromUs } }]
+  if (missed) {
+    const waited = { absent: missed.absent, forUs: missed.toUs - missed.fromUs }
+    return [{ ...warning, waited, ...(whyUnpromised(missed, kind) === undefined && { isPromised: true }) }]
+  }
   const elected = electionsIn(events).find(({ node, timeUs }) =>
     outages.some(({ absent, fromUs, untilUs }) => fromUs <= timeUs && timeUs <= untilUs && !absent.includes(node)),
   )
