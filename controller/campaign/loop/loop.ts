@@ -10,13 +10,14 @@ import { exemptingIssue } from '../../../results/findings/known-issues.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { record } from '../../../results/findings/store.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
+import { NotSimulated } from '../../planning/inputs/parts.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import type { PlannedRuns } from '../../run/parallel/planned-run.ts'
 import type { RealOptions } from '../../run/parallel/real-runs.ts'
 import { Campaign } from '../campaign.ts'
 import type { Place } from '../campaign-directory.ts'
 import type { Ending } from '../ending.ts'
-import { rerun, wasEdited } from './rerun.ts'
+import { mayEndEarly, rerun, wasEdited } from './rerun.ts'
 import { type Earlier, earlierOf } from './reruns.ts'
 import { type Standing, standingOf } from './standings.ts'
 
@@ -58,7 +59,14 @@ export async function loop({ forMs, search, ...place }: LoopOptions): Promise<Lo
   const reruns = await rerun(
     all.filter((each) => 'plans' in each),
     { ...place, campaign, forMs },
-  )
+  ).catch((error: unknown) => {
+    // The caller goes on with a real campaign, so this one must not stay unfinished.
+    if (error instanceof NotSimulated) {
+      campaign.fail(error)
+      campaign.close()
+    }
+    throw error
+  })
   const isSearched = !reruns.isOver && !place.signal.aborted
   if (isSearched)
     await campaign.run(search, {
@@ -67,8 +75,7 @@ export async function loop({ forMs, search, ...place }: LoopOptions): Promise<Lo
       omitsCause: true,
       stopsAtOnce: true,
       isIgnored: wasEdited,
-      // A run must get beyond a known issue.
-      ...(campaign.hasKnownIssues && { endsAtFailure: () => false }),
+      endsAtFailure: (plan) => mayEndEarly(plan, campaign),
     })
   const earlier = all.map((each) => ('plans' in each ? standingOf(each, reruns.done, results) : each))
   const by = { campaign: results.name, runs: results.finished + reruns.done.length }

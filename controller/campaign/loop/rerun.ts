@@ -2,6 +2,7 @@
 
 import { rmSync } from 'node:fs'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
@@ -48,6 +49,11 @@ export async function rerun(all: readonly Earlier[], options: RerunOptions): Pro
   const signal = withTimeLimit(options.signal, options.forMs)
   for (const mode of modes) await runner.run(furtherReruns(all, mode), { mode, signal })
   return runner
+}
+
+/** A run must get beyond a known issue, and the share of successes in a few seconds says nothing. */
+export function mayEndEarly({ availability }: Plan, { hasKnownIssues }: Campaign): boolean {
+  return !hasKnownIssues && availability === undefined
 }
 
 /**
@@ -103,14 +109,14 @@ class Runner implements Reruns {
     const { kind, mode, plan } = next
     const id = `rerun ${this.#begun.size + 1} (${kind})`
     this.#begun.set(id, next)
-    // A run must get beyond a known issue. A stored plan already says how it ends, and then repeats exactly.
-    const { hasKnownIssues } = this.#options.campaign
-    const endsEarly = !hasKnownIssues && (kind !== 'stored plan' || mode === 'real') && plan.availability === undefined
+    const { campaign } = this.#options
+    // A stored simulation already says how it ends, and then repeats exactly.
+    const endsEarly = (kind !== 'stored plan' || mode === 'real') && mayEndEarly(plan, campaign)
     return {
       id,
       mode,
       group: asWord(plan.workload.name),
-      plan: hasKnownIssues ? withUsualEnd(plan) : plan,
+      plan: campaign.hasKnownIssues ? withUsualEnd(plan) : plan,
       ending: { atFailure: endsEarly ? 'heal' : 'note' },
       isLikelyToFail: this.#begun.size === 1,
     }

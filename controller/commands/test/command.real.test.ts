@@ -2,7 +2,7 @@
  * Follows the edit loop through the command line, on a store with two bugs.
  * @module-tag slow
  */
-import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, cpSync, existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { type TestResult, test as testStore, UsageError } from '../../../index.ts'
@@ -77,6 +77,25 @@ test('each call shows one failure with the current code, until the store is clea
   expect(last).toMatchObject({ outcome: 'passed', exitCode: 0, text: expect.stringContaining('no proof') })
   expect(last.next.map(({ command }) => command.split(' ')[2])).toEqual(['verify', 'nightly'])
   expect(readFindings(root).map(({ sightings }) => sightings.at(-1)?.status)).toEqual(['not seen', 'not seen'])
+})
+
+test('a store that the simulation refuses runs on real processes, with the reason', { timeout: 400_000 }, async () => {
+  const { call, cwd, edit, fix, root } = project()
+  fix('CRASH')
+  expect(await call()).toMatchObject({ outcome: 'failed', mode: 'sim' })
+  const real = { outcome: 'failed', mode: 'real', notSimulated: expect.stringMatching(/uses UDP at \S*store.mjs:1\b/) }
+
+  // The definition is unchanged, so only the rerun meets the obstacle.
+  edit('store.mjs', (text) => `import dgram from 'node:dgram'; dgram.createSocket('udp4').close()\n${text}`)
+  const { exitCode, stdout, stderr } = await launch(['test', '--json', '--jobs', '1'], { cwd })
+  expect([exitCode, JSON.parse(stdout)]).toMatchObject([1, real])
+  expect(stderr).toMatch(/^Using real processes, because .*UDP/ms)
+  const summaries = globSync(join(cwd, 'results/campaigns/*/summary.json')).map((file) => readFileSync(file, 'utf8'))
+  expect(summaries.map((text) => JSON.parse(text).incomplete)).not.toContain('unfinished')
+
+  // In a new project, the trial before the first run meets it.
+  rmSync(root, { recursive: true })
+  expect(await call()).toMatchObject(real)
 })
 
 test('a known issue does not stop it, and the library returns the same result', { timeout: 400_000 }, async () => {

@@ -5,14 +5,17 @@ import { stripVTControlCharacters } from 'node:util'
 import pc from 'picocolors'
 import { findingTitle, type NextStep } from '../../../results/findings/advice.ts'
 import { cluesOf, detailsOf, type FindingRow, shownDir } from '../../../results/findings/rows.ts'
+import { storedRun } from '../../../results/findings/shown-run.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { commandOn } from '../../../results/format/shell.ts'
 import { sourceLine } from '../../../results/headline/clues.ts'
 import { trailLines } from '../../../results/headline/trail.ts'
 import { siteFiles } from '../../../results/html/campaign/files.ts'
+import { writeReport } from '../../../results/html/write-report.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
+import { readRun } from '../../../results/store/store.ts'
 import { overviewOf } from '../../../results/text/campaign/overview.ts'
 import { type Ending, endingText, openFindingsIn } from '../../campaign/ending.ts'
 import type { Looped } from '../../campaign/loop/loop.ts'
@@ -20,7 +23,10 @@ import type { Covered, TestFailure, TestResult } from '../../campaign/loop/resul
 import type { Standing } from '../../campaign/loop/standings.ts'
 import { usualVerifyMs } from '../../investigate/verify/verify.ts'
 import { typedCommand } from '../../run/environment.ts'
+import { mayAddTrail } from '../../run/simulate/late-trail.ts'
 import { wrapped } from '../../terminal/display.ts'
+import { endAtSignals, isInterrupted } from '../../terminal/interrupt.ts'
+import { replayForTrail } from '../investigate/replay.ts'
 import type { Setup } from './setup.ts'
 
 interface Call {
@@ -54,12 +60,13 @@ export function brokenResult(call: Call, setup: Setup, looped?: Looped): TestRes
   return { ...factsOf(call, setup, verdict), otherFindings: [], earlier: looped?.earlier ?? [], text: lines.join('\n') }
 }
 
-export function resultOf(call: Call, setup: Setup, looped: Looped): TestResult {
+export async function resultOf(call: Call, setup: Setup, looped: Looped): Promise<TestResult> {
   if (looped.broken) return brokenResult(call, setup, looped)
   const { earlier, ending } = looped
   // The lines of the earlier findings say more than these caveats.
   const { stillOpen: _open, setAside: _aside, ...summary } = ending.summary
   const [first, ...others] = openFindingsIn(summary).filter(({ outcome }) => outcomes[outcome].exitCode === 1)
+  if (first && !isInterrupted()) await addMissingTrail(first)
   const verdict = verdictOf(call, setup, { ...looped, first })
   const conclusion = verdict.outcome === 'passed' ? passText(looped) : verdict.conclusion
   const screen = (options: Pick<Ending, 'showsCode'>): string =>
@@ -80,6 +87,16 @@ export function resultOf(call: Call, setup: Setup, looped: Looped): TestResult {
     page: join(ending.dir, siteFiles.index),
     text: stripVTControlCharacters(screen({ showsCode: false })).trim(),
   }
+}
+
+/** A simulation that the time limit has interrupted is stored without a trail. A storm is too costly to play again. */
+async function addMissingTrail(row: FindingRow): Promise<void> {
+  const dir = shownDir(row)
+  const outcome = dir === undefined ? undefined : storedRun(dir)?.outcome
+  if (dir === undefined || !outcome?.lacksTrail || outcome.outcome === 'runaway') return
+  endAtSignals()
+  const run = readRun(dir)
+  if (mayAddTrail(run)) writeReport(dir, await replayForTrail(run), row)
 }
 
 function factsOf(

@@ -1,0 +1,124 @@
+/** @module-tag slow */
+
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { readWithoutHistory } from '../../../results/store/load.ts'
+import { resultOf } from '../../commands/test/result.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import { eventually } from '../../tests/fixtures/launch.ts'
+import { simulatedRuns } from '../schedule/planned-runs.ts'
+import { loop } from './loop.ts'
+
+const definition = `nodes: 1
+ports: { http: clients }
+start: node store.cjs {port.http}
+payloads: none
+operations:
+  read: { request: 'GET /{key}', value: value }
+  write: { request: 'PUT /{key}/{value}' }`
+
+/** `afterLie` runs at each request after a wrong read. A store without it is correct. */
+const storeWith = (afterLie?: string): string => `const data = {}
+let hasLied = false
+require('node:http').createServer((request, response) => {
+  const [, key, value] = request.url.split('/')
+  if (hasLied) { ${afterLie} }
+  if (value) data[key] = Number(value)
+  const lies = ${afterLie !== undefined} && /^k[0-9]/.test(key) && !value
+  hasLied ||= lies
+  response.end(JSON.stringify({ value: lies ? -7 : data[key] }))
+}).listen(process.argv[2])`
+
+/** No test lasts this long. */
+const forMs = 987_654
+
+function project() {
+  const cwd = freshRoot()
+  const [system, root] = [join(cwd, 'store.yaml'), join(cwd, 'runs')]
+  writeFileSync(system, definition)
+  const log = vi.spyOn(console, 'log').mockReturnValue()
+  onTestFinished(() => {
+    vi.restoreAllMocks()
+    rmSync(cwd, { recursive: true })
+  })
+  const options = { system, seed: 'v5-plain-1', clients: 1, workloadOptions: { keys: 1, rate: 40 } }
+  return {
+    log,
+    root,
+    options,
+    edit: (afterLie?: string) => writeFileSync(join(cwd, 'store.cjs'), storeWith(afterLie)),
+    async call(mode: Mode, plan?: Plan) {
+      const runs = simulatedRuns(
+        { ...options, faults: [], isSimulated: true, durationMs: 1000 },
+        Number.POSITIVE_INFINITY,
+      )
+      const search = { ...runs, mode, ...(plan && { at: () => ({ ...runs.at(0), mode, plan }) }) }
+      const place = { dir: mkdtempSync(join(cwd, 'campaign-')), root, signal: new AbortController().signal, jobs: 1 }
+      return resultOf({ system, root, set: {}, typed: [] }, { mode }, await loop({ ...place, search, forMs }))
+    },
+  }
+}
+
+test.for(['sim', 'real'] as const)(
+  'a rerun that has failed when the time limit interrupts it is shown and stored: %s',
+  { timeout: 200_000 },
+  async (mode) => {
+    const { call, edit, log, root } = project()
+    edit('')
+    const first = await call('sim')
+
+    // The stored plan passes. The bug returns when the time of the new seeds begins.
+    edit()
+    const start = setTimeout
+    let endTime: (() => void) | undefined
+    vi.spyOn(globalThis, 'setTimeout').mockImplementation((callback, ms, ...args) => {
+      if (ms === forMs) {
+        edit(mode === 'sim' ? '' : `return console.log('has lied')`)
+        endTime = callback
+      }
+      return start(callback, ms, ...args)
+    })
+    // A simulation announces its failure. A real node logs it, and then keeps its run waiting.
+    log.mockImplementation((line) => /^rerun \d+ \(new seed\) failed/.test(line) && endTime?.())
+    const hasLied = (): boolean =>
+      endTime !== undefined &&
+      globSync(join(root, '*/logs/n1.log')).some((file) => readFileSync(file, 'utf8').includes('has lied'))
+    const ended = mode === 'real' && eventually('the lie', hasLied, 150_000).then(() => endTime?.())
+    const [second] = await Promise.all([call(mode), ended])
+
+    const finding = first.failure?.finding
+    expect(second).toMatchObject({
+      exitCode: 1,
+      failure: {
+        finding,
+        ...(mode === 'sim' && { trail: expect.arrayContaining([expect.stringContaining('store.cjs')]) }),
+      },
+      earlier: [{ finding, status: 'fails', text: 'still fails, with a new seed' }],
+    })
+    const dir = second.failure?.dir ?? ''
+    expect(dir).not.toBe(first.failure?.dir)
+    expect(dir).toContain(readFindings(root)[0]?.recent?.[0]?.run)
+    expect(readWithoutHistory(dir).outcome).toMatchObject({
+      outcome: 'illegal',
+      ...(mode === 'real' && { isInterrupted: true }),
+    })
+  },
+)
+
+test('a real run of the search ends its faults at its anomaly, also before a final restart', {
+  timeout: 200_000,
+}, async () => {
+  const { call, edit, options } = project()
+  edit('')
+  const plan = planOf({ ...options, seed: 'v3-plain-1', scenarios: ['hiccup'], durationMs: 120_000 })
+  expect(plan).toMatchObject({ scenarios: expect.anything(), faults: [{ fault: 'kill' }] })
+  const { failure } = await call('real', plan)
+  const { evidence, outcome } = readWithoutHistory(failure?.dir ?? '')
+  expect(outcome?.outcome).toBe('illegal')
+  expect(evidence.filter(({ beganUs, planned }) => planned.id === 'f1' && beganUs !== undefined)).toEqual([])
+})
