@@ -2,9 +2,10 @@ import { stripVTControlCharacters } from 'node:util'
 import { expect, test } from 'vitest'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import type { FindingRow } from '../../results/findings/rows.ts'
+import { blindSpotGaps } from '../../results/text/campaign/blind-spots.ts'
 import { HintTally } from '../../results/text/campaign/hints.ts'
 import { type CampaignFacts, campaignSummary } from '../../results/text/campaign/of-campaign.ts'
-import { endingText } from './ending.ts'
+import { type Ending, endingText } from './ending.ts'
 
 const many = <Item>(length: number, item: (at: number) => Item) => Array.from({ length }, (_none, at) => item(at))
 
@@ -23,7 +24,7 @@ function finding(at: number, fields: Partial<FindingRow> = {}): FindingRow {
   return { ...seen, ...example, signature: `store/illegal/cause-${at}`, outcome: 'illegal', ...fields }
 }
 
-function linesOf(facts: Partial<CampaignFacts>, columns: number): string[] {
+function linesOf(facts: Partial<CampaignFacts>, columns: number, { gaps }: Partial<Ending> = {}): string[] {
   const rows = [
     { kind: 'fault', name: 'kill', times: 7 },
     { kind: 'fault', name: 'pause', times: 0 },
@@ -40,7 +41,7 @@ function linesOf(facts: Partial<CampaignFacts>, columns: number): string[] {
     hints: many(9, (at) => ({ name: `hint-${at}`, text: 'Odd.', id: '', runs: 1 })),
     ...facts,
   })
-  const text = endingText({ summary, dir: 'results/campaigns/b', root: 'results/runs', problems: 0 }, columns)
+  const text = endingText({ summary, dir: 'results/campaigns/b', root: 'results/runs', problems: 0, gaps }, columns)
   return stripVTControlCharacters(text).split('\n')
 }
 
@@ -110,6 +111,14 @@ test('a finding does not hide why rules of the audit were off, nor the remedy', 
   const lines = linesOf({ findings: [finding(1)], blindSpots }, 80)
   expect(lines).toContainEqual(expect.stringContaining(`not audited In 2 runs, ${remedy}`))
   expect(lines.reduce((sum, line) => sum + (Math.ceil(line.length / 80) || 1), 0)).toBeLessThanOrEqual(25)
+})
+
+test.each([0, 1])('a pass of the edit loop lists each gap whole, beside %i known issues', (length) => {
+  const gaps = [...blindSpotGaps(blindSpots), ...many(20, (at) => ({ text: `Gap ${at}.`, fix: `Fix ${at}` }))]
+  const lines = linesOf({ findings: many(length, (at) => finding(at, { status: 'known' })), blindSpots }, 80, { gaps })
+  const screen = lines.join(' ').replace(/ +/g, ' ')
+  expect(screen).toContain(`not covered ${gaps.map(({ fix, text }) => `${text} ${fix}`).join(' ')}`)
+  expect(lines.filter((line) => line.startsWith('seen again'))).toHaveLength(length)
 })
 
 test.each([0, 1])('with %i findings, no line in a pipe is shortened', (length) => {

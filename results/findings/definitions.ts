@@ -22,6 +22,8 @@ const testedSchema = v.object({
       result: v.picklist(['begun', 'failed', 'passed']),
     }),
   ),
+  /** What the latest probe of payloads has ruled out. A short search may draw no plan with payloads, and so have no probe. */
+  payloadGap: v.optional(v.object({ text: v.string(), fix: v.string() })),
   /** The first seed that no simulated search has used. */
   nextSeed: v.optional(v.string()),
 })

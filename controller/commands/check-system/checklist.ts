@@ -2,6 +2,7 @@
 
 import pc from 'picocolors'
 import { masked } from '../../../cluster/base/secrets.ts'
+import type { AcceptedPayloads } from '../../../cluster/interfaces/payloads.ts'
 import { outcomes, type Reason } from '../../../results/store/outcome.ts'
 import type { Finding } from '../../run/responses/verdicts.ts'
 
@@ -16,6 +17,8 @@ export class Checklist {
   readonly lines: CheckLine[] = []
   /** The nodes have started, and have served requests. */
   hasServed = false
+  /** Present after the probe of payloads. */
+  acceptedPayloads: AcceptedPayloads | undefined
   /** What to do next. */
   conclusion: string | undefined
   readonly #print: (line: string) => void

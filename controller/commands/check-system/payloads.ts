@@ -24,6 +24,7 @@ export async function tryPayloads(checklist: Checklist, plan: Plan, mode: Mode):
   if (asking === undefined) return
   const tried = await probe(asking, { prober: probers[mode] })
   const accepted = acceptedOf(tried)
+  checklist.acceptedPayloads = accepted
   const { bytes, kinds } = acceptedOf(tried.filter(({ breakdown }) => breakdown === undefined))
   if (kinds.length > 0) checklist.pass(`it takes payloads of up to ${count(bytes)} bytes: ${kinds.join(', ')}`)
   const gap = payloadGap(accepted)

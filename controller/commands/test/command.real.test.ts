@@ -79,6 +79,24 @@ test('each call shows one failure with the current code, until the store is clea
   expect(readFindings(root).map(({ sightings }) => sightings.at(-1)?.status)).toEqual(['not seen', 'not seen'])
 })
 
+test('each pass names the payloads that the store refuses, and says that its seeds were few', {
+  timeout: 400_000,
+}, async () => {
+  const { call, edit, fix } = project()
+  fix('DROP')
+  fix('CRASH')
+  edit('store.yaml', (text) => text.replace('payloads: none', 'payloads: { without: [unicode] }'))
+  const gap = 'Runs write no values outside ASCII'
+  // Only the first call has a check, and no search writes a payload.
+  for (const hasCheck of [true, false]) {
+    const { checks, covered, text } = await call('--for', '0s', '--with', 'payloads=none')
+    expect(checks !== undefined).toBe(hasCheck)
+    expect(covered?.gaps).toContainEqual(expect.objectContaining({ text: expect.stringContaining(gap) }))
+    for (const each of covered?.gaps ?? []) expect(text).toContain(each.text)
+    expect(text).toContain('These are few seeds')
+  }
+})
+
 test('a store that the simulation refuses runs on real processes, with the reason', { timeout: 400_000 }, async () => {
   const { call, cwd, edit, fix, root } = project()
   fix('CRASH')

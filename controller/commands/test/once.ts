@@ -6,6 +6,7 @@ import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { noteTested, testedOf } from '../../../results/findings/definitions.ts'
 import { readIssues } from '../../../results/findings/issues-file.ts'
+import { payloadGap } from '../../../results/text/payload-gap.ts'
 import { inCampaign } from '../../campaign/campaign-directory.ts'
 import { type Looped, loop } from '../../campaign/loop/loop.ts'
 import type { TestResult } from '../../campaign/loop/result.ts'
@@ -63,7 +64,9 @@ export async function testOnce(options: TestOptions, refusal?: string): Promise<
       if (setup.isBroken) return brokenResult(options, setup)
       noteTested(root, label, { checked: setup.checked })
     }
-    return resultOf(options, setup, looped)
+    const { acceptedPayloads } = looped.ending.summary
+    if (acceptedPayloads) noteTested(root, label, { payloadGap: payloadGap(acceptedPayloads) })
+    return resultOf(options, { ...setup, payloadGap: testedOf(root, label)?.payloadGap }, looped)
   } catch (error) {
     if (!(error instanceof NotSimulated) || setup.mode === 'real' || obstacleToProcesses()) throw error
     endAtSignals()

@@ -16,6 +16,7 @@ import { writeReport } from '../../../results/html/write-report.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
 import { readRun } from '../../../results/store/store.ts'
+import { blindSpotGaps } from '../../../results/text/campaign/blind-spots.ts'
 import { overviewOf } from '../../../results/text/campaign/overview.ts'
 import { type Ending, endingText, openFindingsIn } from '../../campaign/ending.ts'
 import type { Looped } from '../../campaign/loop/loop.ts'
@@ -68,13 +69,14 @@ export async function resultOf(call: Call, setup: Setup, looped: Looped): Promis
   const [first, ...others] = openFindingsIn(summary).filter(({ outcome }) => outcomes[outcome].exitCode === 1)
   if (first && !isInterrupted()) await addMissingTrail(first)
   const verdict = verdictOf(call, setup, { ...looped, first })
-  const conclusion = verdict.outcome === 'passed' ? passText(looped) : verdict.conclusion
+  const covered = verdict.outcome === 'passed' ? coveredIn(looped, setup) : undefined
+  const conclusion = covered ? passText(looped) : verdict.conclusion
   const screen = (options: Pick<Ending, 'showsCode'>): string =>
     [
       '',
       ...earlier.map(standingLine),
-      endingText({ ...ending, summary, isLoop: true, ...options }),
-      ...(conclusion ? [(verdict.outcome === 'passed' ? pc.green : pc.yellow)(wrapped(conclusion))] : []),
+      endingText({ ...ending, summary, isLoop: true, gaps: covered?.gaps, ...options }),
+      ...(conclusion ? [(covered ? pc.green : pc.yellow)(wrapped(conclusion))] : []),
       ...stepLines(verdict.next),
     ].join('\n')
   console.log(screen({}))
@@ -83,7 +85,7 @@ export async function resultOf(call: Call, setup: Setup, looped: Looped): Promis
     ...(first && { failure: failureOf(first) }),
     otherFindings: others.map(({ signature }) => signature),
     earlier,
-    ...(verdict.outcome === 'passed' && { covered: coveredIn(looped) }),
+    ...(covered && { covered }),
     page: join(ending.dir, siteFiles.index),
     text: stripVTControlCharacters(screen({ showsCode: false })).trim(),
   }
@@ -154,9 +156,12 @@ function failedChecks({ checks = [] }: Setup): string {
 }
 
 function passText({ ending: { summary }, reruns }: Looped): string {
-  const seeds = plural(summary.runs.filter(({ seedNumber }) => seedNumber !== undefined).length, 'new seed')
+  const count = summary.runs.filter(({ seedNumber }) => seedNumber !== undefined).length
+  const seeds = plural(count, 'new seed')
   const runs = reruns === 0 ? seeds : `${plural(reruns, 'rerun')} and ${seeds}`
-  return `No new failure in ${runs}. That is no proof: a rare bug, or one that an edit has only made rarer, can pass.`
+  const missed = Math.round(100 * 0.9 ** count)
+  const few = ` These are few seeds: a bug that fails 1 run in 10 passes ${missed} % of such searches. Run it again, or raise --for.`
+  return `No new failure in ${runs}. That is no proof: a rare bug, or one that an edit has only made rarer, can pass.${missed > 5 ? few : ''}`
 }
 
 function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Standing[]): NextStep[] {
@@ -195,14 +200,15 @@ function failureOf(row: FindingRow): TestFailure {
   }
 }
 
-function coveredIn({ ending: { summary }, reruns }: Looped): Covered {
+function coveredIn({ ending: { summary }, reruns }: Looped, { payloadGap }: Setup): Covered {
   const { faults, gaps } = overviewOf(summary)
+  const unwritten = payloadGap && summary.acceptedPayloads === undefined ? [payloadGap] : []
   return {
     reruns,
     runs: summary.finished,
     faults: Object.fromEntries(faults.map(({ times, title }) => [title, times])),
     hints: (summary.hints ?? []).map(({ dir, name, text }) => ({ name, text, ...(dir && { dir }) })),
-    gaps: gaps.map(({ fix, text }) => ({ text, fix })),
+    gaps: [...blindSpotGaps(summary.blindSpots), ...unwritten, ...gaps],
   }
 }
 

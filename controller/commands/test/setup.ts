@@ -8,8 +8,9 @@ import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
-import { type Tested, testedOf } from '../../../results/findings/definitions.ts'
+import { noteTested, type Tested, testedOf } from '../../../results/findings/definitions.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
+import { payloadGap } from '../../../results/text/payload-gap.ts'
 import { hashOf } from '../../planning/inputs/field-hashes.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { definitionOf, NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
@@ -31,6 +32,8 @@ export interface Setup {
   readonly checked?: Tested['checked'] | undefined
   /** Present if this call has run the checks. */
   readonly checks?: readonly CheckLine[]
+  /** The payloads that the latest probe has ruled out, also in an earlier call. */
+  readonly payloadGap?: Tested['payloadGap']
   /** The nodes did not start, or served no request. */
   readonly isBroken?: boolean
   /** The check has failed because of a bug, such as a crash. */
@@ -83,7 +86,8 @@ export async function setUp(options: SetupOptions): Promise<Setup> {
     await checkServing(checklist, plan, trial)
     if (isWhole && checklist.exitCode === 0) await tryPayloads(checklist, plan, 'sim')
   } else await checkReal(checklist, asked, { yes: options.yes, scope: isWhole ? 'real processes' : 'responses' })
-  const { exitCode, hasServed, lines } = checklist
+  const { acceptedPayloads, exitCode, hasServed, lines } = checklist
+  noteTested(root, label, { payloadGap: payloadGap(acceptedPayloads) })
   const isBroken = !hasServed && exitCode === outcomes.harness.exitCode
   const result = exitCode !== 0 ? 'failed' : isWhole ? 'passed' : 'begun'
   const facts = {
