@@ -17,8 +17,8 @@ export interface History {
   readonly hasScopes: boolean
   /** Whether the model says which operations are read-only. */
   readonly knowsReads: boolean
-  /** The outputs that show the order of appends, if there are any. */
-  readonly reads: Reads | undefined
+  /** The outputs that show the order of appends, in each direction in which they may grow. */
+  readonly reads: readonly Reads[]
   /** Room for `afterMove`. */
   readonly scratch: Item[]
 }
@@ -56,7 +56,7 @@ export function historyOf<S, I, O>(
     size: operations.length,
     hasScopes,
     knowsReads: model.readOnly !== undefined,
-    reads: readsOf(operations, byCall),
+    reads: readsOf(operations, { byCall, pending, machine }),
     scratch: [],
   }
 }

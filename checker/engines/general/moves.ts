@@ -21,12 +21,13 @@ import { afterMove, type Configuration, type History } from './configuration.ts'
 import type { Item } from './item.ts'
 import { refused } from './machine.ts'
 import type { Pending } from './pending.ts'
-import { type Reads, type Sequence, sequenceIn, startsWith } from './reads.ts'
+import { type Reads, type Sequence, startsWith } from './reads.ts'
 
 /** What all configurations of a walk share. */
 export interface Rules {
   readonly history: History
   readonly pending: Pending
+  readonly reads: Reads | undefined
   readonly triesOldestFirst: boolean
 }
 
@@ -77,10 +78,10 @@ export class Moves {
 
   /** The result of the move that the outputs of later reads suggest. */
   afterGuess(): Configuration | undefined {
-    const { history } = this.#rules
-    const { machine, reads } = history
+    const { history, reads } = this.#rules
+    const { machine } = history
     if (reads === undefined) return undefined
-    const current = sequenceIn(machine.stateIn(this.from.state))
+    const current = reads.sequenceOf(machine.stateIn(this.from.state))
     const item = this.#nextAppend(reads, current) ?? this.#unreadWrite(reads, current)
     this.#triedFirst = item
     return item && afterMove(history, this.from, item, machine.successor(this.from.state, item.class))
@@ -112,7 +113,7 @@ export class Moves {
     const goal = reads.goalOf(this.from, this.#due, current)
     if (goal === undefined) return undefined
     const isCloser = (item: Item) => {
-      const next = this.#sequenceAfter(item)
+      const next = this.#sequenceAfter(reads, item)
       return next.length > current.length && startsWith(goal, next)
     }
     return this.from.open.find(isCloser) ?? this.#offeredPending().findLast(isCloser)
@@ -124,15 +125,15 @@ export class Moves {
    */
   #unreadWrite(reads: Reads, current: Sequence): Item | undefined {
     return this.from.open.find((item) => {
-      const next = this.#sequenceAfter(item)
+      const next = this.#sequenceAfter(reads, item)
       return next.length > 0 && reads.isUnread(this.from, item, current, next)
     })
   }
 
   /** Empty if the move is refused or left out. */
-  #sequenceAfter(item: Item): Sequence {
+  #sequenceAfter(reads: Reads, item: Item): Sequence {
     const state = this.#stateAfter(item)
-    return state === refused ? '' : sequenceIn(this.#rules.history.machine.stateIn(state))
+    return state === refused ? '' : reads.sequenceOf(this.#rules.history.machine.stateIn(state))
   }
 
   /** The pending operation that is tried next. */

@@ -3,13 +3,19 @@
  * string or a list, n concurrent appends lead to n! states, and a later read accepts only one of them. The output of
  * that read shows which one. A guess only decides which move is tried first, and all other moves
  * follow, so the search stays complete if the guess is wrong.
+ *
+ * A state or an output may have the newest item first, as a timeline does. It is then reversed, so that the guesses see
+ * only sequences that grow at their end.
  */
 
 import { isPlainObject, isSameData } from '../../base/data/plain-data.ts'
 import type { Operation } from '../../base/operation.ts'
 import type { Item } from './item.ts'
+import { type Machine, refused } from './machine.ts'
 
 export type Sequence = string | readonly unknown[]
+
+type AnyMachine = Pick<Machine<unknown, unknown, unknown>, 'initial' | 'successor' | 'stateIn'>
 
 /** The part of a configuration that says which operations are still to be linearized. */
 interface Position {
@@ -29,12 +35,17 @@ const maxReadsAhead = 32
 const leastShareOfAppends = 1 / 3
 /** A string is a status, such as "OK", if more than this share of the operations return it, and more than four. */
 const shareOfStatus = 1 / 4
+/** The number of operations that may show at which end the state grows. */
+const maxProbes = 256
 
-/** Returns `undefined` unless the outputs look like those of a string or a list that grows. */
+/**
+ * Empty unless the outputs look like those of a string or a list that grows. A single read does not show at which end
+ * the outputs grow. There is then a second result, for a read that returns the state in reverse.
+ */
 export function readsOf(
   operations: readonly Operation<unknown, unknown>[],
-  byCall: readonly Item[],
-): Reads | undefined {
+  { byCall, pending, machine }: { byCall: readonly Item[]; pending: readonly Item[]; machine: AnyMachine },
+): readonly Reads[] {
   const found: Read[] = []
   const counts = new Map<Sequence, number>()
   for (const item of byCall) {
@@ -47,7 +58,16 @@ export function readsOf(
   }
   const maxCount = Math.max(4, shareOfStatus * byCall.length)
   const reads = found.filter(({ output }) => (counts.get(output) ?? 0) <= maxCount)
-  return isGrowing(reads) ? new Reads(reads, byCall) : undefined
+  // A single item shows no order.
+  if (!reads.some(({ output }) => output.length > 1)) return []
+  const [atEnd, atStart] = [shareOfAppends(reads, startsWith), shareOfAppends(reads, endsWith)]
+  if (Math.max(atEnd, atStart) <= leastShareOfAppends) return []
+  const reversesStates = growsAtStart(machine, [...byCall, ...pending])
+  const choices = atEnd === atStart ? [reversesStates, !reversesStates] : [atStart > atEnd]
+  return choices.map((reversesOutputs) => {
+    const oriented = reversesOutputs ? reads.map(({ item, output }) => ({ item, output: reversed(output) })) : reads
+    return new Reads(oriented, byCall, reversesStates)
+  })
 }
 
 export class Reads {
@@ -57,12 +77,19 @@ export class Reads {
   /** By the number of completed operations called: the number of reads among them. */
   readonly #readsCalled = [0]
   readonly #isUnread = new Map<Item, boolean>()
+  readonly #reversesStates: boolean
 
-  constructor(reads: readonly Read[], byCall: readonly Item[]) {
+  constructor(reads: readonly Read[], byCall: readonly Item[], reversesStates: boolean) {
+    this.#reversesStates = reversesStates
     this.#reads = reads
     this.#outputs = new Map(reads.map(({ item, output }) => [item, output]))
     let count = 0
     for (const item of byCall) this.#readsCalled.push(this.#outputs.has(item) ? ++count : count)
+  }
+
+  /** The string or list in a state, with its newest item last. */
+  sequenceOf(state: unknown): Sequence {
+    return this.#reversesStates ? reversed(sequenceIn(state)) : sequenceIn(state)
   }
 
   /** The shortest of the next outputs that appends can turn `current` into. */
@@ -107,7 +134,7 @@ export class Reads {
 }
 
 /** The value itself if it is a string or a list, else the longest of its fields that is one. */
-export function sequenceIn(value: unknown): Sequence {
+function sequenceIn(value: unknown): Sequence {
   if (isSequence(value)) return value
   let longest: Sequence = ''
   for (const field of fieldsOf(value)) if (isSequence(field) && field.length > longest.length) longest = field
@@ -128,19 +155,43 @@ function contains(whole: Sequence, part: Sequence): boolean {
   return whole.findLastIndex((each) => isSameData(each, part.at(-1))) >= 0
 }
 
-function isGrowing(reads: readonly Read[]): boolean {
+/** The share of the changes between consecutive reads in which one output `includes` the other. */
+function shareOfAppends(reads: readonly Read[], includes: typeof startsWith): number {
   let previous: Sequence = ''
   let changes = 0
   let appends = 0
   for (const { output } of reads) {
     // Concurrent reads can take effect in either order.
-    const isPrefix = output.length > previous.length ? startsWith(output, previous) : startsWith(previous, output)
-    if (!isPrefix || output.length !== previous.length) changes++
-    if (isPrefix && output.length !== previous.length) appends++
+    const isPart = output.length > previous.length ? includes(output, previous) : includes(previous, output)
+    if (!isPart || output.length !== previous.length) changes++
+    if (isPart && output.length !== previous.length) appends++
     previous = output
   }
-  // A single item shows no order.
-  return appends > leastShareOfAppends * changes && reads.some(({ output }) => output.length > 1)
+  return appends / changes
+}
+
+/** Applies the first operations to the model, until one of them shows at which end the state grows. */
+function growsAtStart(machine: AnyMachine, items: readonly Item[]): boolean {
+  let state = machine.initial
+  for (const item of items.slice(0, maxProbes)) {
+    const after = machine.successor(state, item.class)
+    if (after === refused) continue
+    const [current, next] = [sequenceIn(machine.stateIn(state)), sequenceIn(machine.stateIn(after))]
+    if (startsWith(next, current) !== endsWith(next, current)) return endsWith(next, current)
+    state = after
+  }
+  return false
+}
+
+function endsWith(whole: Sequence, end: Sequence): boolean {
+  if (typeof whole === 'string' && typeof end === 'string') return whole.endsWith(end)
+  const offset = whole.length - end.length
+  for (let i = 0; offset >= 0 && i < end.length; i++) if (!isSameData(whole[offset + i], end[i])) return false
+  return offset >= 0
+}
+
+function reversed(sequence: Sequence): Sequence {
+  return typeof sequence === 'string' ? sequence.split('').reverse().join('') : sequence.toReversed()
 }
 
 /** Instances of classes are not inspected, because they can be large or contain cycles. */

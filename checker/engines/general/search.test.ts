@@ -11,6 +11,7 @@ import {
   firstStuck,
   isLegal,
   listsSubject,
+  mirroredTextObject,
   plainRegisterObject,
   randomHistory,
   registerObject,
@@ -33,6 +34,7 @@ const testObjects: Record<string, TestObject<any, any, any>> = {
   'lists of separate keys': separateListsSubject,
   'a row of registers': rowObject,
   'a string with appends': textObject,
+  'a string that grows at its start': mirroredTextObject,
   'a stack': stackObject,
   'a nondeterministic object': tossObject,
 }

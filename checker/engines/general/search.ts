@@ -54,7 +54,7 @@ export const defaultBytes = 2 ** 30
 const bytesPerOperation = 200
 /** The number of moves between two checks of the limits of time and memory. */
 const movesPerTurn = 1024
-/** The depth-first walk gets one turn after this many turns without progress. */
+/** Another walk gets one turn after this many turns without progress. */
 const maxTurnsWithoutProgress = 16
 
 export function search<S, I, O>(
@@ -68,13 +68,15 @@ export function search<S, I, O>(
 /**
  * A search that can be continued. It tries the likely moves first. That is slow if the only order needs many unlikely
  * moves in a row, such as twenty pending appends that all took effect. So while it makes no progress, a depth-first
- * walk gets a share of the time. Each walk is complete, so the first verdict counts.
+ * walk gets a share of the time. So does a walk that takes the reads in reverse, if their direction is unknown. Each
+ * walk is complete, so the first verdict counts.
  */
 export class Search<S, I, O> {
   readonly #history: History
   readonly #maxBytes: number
   readonly #likely: Walk
-  #depthFirst: Walk | undefined
+  /** Up to two walks, which take turns while `#likely` makes no progress. */
+  readonly #others: Walk[] = []
   #turnsWithoutProgress = 0
 
   constructor(
@@ -93,7 +95,7 @@ export class Search<S, I, O> {
       this.#history.size * bytesPerOperation +
       this.#history.machine.bytes +
       this.#likely.bytes +
-      (this.#depthFirst?.bytes ?? 0)
+      this.#others.reduce((sum, { bytes }) => sum + bytes, 0)
     )
   }
 
@@ -110,16 +112,21 @@ export class Search<S, I, O> {
       this.#turnsWithoutProgress = isStalled ? this.#turnsWithoutProgress + 1 : 0
       const limit = explored >= budget ? outOfBudget : this.#limitReached(isOver)
       if (limit === undefined) continue
-      const other = this.#depthFirst
-      const best = other !== undefined && isFarther(other.farthest, this.#likely.farthest) ? other : this.#likely
+      const best = this.#others.reduce((a, b) => (isFarther(b.farthest, a.farthest) ? b : a), this.#likely)
       return { ...this.#resultOf(best, verdict, explored), ...limit }
     }
   }
 
   #nextWalk(): Walk {
     if (this.#turnsWithoutProgress < maxTurnsWithoutProgress) return this.#likely
-    this.#depthFirst ??= new Walk(this.#history, 'depth first', 0.25 * this.#maxBytes)
-    return this.#depthFirst
+    if (this.#others.length > 0) this.#others.reverse()
+    else {
+      const [, inReverse] = this.#history.reads
+      const maxBytes = (inReverse ? 0.125 : 0.25) * this.#maxBytes
+      this.#others.push(new Walk(this.#history, 'depth first', maxBytes))
+      if (inReverse) this.#others.push(new Walk(this.#history, 'likely first', maxBytes, inReverse))
+    }
+    return this.#others[0] as Walk
   }
 
   #limitReached(isOver: () => boolean): Pick<SearchResult, 'reason' | 'obstacle'> | undefined {

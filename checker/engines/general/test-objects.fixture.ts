@@ -197,6 +197,16 @@ export const textObject: TestObject<string, TextInput, string> = {
   },
 }
 
+/** The same with the newest value first. */
+export const mirroredTextObject: typeof textObject = {
+  ...textObject,
+  model: {
+    init: () => '',
+    step: (state, input, output) =>
+      input.f === 'append' ? [input.value + state] : textObject.model.step(state, input, output),
+  },
+}
+
 type Items = { readonly items: readonly number[] }
 
 /** A stack without hints that can be read as a whole. A number as input is pushed. */

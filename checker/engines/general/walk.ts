@@ -57,9 +57,9 @@ export class Walk {
   /** If a pending operation led to it: the moves that this was one of. They are not on the agenda yet. */
   #parent: Moves | undefined
 
-  constructor(history: History, strategy: Strategy, maxBytes: number) {
+  constructor(history: History, strategy: Strategy, maxBytes: number, reads = history.reads[0]) {
     const pending = new Pending(history)
-    this.#rules = { history, pending, triesOldestFirst: strategy === 'depth first' }
+    this.#rules = { history, pending, reads, triesOldestFirst: strategy === 'depth first' }
     this.#visited = new Visited(pending, maxBytes / 2)
     this.#agenda = new Agenda(strategy === 'depth first' ? 0 : maxBytes / 2 / bytesPerPostponed)
     this.farthest = firstConfiguration(history)
