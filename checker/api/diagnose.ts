@@ -103,13 +103,14 @@ export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
   const watched = <T>(run: (model: Model<S, I, O>) => T) => wrapModelErrors(input.model, illegal.operations, run)
   const scope = watched((model) => scopeOf({ ...input, model }, illegal, budget))
   const named = deadline.isOver() ? undefined : namedAnomaly(input, illegal, { scope, at, budget })
-  const core =
+  const first =
     named?.found ??
     (illegal.unconfirmedCore ? unconfirmed(illegal.unconfirmedCore) : watched((model) => coreIn(model, scope, budget)))
   // Without a core, a model of an object searches all operations. That takes too long for a key-value store.
-  const shownBy = core?.core ?? (input.anomaly || deadline.isOver() ? undefined : (scope.core ?? scope.operations))
+  const shownBy = first?.core ?? (input.anomaly || deadline.isOver() ? undefined : (scope.core ?? scope.operations))
   const explained = named?.explained ?? (shownBy && input.explain?.(shownBy, illegal, at))
   const deadEnd = explained ? undefined : watched((model) => deadEndOf(model, illegal, scope, deadline))
+  const core = first && deadEnd ? watched((model) => coreWith(model, { ...scope, ...deadEnd }, first, budget)) : first
   const smallest = core ?? unconfirmed(explained?.operations ?? listOf(deadEnd?.stuck ?? scope.stuck))
   const hasWeaker =
     illegal.operations.length <= Math.min(longestExaminedKey, maxOperationsForWeaker) && !deadline.isOver()
@@ -119,7 +120,8 @@ export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
     const ids = new Set(some.map(({ id }) => id))
     return ({ id }: Op) => ids.has(id)
   }
-  const shown = illegal.operations.filter(isIn([...found.core, ...(operations ?? [])])).toSorted(byCall)
+  const mentioned = operations ?? [...found.core, ...listOf(deadEnd?.stuck)]
+  const shown = illegal.operations.filter(isIn([...found.core, ...mentioned])).toSorted(byCall)
   const isShown = isIn(shown)
   const failedIds = explained?.failedIds ?? operations?.filter((each) => !isShown(each)).map(({ id }) => id) ?? []
   const blamed = deadEnd ? { wrong: deadEnd.stuck } : explained?.focus
@@ -133,7 +135,7 @@ export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
       : { text: explained.text }),
     ...(description !== undefined && { description }),
     shown,
-    mentioned: shown.filter(isIn(operations ?? found.core)),
+    mentioned: shown.filter(isIn(mentioned)),
     ...(failedIds.length > 0 && { failedIds }),
     ...(focus && { focus }),
     weaker: hasWeaker ? input.weaker?.(illegal.operations) : undefined,
@@ -249,6 +251,22 @@ function coreIn<S, I, O, Op extends Operation<I, O>>(
   return model.shrinking && coreOfWindow(model, operations.toSorted(byCall), stuck, budget)
 }
 
+/** A history can have several anomalies. If a core shows another one than `stuck`, a core that ends there replaces it. */
+function coreWith<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  scope: Scope<Op> & DeadEnd<Op>,
+  found: Minimized<Op>,
+  budget: Budget,
+): Minimized<Op> {
+  if (hasStuck(found.core, scope) || scope.core === undefined) return found
+  const other = coreIn(model, { ...scope, core: undefined }, budget)
+  return other !== undefined && hasStuck(other.core, scope) && (other.confirmed || !found.confirmed) ? other : found
+}
+
+function hasStuck<Op extends Operation<unknown, unknown>>(core: readonly Op[], { stuck }: DeadEnd<Op>): boolean {
+  return core.some(({ id }) => id === stuck.id)
+}
+
 /** The order of an excerpt is left out, because its states lack the effects of the other operations. */
 function deadEndOf<S, I, O, Op extends Operation<I, O>>(
   model: Model<S, I, O>,
@@ -297,7 +315,7 @@ function unnamedText<S, I, O, Op extends Operation<I, O>>(
   if (deadEnd === undefined)
     return { text: core.length > 0 ? ofCore : 'The search for the cause reached its limit before it found one.' }
   const culprit = deadEndText(model, operations, deadEnd, nameOf)
-  return core.length > 1 && core.length <= maxListed
+  return core.length > 1 && core.length <= maxListed && hasStuck(core, deadEnd)
     ? { text: `${culprit} ${ofCore}`, lead: culprit }
     : { text: culprit }
 }

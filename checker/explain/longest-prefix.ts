@@ -8,6 +8,7 @@ import type { Model } from '../base/model.ts'
 import { isPending, type Operation } from '../base/operation.ts'
 import { type CheckOptions, check } from '../engines/check/check.ts'
 import { blockedAt } from '../engines/check/partition.ts'
+import { nextStates } from '../engines/check/replay.ts'
 import { type Deadline, noDeadline } from './deadline.ts'
 
 export interface LongestPrefix<Op> {
@@ -15,7 +16,10 @@ export interface LongestPrefix<Op> {
   readonly stuck?: Op
   /** False if a budget ran out: then a shorter prefix may be illegal too. */
   readonly isExact: boolean
-  /** An order that the model accepts. It contains all operations that returned before `stuck` returned. */
+  /**
+   * An order that the model accepts. It contains all operations that returned before `stuck` returned. An operation that
+   * returned later, or `stuck` itself, is a copy without its response if the order needs it but the response does not fit.
+   */
   readonly linearization: readonly Op[]
   /** The operations that were called before `stuck` returned and are not in the linearization. */
   readonly blocked: readonly Op[]
@@ -51,8 +55,9 @@ export function longestPrefixBy<S, I, O, Op extends Operation<I, O>>(
     const { verdict, partitions, ...found } = check(model, prefix, deadline.limit(options))
     explored += found.explored
     const order = partitions.length === 1 ? (partitions[0]?.linearization ?? []) : []
-    return { verdict, linearization: order.flatMap(({ id }) => byId.get(id) ?? []) }
+    return { verdict, linearization: order }
   }
+  const recorded = (order: readonly Op[]) => withResponses(model, order, (each) => byId.get(each.id) ?? each)
   const whole = decide(returned.length)
   if (whole.verdict !== 'illegal') {
     return { isExact: whole.verdict === 'valid', linearization: whole.linearization, blocked: [], explored }
@@ -64,7 +69,7 @@ export function longestPrefixBy<S, I, O, Op extends Operation<I, O>>(
   while (illegal - legal > 1) {
     const middle = (legal + illegal) >>> 1
     const found = decide(middle)
-    if (deadline.isOver()) return { isExact: false, linearization, blocked: [], explored }
+    if (deadline.isOver()) return { isExact: false, linearization: recorded(linearization), blocked: [], explored }
     if (found.verdict === 'illegal') {
       illegal = middle
       continue
@@ -74,8 +79,37 @@ export function longestPrefixBy<S, I, O, Op extends Operation<I, O>>(
     legal = middle
   }
   const stuck = returned[illegal - 1]
-  if (stuck === undefined) return { isExact: false, linearization, blocked: [], explored }
-  return { stuck, isExact, linearization, blocked: blockedAt(stuck, operations, linearization), explored }
+  const order = recorded(linearization)
+  if (stuck === undefined) return { isExact: false, linearization: order, blocked: [], explored }
+  return { stuck, isExact, linearization: order, blocked: blockedAt(stuck, operations, order), explored }
+}
+
+/**
+ * In the order of a prefix, an operation that returned later has no response, so it may have had another effect than the
+ * recorded one: a dequeue that found nothing may have taken an item. Each such operation is left out if the model accepts
+ * the order without it. Otherwise it gets its response back, if the model accepts that.
+ */
+function withResponses<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  order: readonly Op[],
+  recordedOf: (operation: Op) => Op,
+): readonly Op[] {
+  const after = (states: readonly S[], some: readonly Op[]) =>
+    some.reduce((before, each) => nextStates(model, before, each), states)
+  const places = order.flatMap((each, place) => (recordedOf(each) === each ? [] : [place]))
+  let states: readonly S[] = [model.init()]
+  const copies = places.map((place, at) => {
+    states = after(states, order.slice(places[at - 1] ?? 0, place))
+    return { place, states }
+  })
+  const result = [...order]
+  // Going backwards keeps the places and the states of the other copies.
+  for (const { place, states: before } of copies.toReversed()) {
+    const [recorded, rest] = [recordedOf(order[place] as Op), result.slice(place + 1)]
+    if (after(before, rest).length > 0) result.splice(place, 1)
+    else if (after(before, [recorded, ...rest]).length > 0) result[place] = recorded
+  }
+  return result
 }
 
 /** The history up to the return of `end`. Operations that return later become pending and lose their output. */

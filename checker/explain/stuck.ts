@@ -29,10 +29,13 @@ export function deadEndText<S, I, O, Op extends Operation<I, O>>(
   const textOf = (each: Op) => `${nameOf(each)}, process ${each.process}: ${operationText(model, each)}`
   const culprit = `The operation that cannot be placed is at ${textOf(stuck)}.`
   if (linearization === undefined) return culprit
-  const states = linearization.reduce<readonly S[]>((before, each) => nextStates(model, before, each), [model.init()])
+  // Earlier responses may need the effect of `stuck`, which then met the state at that place.
+  const place = linearization.findIndex(({ id }) => id === stuck.id)
+  const order = place < 0 ? linearization : linearization.slice(0, place)
+  const states = order.reduce<readonly S[]>((before, each) => nextStates(model, before, each), [model.init()])
   const texts = [...new Set(states.map((state) => cut(model.describeState?.(state) ?? valueText(state))))]
   const listed = texts.slice(0, maxStatesListed).join(' or ') + (texts.length > maxStatesListed ? ' or others' : '')
-  const last = linearization.at(-1)
+  const last = order.at(-1)
   const met =
     last === undefined ? `It met the initial state ${listed}.` : `It met the state ${listed}, after ${textOf(last)}.`
   const { length } = operations.filter(
