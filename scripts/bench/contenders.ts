@@ -36,6 +36,12 @@ export function packageIn(folder: string, { name, scratch }: { name: string; scr
   return { name, commandOf: (job) => [process.execPath, ...programs[job.program], ...job.arguments] }
 }
 
+/** `faultline check` in a clone of faultline. */
+export function cloneIn(folder: string, name: string): Contender {
+  const command = [process.execPath, resolve(folder, 'controller/launch.js'), 'check', '--brief']
+  return { name, commandOf: (job) => (job.program === 'command' ? [...command, ...job.arguments] : undefined) }
+}
+
 /** Another checker, as a shell command that gets `MODEL FILE...`. "Performance" in `checker/README.md` has its interface. */
 export function peer(command: string): Contender {
   return { name: 'peer', commandOf: (job) => job.peer && ['sh', '-c', `exec ${command} "$@"`, 'sh', ...job.peer] }

@@ -9,6 +9,7 @@ import { Command } from 'commander'
 import { data } from '../recorded-data.ts'
 import {
   type Contender,
+  cloneIn,
   hasGnuTime,
   type Limits,
   type Measurement,
@@ -22,6 +23,7 @@ import { type Job, rows } from './rows.ts'
 
 interface Options extends Limits {
   readonly release?: string
+  readonly clone?: string
   readonly porcupine?: string
   readonly peer?: string
   readonly repeat: number
@@ -37,6 +39,7 @@ const program = new Command('npm run bench --')
   )
   .argument('[rows...]', 'names of rows, or their beginnings, such as own- (default: all)')
   .option('--release <folder>', 'also measure the package porcupine-ts in this folder')
+  .option('--clone <folder>', 'also measure faultline check, in this clone and in the one in this folder')
   .option('--peer <command>', 'also measure this command, which gets MODEL FILE... and prints FILE: VERDICT for each')
   .option('--porcupine <folder>', "add the rows of Porcupine's logs, from the test_data in this folder")
   .option('--seconds <n>', 'limit of the processor time of each process', wholeNumber, 120)
@@ -49,6 +52,7 @@ const options = program.opts<Options>()
 
 const selected = program.args.length === 0 ? rows : program.args.flatMap(rowsNamed)
 requireFile('--release', options.release, 'package.json')
+requireFile('--clone', options.clone, 'controller/launch.js')
 requireFile('--porcupine', options.porcupine, 'test_data')
 if (!(await hasGnuTime())) program.error('The benchmark needs GNU time. On Debian, run: apt-get install time')
 
@@ -60,6 +64,8 @@ try {
   const { release, porcupine } = options
   const contenders = [await thisChecker(scratch)]
   if (release !== undefined) contenders.push(packageIn(release, { name: 'earlier release', scratch }))
+  if (options.clone !== undefined)
+    contenders.push(cloneIn(join(import.meta.dirname, '../..'), 'this clone'), cloneIn(options.clone, 'other clone'))
   if (options.peer !== undefined) contenders.push(peer(options.peer))
   const folder = resolve(options.keep ?? scratch)
   mkdirSync(folder, { recursive: true })

@@ -76,6 +76,7 @@ export const rows: readonly Row[] = [
       return { ...command(path), peer: ['register', path] }
     },
   },
+  ...records('short', 10_000),
   ...records('medium', 100_000),
   ...records('large', 1_000_000),
   explained('explain-short', 100_000),
