@@ -13,6 +13,7 @@ import { usageIn, usageOf } from './commands/parse-error.ts'
 import { watchCommand } from './commands/waiting.ts'
 import { allowUserModules } from './planning/inputs/user-modules.ts'
 import { version } from './run/environment.ts'
+import { interruptSignal } from './terminal/interrupt.ts'
 import { exitAfterOutput } from './terminal/streams.ts'
 import { handleUncaught } from './terminal/uncaught.ts'
 import './terminal/safe-output.ts'
@@ -72,6 +73,7 @@ if (first === 'help' && /^\w/.test(second)) {
   process.argv.splice(2, 2, second, ...(Object.hasOwn(commands, second) ? ['--help'] : []))
 } else if (first === 'help') process.argv[2] = '--help'
 const typed = process.argv[2] ?? ''
+if (commands[typed]?.catchesSignals) interruptSignal()
 const all = typed === '--version' ? [] : Object.keys(commands)
 for (const name of Object.hasOwn(commands, typed) ? [typed] : all) {
   const command = await loadCommand(name)

@@ -14,6 +14,8 @@ export interface Entry {
   readonly delaysHeartbeat?: true
   /** Its standard output is meant for a file or a program, so its heartbeat goes to standard error. */
   readonly printsData?: true
+  /** It has a result also after an early Ctrl-C, so it catches signals before it is loaded. */
+  readonly catchesSignals?: true
   load(): Promise<Command>
 }
 
@@ -23,6 +25,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       summary: 'find a failure, and run again after each edit',
       common: '--for --watch --json --set',
       examples: ['./my-store.yaml', '--watch'],
+      catchesSignals: true,
       load: async () => (await import('./test/command.ts')).testCommand(),
     },
     run: {

@@ -31,7 +31,7 @@ const testSchemas = { system, systemOptions, forMs, jobs, root, signal, yes } sa
   unknown
 >
 
-/** Rejects with a `UsageError` for wrong input, and with the reason of the signal if that ends the test before its first run. */
+/** Rejects with a `UsageError` for wrong input, and with the reason of the signal if that ends the process while it starts. */
 export async function test(options: TestOptions = {}): Promise<TestResult> {
   checkedAgainst(testSchemas, options)
   const { stdout, stderr } = await execa(new URL('controller/launch.js', packageRoot), argumentsOf(options), {

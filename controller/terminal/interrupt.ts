@@ -2,6 +2,8 @@
  * Converts Ctrl-C and SIGTERM to an abort signal. After the first one, a run heals all faults, stops its nodes, and
  * still checks its history.
  */
+import { once } from 'node:events'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 
 export interface Interrupt {
   /** Aborted by the first Ctrl-C. */
@@ -18,10 +20,9 @@ const sameMs = 100
 
 const signals = ['SIGINT', 'SIGTERM'] as const
 let hasSignal = false
-const listeners = new Set<(signal: NodeJS.Signals) => void>()
 
 /**
- * Each command calls this once. With `isAfterPlanning`, signals end the process at once until the caller first awaits
+ * With `isAfterPlanning`, signals end the process at once until the caller first awaits
  * something. Its planning may block the thread for a build, and leaves nothing to clean up.
  */
 export function interruptSignal({ isAfterPlanning = false } = {}): Interrupt {
@@ -45,7 +46,6 @@ export function interruptSignal({ isAfterPlanning = false } = {}): Interrupt {
     if (count === 3) process.exit(130)
   }
   const listen = (): void => {
-    listeners.add(onSignal)
     for (const signal of signals) process.on(signal, onSignal)
   }
   if (isAfterPlanning) queueMicrotask(listen)
@@ -56,10 +56,18 @@ export function interruptSignal({ isAfterPlanning = false } = {}): Interrupt {
   }
 }
 
-/** From now on, Ctrl-C and SIGTERM end the process at once again. For work that leaves nothing to clean up. */
-export function endAtSignals(): void {
-  for (const listener of listeners) for (const signal of signals) process.off(signal, listener)
-  listeners.clear()
+/**
+ * For work that cannot be cancelled, and leaves nothing to clean up. Returns `undefined` after Ctrl-C or SIGTERM. The work
+ * may then still be running, so the command must end the process.
+ */
+export async function unlessInterrupted<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
+  if (hasSignal) return undefined
+  const first = Promise.race([once(interruptSignal().signal, 'abort').then(() => undefined), work()])
+  await Promise.allSettled([first])
+  // Ctrl-C also ends a build that blocks the thread. Its error comes first, and the signal within two turns of the event loop.
+  await nextTurn()
+  await nextTurn()
+  return hasSignal ? undefined : first
 }
 
 export function isInterrupted(): boolean {

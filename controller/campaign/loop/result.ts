@@ -11,7 +11,8 @@ export interface TestResult {
   readonly outcome: 'passed' | 'failed' | 'undecided' | 'harness'
   readonly exitCode: number
   readonly system: string
-  readonly mode: Mode
+  /** Absent if the call was interrupted before it chose. */
+  readonly mode?: Mode
   /** Why the mode is `real`. */
   readonly notSimulated?: string
   /** The lines of `check-system`, if this call has run it. */

@@ -97,6 +97,22 @@ test('each pass names the payloads that the store refuses, and says that its see
   }
 })
 
+test.each(['Checking ./store.yaml', 'Checking all of'])(
+  'Ctrl-C after "%s" gives an undecided result',
+  { timeout: 400_000 },
+  async (line) => {
+    const { cwd, edit, fix } = project()
+    fix('DROP')
+    fix('CRASH')
+    edit('store.yaml', (text) => text.replace('payloads: none', 'payloads: { without: [unicode] }'))
+    const call = launch(['test', '--json', '--jobs', '1', '--for', '0s', '--with', 'payloads=none'], { cwd })
+    call.stderr.on('data', (text) => String(text).includes(line) && call.kill('SIGINT'))
+    const { exitCode, stdout } = await call
+    expect([exitCode, JSON.parse(stdout)]).toMatchObject([2, { outcome: 'undecided', exitCode: 2 }])
+    await eventually('the end of all processes', () => processesOf(cwd).length === 0)
+  },
+)
+
 test('a store that the simulation refuses runs on real processes, with the reason', { timeout: 400_000 }, async () => {
   const { call, cwd, edit, fix, root } = project()
   fix('CRASH')

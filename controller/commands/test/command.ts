@@ -1,6 +1,8 @@
 /** `faultline test`: the edit loop. It shows one failure, and after an edit it first reruns the plans that failed. */
 import { Command, Option } from 'commander'
+import { isInterrupted } from '../../terminal/interrupt.ts'
 import { withJson } from '../../terminal/json-output.ts'
+import { exitAfterOutput } from '../../terminal/streams.ts'
 import { addSetup, addYes, countedSeed, duration, jobsOption, nameList, systemGiven } from '../options.ts'
 import { usualDefinition } from './definition.ts'
 import { type TestOptions, testOnce, usualSearchMs } from './once.ts'
@@ -47,6 +49,7 @@ export function testCommand(): Command {
         return testOnce(call)
       })
       process.exitCode = exitCode
+      if (isInterrupted()) exitAfterOutput() // A check may still be running. Its nodes die with this process.
     },
   )
 }

@@ -23,10 +23,10 @@ import { firstSeed, seedAfter } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { withRemedy } from '../../run/simulate/trial.ts'
 import { wrapped } from '../../terminal/display.ts'
-import { endAtSignals } from '../../terminal/interrupt.ts'
+import { unlessInterrupted } from '../../terminal/interrupt.ts'
 import { type CampaignOptions, planOptionsFrom } from '../options.ts'
 import { campaignFrom } from '../run/campaign.ts'
-import { brokenResult, resultOf } from './result.ts'
+import { brokenResult, interruptedResult, resultOf } from './result.ts'
 import { type Setup, type SetupOptions, setUp } from './setup.ts'
 
 export interface TestOptions extends Omit<CampaignOptions, 'database' | 'firstSeed' | 'name' | 'system'> {
@@ -43,11 +43,15 @@ export const usualSearchMs: Readonly<Record<Mode, number>> = { sim: 60_000, real
 export async function testOnce(options: TestOptions, refusal?: string): Promise<TestResult> {
   const { root, system, yes } = options
   const given = { ...planOptionsFrom({ ...options, seed: options.firstSeed ?? firstSeed }), system }
-  if (!obstacleToProcesses()) planOf(given) // Reports a wrong name or option before anything is stored.
-  const label = claimLabel(root, system, [...readIssues().keys()])
+  const label = await unlessInterrupted(async () => {
+    if (!obstacleToProcesses()) planOf(given) // Reports a wrong name or option before anything is stored.
+    return claimLabel(root, system, [...readIssues().keys()])
+  })
+  if (label === undefined) return interruptedResult(options)
   const asked: SetupOptions = { given, root, label, yes, refusal }
   noteTested(root, label, {})
-  let setup = await setUp(asked)
+  let setup = await unlessInterrupted(() => setUp(asked))
+  if (setup === undefined) return interruptedResult(options)
   if (setup.isBroken) return brokenResult(options, setup)
   noteTested(root, label, { checked: setup.checked })
   if (setup.mode === 'real') console.log(wrapped(`Using real processes, because ${setup.notSimulated}`))
@@ -59,8 +63,7 @@ export async function testOnce(options: TestOptions, refusal?: string): Promise<
     const isDue =
       setup.checked?.result === 'begun' || (setup.checked?.result === 'failed' && setup.checks === undefined)
     if (looped.ending.summary.passed && !looped.broken && isDue) {
-      endAtSignals()
-      setup = await setUp({ ...asked, isWhole: true })
+      setup = (await unlessInterrupted(() => setUp({ ...asked, isWhole: true }))) ?? setup
       if (setup.isBroken) return brokenResult(options, setup)
       noteTested(root, label, { checked: setup.checked })
     }
@@ -69,7 +72,6 @@ export async function testOnce(options: TestOptions, refusal?: string): Promise<
     return resultOf(options, { ...setup, payloadGap: testedOf(root, label)?.payloadGap }, looped)
   } catch (error) {
     if (!(error instanceof NotSimulated) || setup.mode === 'real' || obstacleToProcesses()) throw error
-    endAtSignals()
     return testOnce(options, withRemedy(error.refusal))
   }
 }

@@ -26,7 +26,7 @@ import { usualVerifyMs } from '../../investigate/verify/verify.ts'
 import { typedCommand } from '../../run/environment.ts'
 import { mayAddTrail } from '../../run/simulate/late-trail.ts'
 import { wrapped } from '../../terminal/display.ts'
-import { endAtSignals, isInterrupted } from '../../terminal/interrupt.ts'
+import { isInterrupted, unlessInterrupted } from '../../terminal/interrupt.ts'
 import { replayForTrail } from '../investigate/replay.ts'
 import type { Setup } from './setup.ts'
 
@@ -45,6 +45,7 @@ interface Verdict extends Pick<TestResult, 'next' | 'outcome' | 'reason'> {
 }
 
 const exitCodes = { passed: 0, failed: 1, undecided: 2, harness: 3 } satisfies Record<TestResult['outcome'], number>
+const interrupted = 'The test was interrupted.'
 
 export function brokenResult(call: Call, setup: Setup, looped?: Looped): TestResult {
   const { cause, dir } = looped?.broken?.run ?? {}
@@ -61,13 +62,21 @@ export function brokenResult(call: Call, setup: Setup, looped?: Looped): TestRes
   return { ...factsOf(call, setup, verdict), otherFindings: [], earlier: looped?.earlier ?? [], text: lines.join('\n') }
 }
 
+/** The result of a call that was interrupted before its first run. */
+export function interruptedResult(call: Call): TestResult {
+  const verdict = interruptedVerdict(call)
+  const text = [interrupted, ...stepLines(verdict.next)].join('\n')
+  console.log(`\n${text}`)
+  return { ...factsOf(call, {}, verdict), otherFindings: [], earlier: [], text }
+}
+
 export async function resultOf(call: Call, setup: Setup, looped: Looped): Promise<TestResult> {
   if (looped.broken) return brokenResult(call, setup, looped)
   const { earlier, ending } = looped
   // The lines of the earlier findings say more than these caveats.
   const { stillOpen: _open, setAside: _aside, ...summary } = ending.summary
   const [first, ...others] = openFindingsIn(summary).filter(({ outcome }) => outcomes[outcome].exitCode === 1)
-  if (first && !isInterrupted()) await addMissingTrail(first)
+  if (first) await unlessInterrupted(() => addMissingTrail(first))
   const verdict = verdictOf(call, setup, { ...looped, first })
   const covered = verdict.outcome === 'passed' ? coveredIn(looped, setup) : undefined
   const conclusion = covered ? passText(looped) : verdict.conclusion
@@ -96,19 +105,18 @@ async function addMissingTrail(row: FindingRow): Promise<void> {
   const dir = shownDir(row)
   const outcome = dir === undefined ? undefined : storedRun(dir)?.outcome
   if (dir === undefined || !outcome?.lacksTrail || outcome.outcome === 'runaway') return
-  endAtSignals()
   const run = readRun(dir)
   if (mayAddTrail(run)) writeReport(dir, await replayForTrail(run), row)
 }
 
 function factsOf(
   { system }: Call,
-  { checks, mode, notSimulated }: Setup,
+  { checks, mode, notSimulated }: Partial<Setup>,
   { conclusion, next, outcome, reason = conclusion }: Verdict,
 ) {
   const exitCode = exitCodes[outcome]
-  const reasons = { ...(notSimulated && { notSimulated }), ...(checks && { checks }) }
-  return { 'faultline-test': 1, outcome, exitCode, ...(reason && { reason }), system, mode, ...reasons, next } as const
+  const reasons = { ...(mode && { mode }), ...(notSimulated && { notSimulated }), ...(checks && { checks }) }
+  return { 'faultline-test': 1, outcome, exitCode, ...(reason && { reason }), system, ...reasons, next } as const
 }
 
 function verdictOf(
@@ -123,8 +131,8 @@ function verdictOf(
     const reason = mistake ?? unrepeatedFailure ?? runs.find(({ outcome }) => outcome === 'harness')?.cause
     return { outcome: 'harness', ...(reason && { reason }), next: retry('Fix that, and run') }
   }
-  if (incomplete === 'interrupted')
-    return { outcome: 'undecided', reason: 'The test was interrupted.', next: retry('To finish it, run') }
+  if (incomplete === 'interrupted') return interruptedVerdict(call)
+  if (isInterrupted()) return { ...interruptedVerdict(call), conclusion: interrupted }
   if (exitCode !== 0) {
     const reason = tooFewResults ?? 'The runs could not decide whether the store is correct.'
     return { outcome: 'undecided', reason, next: retry('Change the definition or raise --for, and run') }
@@ -149,6 +157,10 @@ function verdictOf(
       { purpose: 'If the finding no longer applies, forget it', command: forget },
     ],
   }
+}
+
+function interruptedVerdict(call: Call): Verdict {
+  return { outcome: 'undecided', reason: interrupted, next: [{ purpose: 'To finish it, run', command: again(call) }] }
 }
 
 function failedChecks({ checks = [] }: Setup): string {

@@ -16,7 +16,7 @@ import { visible } from '../../../results/format/html.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { storeCodeOf } from '../../run/code-fingerprint.ts'
-import { interruptSignal } from '../../terminal/interrupt.ts'
+import { interruptSignal, isInterrupted, withDefaultSignals } from '../../terminal/interrupt.ts'
 import { planOptionsFrom, type SetupOptions } from '../options.ts'
 import { type StoreFiles, WatchedFiles } from './watched-files.ts'
 
@@ -30,6 +30,7 @@ const stopMs = 20_000
 export async function watch(system: string, flags: readonly string[]): Promise<number> {
   if (!isDefinitionFile(system))
     throw new UsageError({ given: `--watch with the built-in system ${system}`, expected: 'the file of a definition' })
+  if (isInterrupted()) return outcomes.unknown.exitCode
   const { signal } = interruptSignal()
   const say = (text: string): void => (flags.includes('--json') ? console.error : console.log)(pc.dim(visible(text)))
   const files = new WatchedFiles(resolve(system))
@@ -62,8 +63,12 @@ export async function watch(system: string, flags: readonly string[]): Promise<n
 export function tellWatcher(options: SetupOptions): void {
   if (process.env[isWatched] === undefined) return
   delete process.env[isWatched]
-  const { files = [], programs = [] } = storeCodeOf(planOf(planOptionsFrom(options)).system) ?? {}
-  process.send?.({ files, programs } satisfies StoreFiles)
+  if (isInterrupted()) return
+  // The next edit must not wait for this build.
+  withDefaultSignals(() => {
+    const { files = [], programs = [] } = storeCodeOf(planOf(planOptionsFrom(options)).system) ?? {}
+    process.send?.({ files, programs } satisfies StoreFiles)
+  })
 }
 
 async function stop(child: ChildProcess, exited: Promise<number>): Promise<number> {
