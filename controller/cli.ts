@@ -1,4 +1,5 @@
 /** The command line: parses the arguments, runs one command, and sets the exit code. */
+import { inspect } from 'node:util'
 import { Command, CommanderError } from 'commander'
 import pc from 'picocolors'
 import { asOneCommand } from '../cluster/base/scratch.ts'
@@ -14,6 +15,7 @@ import { watchCommand } from './commands/waiting.ts'
 import { allowUserModules } from './planning/inputs/user-modules.ts'
 import { version } from './run/environment.ts'
 import { interruptSignal } from './terminal/interrupt.ts'
+import { expectJson, printJsonError } from './terminal/json-output.ts'
 import { exitAfterOutput } from './terminal/streams.ts'
 import { handleUncaught } from './terminal/uncaught.ts'
 import './terminal/safe-output.ts'
@@ -74,6 +76,8 @@ if (first === 'help' && /^\w/.test(second)) {
 } else if (first === 'help') process.argv[2] = '--help'
 const typed = process.argv[2] ?? ''
 if (commands[typed]?.catchesSignals) interruptSignal()
+// The parser stops at the first mistake, which may come before this flag.
+expectJson(commands[typed]?.hasJsonErrors === true && process.argv.includes('--json'))
 const all = typed === '--version' ? [] : Object.keys(commands)
 for (const name of Object.hasOwn(commands, typed) ? [typed] : all) {
   const command = await loadCommand(name)
@@ -112,36 +116,40 @@ function failAsHarness(what: string): void {
 function explain(error: unknown): number {
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return 0
-    if (error.code !== 'commander.help') printUsage(usageOf(error, process.argv[2]))
-    return exitUsage
+    return error.code === 'commander.help' ? exitUsage : explainUsage(usageOf(error, process.argv[2]))
   }
   if (error instanceof UsageError) {
     const command = program.commands.find((each) => each.name() === typed)
-    printUsage(usageIn(command, error))
-    return exitUsage
+    return explainUsage(usageIn(command, error))
   }
   if (error instanceof DamagedRunError) {
-    printUsage({
+    return explainUsage({
       given: error.message,
       expected: 'the directory of an undamaged run',
       type: 'npx faultline report NAME, with the name of another run',
     })
-    return exitUsage
   }
   if (error instanceof WaitInterrupted) {
     console.error(error.message)
-    return outcomes.unknown.exitCode
+    return exitWith(error.message, outcomes.unknown.exitCode)
   }
   if (error instanceof StoreError) {
     console.error(`${pc.red('harness:')} ${reasonOf(error)}`)
-    return outcomes.harness.exitCode
+    return exitWith(reasonOf(error), outcomes.harness.exitCode)
   }
   console.error(pc.red('faultline crashed. This is a bug in faultline:'))
   console.error(error)
-  return exitCrash
+  return exitWith(`faultline crashed: ${inspect(error)}`, exitCrash)
 }
 
-function printUsage({ given, expected, type }: Usage): void {
+function explainUsage(usage: Usage): number {
+  const { given, expected, type } = usage
   console.error(`${pc.red('given:   ')} ${given}\n${pc.red('expected:')} ${expected}`)
   if (type !== undefined) console.error(`${pc.red('try:     ')} ${type}`)
+  return exitWith(usage, exitUsage)
+}
+
+function exitWith(cause: Usage | string, exitCode: number): number {
+  printJsonError(cause, exitCode)
+  return exitCode
 }

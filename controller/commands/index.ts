@@ -16,6 +16,8 @@ export interface Entry {
   readonly printsData?: true
   /** It has a result also after an early Ctrl-C, so it catches signals before it is loaded. */
   readonly catchesSignals?: true
+  /** It runs in `withJson`, so with `--json` it also prints its errors as an object. */
+  readonly hasJsonErrors?: true
   load(): Promise<Command>
 }
 
@@ -26,6 +28,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       common: '--for --watch --json --set',
       examples: ['./my-store.yaml', '--watch'],
       catchesSignals: true,
+      hasJsonErrors: true,
       load: async () => (await import('./test/command.ts')).testCommand(),
     },
     run: {
@@ -38,6 +41,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       summary: 'run many seeds in a deterministic simulation',
       common: '--system --for --runs --keep-going --seed --set',
       examples: ['--runs 1000', '--seed v6-7 --trace'],
+      hasJsonErrors: true,
       load: async () => (await import('./run/simulate.ts')).simulateCommand(),
     },
     campaign: {
@@ -67,6 +71,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     'check-system': {
       summary: 'verify that a system definition works',
       examples: ['./my-store.yaml'],
+      hasJsonErrors: true,
       load: async () => (await import('./check-system/command.ts')).checkSystemCommand(),
     },
     list: {
@@ -93,6 +98,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     verify: {
       summary: 'check whether a bug is fixed',
       examples: ['raft-kv/illegal/stale-read', 'latest --set sync=true --for 10m'],
+      hasJsonErrors: true,
       load: async () => (await import('./investigate/verify.ts')).verifyCommand(),
     },
     save: {
@@ -124,6 +130,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     findings: {
       summary: 'list the open findings',
       printsData: true,
+      hasJsonErrors: true,
       load: async () => (await import('./results/findings.ts')).findingsCommand(),
     },
     runs: {
@@ -141,6 +148,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     report: {
       summary: 'regenerate the report of a run',
       printsData: true,
+      hasJsonErrors: true,
       load: async () => (await import('./results/report.ts')).reportCommand(),
     },
     prune: {

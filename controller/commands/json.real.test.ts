@@ -1,5 +1,5 @@
 /** What a program sees of the commands: their JSON, and the definition as an argument. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -32,6 +32,27 @@ test('simulate prints the summary of a campaign', slow, async () => {
     dir: 'results/campaigns/first',
     findings: [{ signature: expect.stringContaining('raft-kv/illegal/stale-read') }],
   })
+})
+
+test.each([
+  ['test --for banana', 'banana', 'npx faultline test --help'],
+  ['test --bogus', '--bogus', 'npx faultline test --help'],
+  ['test a.yaml b.yaml', 'too many arguments', 'npx faultline test --help'],
+  ['test --watch raft-kv', '--watch', undefined],
+  ['simulate --runs x', '--runs', 'npx faultline simulate --help'],
+])('%s prints its error as the only object', slow, async (words, given, advice) => {
+  const error = { given: expect.stringContaining(given), expected: expect.any(String), try: advice }
+  expect(await printed(words)).toEqual({ error, exitCode: 254 })
+})
+
+test('results that cannot be written give an object too', slow, async () => {
+  writeFileSync(join(cwd, 'kv.yaml'), readFileSync(join(import.meta.dirname, 'test/fixtures/store.yaml')))
+  writeFileSync(join(cwd, 'store.mjs'), '')
+  // Permissions do not stop root, but a link that leads nowhere does.
+  mkdirSync(join(cwd, 'blocked'))
+  symlinkSync('missing/file', join(cwd, 'blocked/.definitions.json.new'))
+  const error = { message: expect.stringContaining('definitions.json') }
+  expect(await printed('test kv.yaml --root blocked')).toEqual({ error, exitCode: 3 })
 })
 
 test.each(['run', 'simulate', 'campaign', 'nightly', 'check-system', 'list'])(

@@ -3,8 +3,9 @@ import { fileURLToPath } from 'node:url'
 import * as v from 'valibot'
 import { execa } from '../../cluster/base/lazy-packages.ts'
 import { packageRoot } from '../../cluster/base/package-root.ts'
-import { type Usage, UsageError } from '../../cluster/base/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import type { TestResult } from '../campaign/loop/result.ts'
+import type { JsonError } from '../terminal/json-output.ts'
 import { checkedAgainst, schemas } from './options.ts'
 
 export interface TestOptions {
@@ -44,9 +45,11 @@ export async function test(options: TestOptions = {}): Promise<TestResult> {
   })
   if (stdout === '')
     throw options.signal?.aborted ? options.signal.reason : new Error(`faultline test failed:\n${stderr}`)
-  const result: TestResult | { readonly error: Usage } = JSON.parse(stdout)
-  if ('error' in result) throw new UsageError(result.error)
-  return result
+  const result: TestResult | { readonly error: JsonError } = JSON.parse(stdout)
+  if (!('error' in result)) return result
+  const { error } = result
+  if ('message' in error) throw new Error(`faultline test failed: ${error.message}`)
+  throw new UsageError({ given: error.given, expected: error.expected, type: error.try })
 }
 
 function argumentsOf({ forMs, jobs, root, system, systemOptions = {}, yes }: TestOptions): string[] {

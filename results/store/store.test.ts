@@ -11,11 +11,11 @@ import {
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { exampleEnvironment as environment, illegalRun, examplePlan as plan } from './examples.fixture.ts'
 import { matchedOperations } from './operations.ts'
-import { createRun, listRuns, readRun, resolveRun, runName } from './store.ts'
+import { createRoot, createRun, listRuns, readRun, resolveRun, runName } from './store.ts'
 
 const head = { workload: 'register', model: 'register' }
 const invoke: HistoryEvent = { index: 0, timeUs: 10, process: 0, type: 'invoke', f: 'write', key: 'k', value: 'ä\n✓' }
@@ -30,6 +30,14 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true }))
 
 const create = (as = name) => createRun(root, as, { plan, environment })
+
+test('a usual root that cannot be created is not advised again', () => {
+  writeFileSync(join(root, 'results'), '')
+  const cwd = vi.spyOn(process, 'cwd').mockReturnValue(root)
+  onTestFinished(() => cwd.mockRestore())
+  for (const usual of ['results/runs', 'results/campaigns']) expect(() => createRoot(usual)).toThrow('--root DIR/runs')
+  expect(() => createRoot('results/other/runs')).toThrow('--root DIR/runs')
+})
 
 test('a missing root is created with its parents, and a root that cannot be created is a usage error', () => {
   expect(createRun(join(root, 'a', 'b'), name, { plan, environment }).name).toBe(name)

@@ -4,7 +4,7 @@
  */
 
 import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
-import { basename, dirname, join, parse, resolve } from 'node:path'
+import { basename, dirname, join, parse, resolve, sep } from 'node:path'
 import { encodeEvent, encodeHeader, type HistoryEvent, type Json } from 'porcupine-ts/formats'
 import { makeDirectory } from '../../cluster/base/make-directory.ts'
 import { masked } from '../../cluster/base/secrets.ts'
@@ -104,11 +104,12 @@ export function createRoot(root: string): void {
     for (let each = path; outermost !== undefined && each.startsWith(outermost); each = dirname(each))
       if (basename(dirname(each)) === dirname(defaultRoot)) writeFileSync(join(each, '.gitignore'), '*\n')
   } catch (cause) {
+    const isUsual = path.startsWith(join(resolve(dirname(defaultRoot)), sep))
     throw new UsageError(
       {
         given: `a root that cannot be created: ${path}`,
         expected: 'a directory, or a path where one can be created',
-        type: setting('root', 'results/runs'),
+        type: isUsual ? [setting('root', 'DIR/runs'), ', with a DIR that you can write'] : setting('root', defaultRoot),
       },
       { cause },
     )

@@ -4,7 +4,7 @@ import { isInterrupted } from '../../terminal/interrupt.ts'
 import { withJson } from '../../terminal/json-output.ts'
 import { exitAfterOutput } from '../../terminal/streams.ts'
 import { addSetup, addYes, countedSeed, duration, jobsOption, nameList, systemGiven } from '../options.ts'
-import { usualDefinition } from './definition.ts'
+import { definitionNamed, usualDefinition } from './definition.ts'
 import { type TestOptions, testOnce, usualSearchMs } from './once.ts'
 import { tellWatcher, watch } from './watch.ts'
 
@@ -22,7 +22,7 @@ export function testCommand(): Command {
     )
     .argument(
       '[system]',
-      'definition file, or the name of a built-in system (default: the one of the last call, or the only one)',
+      'definition file or its folder, or the name of a built-in system (default: the one of the last call, or the only one)',
     )
     .option('--for <duration>', `time of the search. Reruns can take as long again (default: ${limits})`, duration)
     .option('--watch', 'start again when a file of the store changes', false)
@@ -34,7 +34,7 @@ export function testCommand(): Command {
     .addOption(jobsOption(', or of simulations'))
   return addYes(addSetup(command, 'always', 'the argument')).action(
     async (file: string | undefined, options: CommandOptions) => {
-      const systemOf = (): string => systemGiven(file, options.system) ?? usualDefinition(options.root)
+      const systemOf = (): string => definitionNamed(systemGiven(file, options.system) ?? usualDefinition(options.root))
       const typed = withoutSystem(process.argv.slice(3), file)
       if (options.watch) {
         process.exitCode = await watch(

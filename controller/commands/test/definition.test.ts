@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { noteTested } from '../../../results/findings/definitions.ts'
 import { claimLabel } from '../../planning/inputs/labels.ts'
-import { usualDefinition } from './definition.ts'
+import { definitionNamed, usualDefinition } from './definition.ts'
 
 const yaml = 'ports: { http: both }\nstart: node kv.mjs\noperations:\n  read: { request: GET / }\n'
 const others = {
@@ -39,6 +39,15 @@ test.each([
 test('a project without a definition is told how to get one', () => {
   const { dir, root } = projectWith({})
   expect(() => usualDefinition(root, dir)).toThrow('faultline init')
+})
+
+test('a folder stands for its only definition, unless a built-in system has its name', () => {
+  const { dir } = projectWith({ 'kv/a.yaml': yaml, 'etcd/b.yaml': yaml, 'empty/notes.txt': '' })
+  const named = ['kv', './kv/', 'etcd', './etcd', 'absent', 'kv/a.yaml'].map((name) => definitionNamed(name, dir))
+  expect(named).toEqual(['./kv/a.yaml', './kv/a.yaml', 'etcd', './etcd/b.yaml', 'absent', 'kv/a.yaml'])
+  expect(definitionNamed('.', join(dir, 'kv'))).toBe('./a.yaml')
+  expect(() => definitionNamed('.', dir)).toThrow('several definitions')
+  expect(() => definitionNamed('empty', dir)).toThrow(`no definition in ${join(dir, 'empty')}`)
 })
 
 test('of several definitions, it takes the one that it used last', () => {

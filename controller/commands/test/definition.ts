@@ -1,10 +1,11 @@
-/** Finds the definition for `faultline test` without an argument. No file is executed to find out what it is. */
-import { existsSync, readFileSync, realpathSync } from 'node:fs'
+/** Finds the definition for `faultline test` without an argument, or with a folder. No file is executed to find out what it is. */
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
 import { isObject } from '../../../cluster/base/schema.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { parseYaml } from '../../../cluster/base/yaml-text.ts'
 import { listProjectFiles, realPathOf } from '../../../cluster/definitions/project/list-files.ts'
+import { systems } from '../../../cluster/systems/index.ts'
 import { type LabelledDefinition, readDefinitions } from '../../../results/findings/definitions.ts'
 import { quoted } from '../../../results/format/shell.ts'
 
@@ -27,21 +28,38 @@ export function usualDefinition(root: string, directory = process.cwd()): string
     .sort((a, b) => (b.tested?.at ?? '').localeCompare(a.tested?.at ?? ''))
   const [last] = tested.flatMap(pathOf)
   if (last !== undefined) return typed(last, directory)
-  const found = [...listProjectFiles(directory)].flatMap(([path, { size }]) =>
+  return onlyOf([...known.flatMap(pathOf), ...definitionsIn(directory)], { directory, given: 'test without a file' })
+}
+
+/** A folder stands for its only definition. Returns any other name as it is. */
+export function definitionNamed(name: string, directory = process.cwd()): string {
+  const folder = resolve(directory, name)
+  if (Object.hasOwn(systems, name) || !existsSync(folder) || !statSync(folder).isDirectory()) return name
+  return onlyOf(definitionsIn(folder), { directory, folder, given: `test with the folder ${name}` })
+}
+
+function definitionsIn(folder: string): string[] {
+  return [...listProjectFiles(folder)].flatMap(([path, { size }]) =>
     size <= mostBytes && isDefinition(path) ? path : [],
   )
-  const paths = new Set([...known.flatMap(pathOf), ...found].map(realPathOf))
+}
+
+function onlyOf(
+  found: readonly string[],
+  { directory, folder = directory, given }: { directory: string; folder?: string; given: string },
+): string {
+  const paths = new Set(found.map(realPathOf))
   const [only, ...others] = [...paths].map((path) => typed(path, realPathOf(directory)))
   if (only !== undefined && others.length === 0) return only
   if (only === undefined)
     throw new UsageError({
-      given: `test without a file, and no definition in ${directory}`,
+      given: `${given}, and no definition in ${folder}`,
       expected: 'the file of a definition, or the name of a built-in system',
       type: 'npx faultline init my-store.yaml',
     })
   const listed = [only, ...others].slice(0, mostListed).join(', ')
   throw new UsageError({
-    given: `test without a file, and several definitions: ${listed}${paths.size > mostListed ? ' and others' : ''}`,
+    given: `${given}, and several definitions: ${listed}${paths.size > mostListed ? ' and others' : ''}`,
     expected: 'one of them. Later calls use it again',
     type: `npx faultline test ${quoted(only)}`,
   })
