@@ -59,7 +59,11 @@ function project() {
       )
       const search = { ...runs, mode, ...(plan && { at: () => ({ ...runs.at(0), mode, plan }) }) }
       const place = { dir: mkdtempSync(join(cwd, 'campaign-')), root, signal: new AbortController().signal, jobs: 1 }
-      return resultOf({ system, root, set: {}, typed: [] }, { mode }, await loop({ ...place, search, forMs }))
+      return resultOf(
+        { system, root, set: {}, typed: [], isWatched: false },
+        { mode },
+        await loop({ ...place, search, forMs }),
+      )
     },
   }
 }

@@ -162,6 +162,8 @@ test('--watch stops the real nodes of its call at an edit, and Ctrl-C leaves no 
   edit('store.mjs', () => buggy.replace(/^.*\/\/ CRASH\n/m, ''))
   await eventually('the failure', () => output.includes('Waiting for a change'), 200_000)
   expect(output).toMatch(/store\.mjs has changed.*new +store\/illegal\//s)
+  expect(output).toContain('\n\nWaiting for a change')
+  expect(output).not.toMatch(/␊|npx faultline test/)
   process.kill(-(watcher.pid ?? Number.NaN), 'SIGINT')
   expect((await watcher).exitCode).toBe(1)
   await eventually('the end of all processes', () => processesOf(cwd).length === 0)

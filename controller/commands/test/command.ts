@@ -6,9 +6,9 @@ import { exitAfterOutput } from '../../terminal/streams.ts'
 import { addSetup, addYes, countedSeed, duration, jobsOption, nameList, systemGiven } from '../options.ts'
 import { definitionNamed, usualDefinition } from './definition.ts'
 import { type TestOptions, testOnce, usualSearchMs } from './once.ts'
-import { tellWatcher, watch } from './watch.ts'
+import { isWatched, tellWatcher, watch } from './watch.ts'
 
-interface CommandOptions extends Omit<TestOptions, 'system' | 'typed'> {
+interface CommandOptions extends Omit<TestOptions, 'isWatched' | 'system' | 'typed'> {
   readonly system?: string
   readonly watch: boolean
   readonly json: boolean
@@ -44,8 +44,8 @@ export function testCommand(): Command {
         return
       }
       const { exitCode } = await withJson(options.json, async () => {
-        const call = { ...options, system: systemOf(), typed }
-        tellWatcher(call)
+        const call = { ...options, system: systemOf(), typed, isWatched: isWatched() }
+        if (call.isWatched) tellWatcher(call)
         return testOnce(call)
       })
       process.exitCode = exitCode

@@ -35,6 +35,7 @@ export interface TestOptions extends Omit<CampaignOptions, 'database' | 'firstSe
   readonly yes: boolean
   /** The flags that the advised commands repeat. */
   readonly typed: readonly string[]
+  readonly isWatched: boolean
 }
 
 /** The time of the search. In the real campaigns of `docs/evidence.md`, a failure took up to 77 s, and a stall needs 120 s. */

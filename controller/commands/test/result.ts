@@ -37,6 +37,8 @@ interface Call {
   readonly bug?: string
   /** The arguments of the command, apart from its definition and those that only choose its output. */
   readonly typed: readonly string[]
+  /** `--watch` starts the next call, so the user need not. */
+  readonly isWatched: boolean
 }
 
 interface Verdict extends Pick<TestResult, 'next' | 'outcome' | 'reason'> {
@@ -49,12 +51,11 @@ const interrupted = 'The test was interrupted.'
 
 export function brokenResult(call: Call, setup: Setup, looped?: Looped): TestResult {
   const { cause, dir } = looped?.broken?.run ?? {}
-  const next = [
-    { purpose: 'The store could not be tested, so this is no finding. Fix that, and run', command: again(call) },
-  ]
+  const next = again(call, 'Fix that, and run')
   const lines = [
     ...(cause ? [cause] : []),
     ...(dir ? [`The logs are in ${join(dir, 'logs')}`] : []),
+    'The store could not be tested, so this is no finding.',
     ...stepLines(next),
   ]
   console.log(`\n${lines.join('\n')}`)
@@ -125,17 +126,16 @@ function verdictOf(
   { earlier, ending, first }: Looped & { first: FindingRow | undefined },
 ): Verdict {
   const { exitCode, incomplete, mistake, runs, tooFewResults, unrepeatedFailure } = ending.summary
-  const retry = (purpose: string): NextStep[] => [{ purpose, command: again(call) }]
-  if (first) return { outcome: 'failed', next: retry('Edit the store, and run') }
+  if (first) return { outcome: 'failed', next: again(call, 'Edit the store, and run') }
   if (exitCode === outcomes.harness.exitCode || mistake !== undefined) {
     const reason = mistake ?? unrepeatedFailure ?? runs.find(({ outcome }) => outcome === 'harness')?.cause
-    return { outcome: 'harness', ...(reason && { reason }), next: retry('Fix that, and run') }
+    return { outcome: 'harness', ...(reason && { reason }), next: again(call, 'Fix that, and run') }
   }
   if (incomplete === 'interrupted') return interruptedVerdict(call)
   if (isInterrupted()) return { ...interruptedVerdict(call), conclusion: interrupted }
   if (exitCode !== 0) {
     const reason = tooFewResults ?? 'The runs could not decide whether the store is correct.'
-    return { outcome: 'undecided', reason, next: retry('Change the definition or raise --for, and run') }
+    return { outcome: 'undecided', reason, next: again(call, 'Change the definition or raise --for, and run') }
   }
   if (setup.checked?.result === 'failed') {
     const [conclusion, reason] = ['No run failed, but the check above did.', failedChecks(setup)]
@@ -143,7 +143,7 @@ function verdictOf(
       outcome: setup.isStoreAtFault ? 'failed' : 'harness',
       conclusion,
       reason,
-      next: retry('Fix that, and run'),
+      next: again(call, 'Fix that, and run'),
     }
   }
   const open = earlier.find(({ status }) => !['passes', 'known issue', 'set aside'].includes(status))
@@ -153,14 +153,14 @@ function verdictOf(
     outcome: 'undecided',
     conclusion: `No run failed, but ${open.finding} ${open.text}.`,
     next: [
-      ...retry('Edit the store, and run'),
+      ...again(call, 'Edit the store, and run'),
       { purpose: 'If the finding no longer applies, forget it', command: forget },
     ],
   }
 }
 
 function interruptedVerdict(call: Call): Verdict {
-  return { outcome: 'undecided', reason: interrupted, next: [{ purpose: 'To finish it, run', command: again(call) }] }
+  return { outcome: 'undecided', reason: interrupted, next: again(call, 'To finish it, run') }
 }
 
 function failedChecks({ checks = [] }: Setup): string {
@@ -193,8 +193,8 @@ function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Stan
   return fixes > 0 ? [proof, night] : [night]
 }
 
-function again({ system, typed }: Call): string {
-  return typedCommand(['test', system, ...typed])
+function again({ isWatched, system, typed }: Call, purpose: string): NextStep[] {
+  return isWatched ? [] : [{ purpose, command: typedCommand(['test', system, ...typed]) }]
 }
 
 function failureOf(row: FindingRow): TestFailure {

@@ -21,7 +21,7 @@ import { planOptionsFrom, type SetupOptions } from '../options.ts'
 import { type StoreFiles, WatchedFiles } from './watched-files.ts'
 
 /** Set for the process of one call. */
-const isWatched = 'FAULTLINE_IS_WATCHED'
+const watchedVariable = 'FAULTLINE_IS_WATCHED'
 const pollMs = 250
 /** A call needs a few seconds to stop. Its nodes die with it. */
 const stopMs = 20_000
@@ -32,12 +32,13 @@ export async function watch(system: string, flags: readonly string[]): Promise<n
     throw new UsageError({ given: `--watch with the built-in system ${system}`, expected: 'the file of a definition' })
   if (isInterrupted()) return outcomes.unknown.exitCode
   const { signal } = interruptSignal()
-  const say = (text: string): void => (flags.includes('--json') ? console.error : console.log)(pc.dim(visible(text)))
+  const say = (text: string): void =>
+    (flags.includes('--json') ? console.error : console.log)(`\n${pc.dim(visible(text))}`)
   const files = new WatchedFiles(resolve(system))
   for (;;) {
     files.begin()
     const child = fork(fileURLToPath(new URL('controller/launch.js', packageRoot)), ['test', system, ...flags], {
-      env: { ...process.env, [isWatched]: '1' },
+      env: { ...process.env, [watchedVariable]: '1' },
     })
     child.on('message', (store: StoreFiles) => files.add(store))
     const exited = once(child, 'exit').then(([code]): number => code ?? outcomes.unknown.exitCode)
@@ -48,21 +49,24 @@ export async function watch(system: string, flags: readonly string[]): Promise<n
       path = files.changed()
       if (path !== undefined || !hasExited || files.phase === 'idle' || signal.aborted) continue
       files.phase = 'idle'
-      say('\nWaiting for a change. Ctrl-C ends the command.')
+      say('Waiting for a change. Ctrl-C ends the command.')
     }
     const code = await stop(child, exited)
     // An editor or a build may write several files for one change.
     await sleep(pollMs)
     if (path === undefined || signal.aborted) return code
     files.changed() // Notes what the nodes have written until they stopped.
-    say(`\n${relative('.', path)} has changed.`)
+    say(`${relative('.', path)} has changed.`)
   }
+}
+
+export function isWatched(): boolean {
+  return process.env[watchedVariable] !== undefined
 }
 
 /** Sends the files of the store to the process that watches this call. That may build the store. */
 export function tellWatcher(options: SetupOptions): void {
-  if (process.env[isWatched] === undefined) return
-  delete process.env[isWatched]
+  delete process.env[watchedVariable]
   if (isInterrupted()) return
   // The next edit must not wait for this build.
   withDefaultSignals(() => {
