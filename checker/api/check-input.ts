@@ -224,7 +224,11 @@ function refuseOtherFunctions(name: string, known: readonly string[], events: re
 }
 
 /** A model that the user wrote. `codec` converts recorded inputs and outputs; without it they stay as recorded. */
-export type CustomModel = Model<unknown, unknown, unknown> & { readonly codec?: Codec<unknown, unknown> }
+export type CustomModel = Model<unknown, unknown, unknown> & {
+  readonly codec?: Codec<unknown, unknown>
+  /** Asks for the records unchanged, as its inputs and outputs. Read the history with `keepsRecords`. */
+  readonly readsRecords?: boolean
+}
 
 /** The name of a model that the user wrote, in a result. */
 export const customModelName = 'a model of your own'
@@ -237,11 +241,12 @@ export function customCheckInput(
   model: CustomModel,
   events: readonly HistoryEvent[],
 ): CheckInput<unknown, unknown, unknown, Operation<unknown, unknown>> {
-  const { codec } = model
+  const { codec, readsRecords } = model
+  const plain = readsRecords ? unchanged : asRecorded
   return {
     name: customModelName,
     model,
-    operations: decodedOperations(expandDrains(events), codec === undefined ? asRecorded : guarded(codec)),
+    operations: decodedOperations(expandDrains(events), codec === undefined ? plain : guarded(codec)),
   }
 }
 
@@ -253,6 +258,11 @@ const asRecorded: Codec<unknown, unknown> = {
     ...fields,
   }),
   output: (_, output: Json) => output,
+}
+
+const unchanged: Codec<unknown, unknown> = {
+  ...asRecorded,
+  input: ({ fields }: RecordedOp & Pick<HistoryEvent, 'fields'>) => fields,
 }
 
 /** A user's codec throws an `UnreadableOp` for an operation that it does not know. Any other error is a bug in it. */

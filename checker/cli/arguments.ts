@@ -4,7 +4,7 @@ import type { ReadOptions } from '../base/history/history.ts'
 import type { KvValue } from '../base/history/kv-operations.ts'
 import { type IsolationLevel, isolationLevels } from '../base/object-model.ts'
 import { type FormatName, formats } from '../formats/guess.ts'
-import { entriesIn, meanings } from '../formats/recorded/names/entries.ts'
+import { entriesIn, meanings, openMark } from '../formats/recorded/names/entries.ts'
 import { contradictionIn, problemWithEntry, roles } from '../formats/recorded/names/roles.ts'
 import { FormatError } from '../formats/text/text.ts'
 import { readScalar } from '../formats/text/value-reader.ts'
@@ -17,6 +17,8 @@ export interface Arguments {
   readonly files: readonly string[]
   readonly format: FormatName | undefined
   readonly reading: ReadOptions
+  /** The file of the user's function that converts records. */
+  readonly reader: string | undefined
   /** Includes the name or the file of the model. */
   readonly checking: CheckHistoryOptions
   readonly isJson: boolean
@@ -49,6 +51,7 @@ export function readArguments(given: readonly string[]): Arguments | 'help' | 'v
   return {
     files: positionals,
     format: oneOf('--format', formats, values.format),
+    reader: values.reader,
     reading: {
       nilReadsMatchAnything: values['nil-reads-match-anything'] ?? false,
       ...(values.independent === undefined ? {} : { independent: values.independent }),
@@ -115,6 +118,7 @@ function parsed(given: readonly string[]) {
         'key-field': { type: 'string' },
         'ignore-field': { type: 'string', multiple: true },
         fields: { type: 'string', multiple: true },
+        reader: { type: 'string' },
         independent: { type: 'boolean' },
         'separate-operations': { type: 'boolean' },
         'adds-return-sums': { type: 'boolean' },
@@ -152,7 +156,7 @@ function isKeyOf<Name extends string>(known: Readonly<Record<Name, unknown>>, na
 
 /** Reads `client=worker,end=+took`. */
 function toFields(text: string): Readonly<Record<string, string>> {
-  const entries = entriesIn(text)
+  const entries = entriesIn(text).filter(([, meaning]) => meaning !== openMark)
   const [problem = contradictionIn(entries)] = entries.flatMap((entry) => problemWithEntry(...entry) ?? [])
   if (problem !== undefined) throw new UsageError(`--fields ${text}: ${problem}`)
   return Object.fromEntries(entries)
@@ -205,15 +209,19 @@ Input
   --fields ROLE=NAME,… the field for each role, such as client=worker,begin=t0,end=+took (+: a duration);
                       begin_ms=t0 also gives the time unit: s, ms, us or ns. The roles are
                       ${roles.join(', ')}
-                      The report prints the whole mapping. Can be repeated, and also takes these entries:
+                      A report or a refusal prints the whole mapping, with ? for each open item.
+                      Can be repeated, and also takes these entries:
                       f:NAME=FUNCTION     a function of the model, write-if-absent, write-if-exists, head or skip
                       status:NAME=MEANING ${meanings.status.join(', ')}
                                           NAME is a status, an error, a flag such as ok:false, or a returned word
-                      field:NAME=KIND     ${meanings.field.join(', ')}
+                      field:NAME=KIND     ${meanings.field.join(', ')},
+                                          or a role. NAME can be a path, such as detail.value or args.0
                       result:NAME=MEANING what a function returns: ${meanings.result.join(', ')}
                       read:empty=MEANING  what a read of "" means: ${meanings.read.join(', ')}
                       lock:release=WHO    who may release a lock if no value names its owner: ${meanings.lock.join(', ')}
                       cell:spellings=WHAT what "1" and 1, or the cells 1.10 and 1.1, are: ${meanings.cell.join(', ')}
+  --reader FILE       a module that exports reader, a function from a record of any shape to an operation such as
+                      { client, f, key, value, result, outcome, start, end }, or to undefined to skip the record
   --ignore-field NAME a field that does not change the verdict; can be repeated
   --independent       values are [key value]; --no-independent: they are not (default: detected)
   --adds-return-sums  an add returns the counter's sum; --no-adds-return-sums: it does not (default: detected)

@@ -6,6 +6,7 @@ import type { History, ReadOptions } from '../base/history/history.ts'
 import { piecesOf, type ReportFile, readEtcdReport } from '../formats/etcd-report.ts'
 import { type FormatName, guessFormat, readHistory } from '../formats/guess.ts'
 import { seemsPlain } from '../formats/plain-operations.ts'
+import { MappingError } from '../formats/recorded/refusal.ts'
 import {
   decodeChunks,
   FormatError,
@@ -24,7 +25,7 @@ import { noteFile } from './short-check.ts'
 const names = ['history.jsonl', 'history.edn', 'history.txt', 'jepsen.log']
 
 export interface ReadHistory {
-  readonly format: FormatName
+  readonly format: FormatName | 'reader'
   readonly history: History
 }
 
@@ -95,6 +96,7 @@ async function joinedHistory(
   } catch (cause) {
     if (!(cause instanceof FormatError)) throw cause
     const { file, line } = placeOf(cause.line)
+    if (cause instanceof MappingError) throw new MappingError(`in ${file}, ${cause.problem}`, line, cause)
     throw new FormatError(`in ${file}, ${cause.problem}`, line, cause.column, { cause })
   }
 }
@@ -105,7 +107,7 @@ async function historyIn(chunks: Chunks, format: FormatName | undefined, options
   })
   const text = textWith('mark')
   if (isBlank(text)) throw new FormatError('the file is empty', 1, 1)
-  const known = format ?? guessFormat(text, options)
+  const known = format ?? guessFormat(text, options) ?? (options.reader && 'jepsen-text')
   if (known === undefined) throw new FormatError(unknownFormat, 1, 1)
   // The other readers leave little garbage.
   const isGeneral = known !== 'faultline' && known !== 'etcd-report'
@@ -120,7 +122,7 @@ async function historyIn(chunks: Chunks, format: FormatName | undefined, options
   endTuning?.()
   if (isGeneral && hasLongKey(history)) await collectSooner(15)
   else if (savesMemory) await collectSooner(30)
-  return { format: known, history }
+  return { format: options.reader ? 'reader' : known, history }
 }
 
 /** One key cannot be checked in batches, so its operations leave little room for garbage. */

@@ -115,9 +115,7 @@ test('inconsistent events, and events that the model does not know, are reported
   )
   const calls = ['insert', 'contains', 'remove'].map((f) => `[0 :invoke :${f} 5]\n[0 :ok :${f} 5]\n`)
   const none = await run('--model', 'set', file('insert.edn', calls.join('')))
-  expect(none.err).toContain(
-    'but not "insert"; no included model knows all of insert, contains, remove, so write a model',
-  )
+  expect(none.err).toContain('no included model has the function "insert" beside the others')
   expect([twice.code, other.code, none.code]).toEqual([254, 254, 254])
 })
 

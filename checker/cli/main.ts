@@ -6,13 +6,13 @@ import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type CustomModel, checkInputOf } from '../api/check-input.ts'
 import { OptionError, UnknownModel } from '../api/option-error.ts'
-import type { History } from '../base/history/history.ts'
+import type { History, RecordReader } from '../base/history/history.ts'
 import { HistoryError } from '../base/history/pairs.ts'
 import { ModelError } from '../base/model-error.ts'
 import { initialOption } from '../base/text/shell-word.ts'
 import { readHistory } from '../formats/guess.ts'
-import { AmbiguityError, isOfOneClient } from '../formats/recorded/ambiguity.ts'
 import { isWorkloadName, linearizableModels } from '../formats/recorded/jepsen/maelstrom.ts'
+import { isOfOneClient, MappingError } from '../formats/recorded/refusal.ts'
 import { FormatError } from '../formats/text/text.ts'
 import { type WriterName, writers } from '../formats/write.ts'
 import { isModelName } from '../models/index.ts'
@@ -77,7 +77,8 @@ export async function main(given: readonly string[], output: Output, harness: Ha
       return 0
     }
     for (const hint of parsed.hints) output.err(`hint: ${hint}\n`)
-    const read = { ...parsed, files: parsed.files.map((file) => harness.pathOf(file)) }
+    const reading = { ...parsed.reading, ...(parsed.reader && { reader: await loadReader(parsed.reader) }) }
+    const read = { ...parsed, reading, files: parsed.files.map((file) => harness.pathOf(file)) }
     const { page } = read
     if (page !== undefined && read.files.some((file) => isSameFile(page, file))) {
       throw new UsageError(`--html ${page}: this file is the history; choose another file for the page`)
@@ -133,6 +134,7 @@ async function reportOn(
       initial: args.checking.initial,
       checkedKey: args.checking.key,
       keepsAllFields: args.checking.customModel !== undefined,
+      keepsRecords: args.checking.customModel?.readsRecords,
       otherModels: harness.models,
       verdictOf: (each) => harness.check(file, each, { ...args.checking, isBrief: true, needsNoPage: true }).verdict,
     })
@@ -155,12 +157,11 @@ async function reportOn(
       isOfOneClient: args.files.length > 1 && isOfOneClient(history),
     }
   } catch (error) {
-    const isOfShape =
-      error instanceof HistoryError || (error instanceof FormatError && !(error instanceof AmbiguityError))
+    const isOfShape = error instanceof HistoryError || error instanceof FormatError
     return {
       file,
-      damage: { ...damageOf(error), ...(isOfShape && { hint: otherShapes }) },
-      isOfOneClient: args.files.length > 1 && error instanceof AmbiguityError && error.isOfOneClient,
+      damage: { ...damageOf(error), ...(isOfShape && args.reader === undefined && { hint: otherShapes }) },
+      isOfOneClient: args.files.length > 1 && error instanceof MappingError && error.isOfOneClient,
     }
   }
 }
@@ -168,7 +169,8 @@ async function reportOn(
 const oneClientEach =
   'each file has one client, and was checked alone. If they belong to one test, pass a folder with just these files, which is checked as one history'
 
-const otherShapes = 'To check records of any other shape, see "Convert your own records" in the README of porcupine-ts.'
+const otherShapes =
+  'For records of any other shape, pass --reader FILE; see "Convert your own records" in the README of porcupine-ts.'
 
 /** Writes the page. An error is returned, not thrown, because it must not change the verdict. */
 function written(path: string, page: () => string): { readonly page: string } | { readonly pageError: string } {
@@ -182,7 +184,10 @@ function written(path: string, page: () => string): { readonly page: string } | 
 
 function damageOf(error: unknown): Damage {
   if (isOutOfMemory(error instanceof ModelError ? error.cause : error)) return { message: outOfMemory }
-  if (error instanceof FormatError) return { message: error.message, line: error.line, column: error.column }
+  if (error instanceof FormatError) {
+    const { message, line, column } = error
+    return { message, line, column, ...(error instanceof MappingError && { mapping: error.mapping }) }
+  }
   if (error instanceof UnknownModel) throw new UsageError(error.message, { cause: error })
   const isKnown = error instanceof HistoryError || error instanceof OptionError || error instanceof ModelError
   if (isKnown || isSystemError(error)) return { message: error.message }
@@ -220,7 +225,7 @@ async function convert({ files, format, reading }: Arguments, convertTo: WriterN
     output.out(text)
     return 0
   } catch (error) {
-    output.err(`${file}: not converted: ${damageOf(error).message}\n`)
+    output.err(`${damageLine({ file, damage: damageOf(error) }, 'not converted')}\n`)
     return usage
   }
 }
@@ -291,15 +296,21 @@ function isFile(model: string): boolean {
 }
 
 async function loadCustomModel(file: string): Promise<CustomModel> {
-  const path = resolve(file)
-  if (!existsSync(path)) throw new UsageError(`--model ${file}: there is no such file`)
-  const module = await imported(path, file)
+  const module = await imported('--model', file)
   const model: unknown = 'model' in module ? module.model : undefined
   if (isModel(model)) return model
   throw new UsageError(`--model ${file}: expected a module that exports model with the functions init and step`)
 }
 
-async function imported(path: string, file: string): Promise<object> {
+async function loadReader(file: string): Promise<RecordReader> {
+  const { default: only, reader = only }: { default?: unknown; reader?: unknown } = await imported('--reader', file)
+  if (typeof reader === 'function') return reader as RecordReader
+  throw new UsageError(`--reader ${file}: expected a module that exports the function reader`)
+}
+
+async function imported(option: string, file: string): Promise<object> {
+  const path = resolve(file)
+  if (!existsSync(path)) throw new UsageError(`${option} ${file}: there is no such file`)
   try {
     const module: object = await import(pathToFileURL(path).href).catch((error) => {
       // Before version 22.18, Node.js imports no TypeScript, but a loader such as `jiti` may have extended `require`.
@@ -310,7 +321,7 @@ async function imported(path: string, file: string): Promise<object> {
     })
     return module
   } catch (cause) {
-    throw new UsageError(`--model ${file}: the module cannot be loaded: ${messageOf(cause)}`, { cause })
+    throw new UsageError(`${option} ${file}: the module cannot be loaded: ${messageOf(cause)}`, { cause })
   }
 }
 

@@ -27,6 +27,8 @@ export interface Damage {
   readonly line?: number
   readonly column?: number
   readonly hint?: string
+  /** The mapping to edit, in which each open item has the meaning `?`. */
+  readonly mapping?: History['mapping']
 }
 
 const maxAdvice = 12
@@ -53,9 +55,10 @@ export function reportLines(report: Report, hasColour: boolean): readonly string
 
 export function damageLine(
   { file, damage }: { file: string; damage: Damage },
-  outcome: 'not checked' | 'not explained',
+  outcome: 'not checked' | 'not explained' | 'not converted',
 ): string {
-  return `${visible(file)}: ${outcome}: ${visible(damage.message)}`
+  const lines = damage.mapping === undefined ? [damage.message] : damage.message.split('\n')
+  return `${visible(file)}: ${outcome}: ${lines.map(visible).join('\n  ')}`
 }
 
 /** The first line of a report, with the verdict. */

@@ -330,13 +330,13 @@ test.each([
     '{"op":"put","value":"a","start":1,"end":2,"response":{"status":"odd"}}{"op":"get","value":"a","start":3,"end":4}',
     '--fields status:odd=fail if',
   ],
-  ['a line about the test', `{"seed":42}\n${flat('"a"')}`, 'If this is no operation, remove it'],
+  ['a line about the test', `{"seed":42}\n${flat('"a"')}`, '=skip if the records with this field are no operations'],
   ['a read without any answer', flat('"a"').replace(/"value":"a",(?="start":3)/, ''), 'pass --fields answer=NAME'],
   ['a write that returned the old value', '{"op":"put","value":"b","old":"a","start":1,"end":2}', '--ignore-field'],
-  ['a duration without a unit after milliseconds', timed('"start_ms":1', 2), 'pass --fields duration_ms=latency,'],
-  ['a duration without a unit after a date', timed('"start":"2024-01-01T00:00:00Z"', 2), 'duration_ms=latency,'],
-  ['a duration without a unit after seconds', timed('"start":1704067200.125', 12.5), 'duration_ms=latency,'],
-  ['a duration on a fast clock', timed('"start":81234567890123', 12), 'begin_ms=start,duration_ms=latency,'],
+  ['a duration without a unit after milliseconds', timed('"start_ms":1', 2), 'field:latency=duration_ms'],
+  ['a duration without a unit after a date', timed('"start":"2024-01-01T00:00:00Z"', 2), 'field:latency=duration_ms'],
+  ['a duration without a unit after seconds', timed('"start":1704067200.125', 12.5), 'field:latency=duration_ms'],
+  ['a duration on a fast clock', timed('"start":81234567890123', 12), 'field:start=?,field:latency=?'],
   ['operations without any end', '{"op":"put","value":"a","start":1,"output":"ok"}', 'pass --fields end=NAME'],
   [
     'items that look like keys',
@@ -413,9 +413,9 @@ describe('an unknown field', () => {
     ['of an operation', operations.replace('"ClientId"', '"Shard"').replace(',"lease":5', ''), 'Shard'],
   ])('is an error: %s', (_, text, name) => {
     // The other histories have a key already.
-    if (name === 'region') expect(() => readHistory(text)).toThrow(`--key-field ${name} if it holds the key`)
-    else expect(() => readHistory(text)).not.toThrow('--key-field')
-    expect(() => readHistory(text)).toThrow(`--ignore-field ${name} if the verdict`)
+    if (name === 'region') expect(() => readHistory(text)).toThrow(`field:${name}=key if it holds the key`)
+    else expect(() => readHistory(text)).not.toThrow('=key if')
+    expect(() => readHistory(text)).toThrow(`field:${name}=unused if the verdict`)
   })
 
   test.each<[options: ReadOptions, verdict: string]>([

@@ -9,6 +9,7 @@ import { readPlainOperations } from './plain-operations.ts'
 import { readRecorded } from './recorded/recorded.ts'
 import { isTable } from './recorded/table/csv.ts'
 import { hasLoggedEvent } from './recorded/table/records.ts'
+import { converted } from './recorded/table/user-reader.ts'
 import { FormatError, piecesIn, startOf, type Text, wholeOf } from './text/text.ts'
 
 type Reader = (text: Text, options?: ReadOptions) => History
@@ -70,6 +71,11 @@ function guessJson(start: string): FormatName {
  * has an unknown field.
  */
 export function readHistory(text: Text, given?: FormatName, options: ReadOptions = {}): History {
+  if (options.reader !== undefined) {
+    const records = converted(text, given ?? guessFormat(text), options.reader)
+    const history = formats['jepsen-json'](records, { separateOperations: true, ...options })
+    return options.failedCasObserves === true ? observed(history) : history
+  }
   const format = given ?? guessFormat(text, options)
   if (format === undefined) {
     throw new TypeError(`the format of the history is unknown; it should be one of ${Object.keys(formats).join(', ')}`)

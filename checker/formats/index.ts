@@ -8,7 +8,7 @@ import { expandDrains } from './events/order.ts'
 import { formats } from './guess.ts'
 
 export type { Json } from '../base/data/json.ts'
-export type { Header, History, HistoryEvent, ReadOptions } from '../base/history/history.ts'
+export type { Header, History, HistoryEvent, ReadOptions, RecordReader } from '../base/history/history.ts'
 export {
   HistoryError,
   type Matched,

@@ -30,9 +30,14 @@ const style = fc.record({
 const texts = fc.tuple(fc.array(operation, { maxLength: 6 }), style).map(([drawn, style]) => {
   const { names, order, origin, hasVersions, hasBlanks, isList, writesEndOfTime } = style
   const read = { client: 0, f: 'read', key: 'a', values: [1, null], version: 0, call: 7, length: 1 } as const
-  // Unless it is written, a read of this word is ambiguous.
-  const write = { ...read, client: 4, f: 'write', values: ['fail', null] } as const
-  const lines = [read, write, ...drawn].map(({ client, f, key, values: [one, other], version, call, length }) => {
+  // Unless it is written, a read of such a word is ambiguous.
+  const writes = [0, 'ok', 'fail', ':a', 'x y'].map((word) => ({
+    ...read,
+    client: 4,
+    f: 'write',
+    values: [word, null],
+  }))
+  const lines = [read, ...writes, ...drawn].map(({ client, f, key, values: [one, other], version, call, length }) => {
     const input = { f, key, value: { write: one, append: one, cas: [other, one] }[f as string] }
     const seen = { read: { value: other }, cas: { swapped: one === other } }[f as string]
     const output = JSON.stringify({ ...seen, ...(hasVersions ? { version } : {}) })
@@ -50,6 +55,8 @@ const inLines = (text: string) => text.split(/(?<=\n)/)
 test('a plain history is read, and gives what the general reader gives', { tags: ['slow'] }, () => {
   fc.assert(
     fc.property(texts, (text) => {
+      // A version that never changes is an open item, which only the general reader can check.
+      fc.pre(!text.includes('version') || /"version": ?[1-9]/.test(text))
       const options = { separateOperations: true }
       expect(readPlainOperations(inLines(text), options)).toEqual(readRecorded(text, 'json', options))
     }),

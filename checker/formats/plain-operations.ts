@@ -15,9 +15,10 @@ import { impliedModel } from './events/functions.ts'
 import { normalized } from './events/normalize.ts'
 import { type Draft, inOrderOfTime } from './events/order.ts'
 import { mappingOf } from './recorded/mapping/mapping.ts'
-import { mayBeFailure, mayBeNothing } from './recorded/names/statuses.ts'
 import { withSharedTimes } from './recorded/ops/split-transactions.ts'
+import { sampleSize as sampledValues, valuesLike } from './recorded/outcomes/results.ts'
 import { readRecords } from './recorded/table/records.ts'
+import { isConstant } from './recorded/values/conventions.ts'
 import { lineBreaksIn, piecesIn, startOf, type Text, withLineFeeds } from './text/text.ts'
 
 /** Returns `undefined` if the history has another form, or if an option changes how its fields are read. */
@@ -167,11 +168,13 @@ class PlainReader {
     // A response to a read rules out that the model is another one than that of a key-value store.
     const isStore = events.some(({ type, f }) => type === 'ok' && f === 'read')
     if (!isStore || !(this.#latest - this.#earliest <= longestSpan)) return undefined
-    // A value that nothing wrote may stand for an absent key or a timeout (`with-outcomes.ts`).
-    const words = [...this.#returned].filter((word) => !this.#written.has(word))
-    if (words.some((word) => mayBeNothing(String(word)) || mayBeFailure(String(word)))) return undefined
-    const showsAbsence = ({ output }: Draft) => isFields(output) && output.value === null
-    if (words.length === 1 && !events.some(showsAbsence)) return undefined
+    // A word that nobody wrote may stand for an absent key or a timeout (`results.ts`).
+    if ([...this.#returned].some((word) => !this.#written.has(word))) return undefined
+    const isValue = valuesLike(events.slice(0, sampledValues).map(({ value }) => value))
+    const isOdd = (seen: Json | undefined) => typeof seen === 'string' && !isValue(seen) && !mayBeWord(seen)
+    if (events.some(({ output }) => isFields(output) && isOdd(output.value))) return undefined
+    // A version that never changes is open (`conventions.ts`).
+    if (isConstant(events, 'version')) return undefined
     // As in `inOrder`, large times count from the earliest one.
     const start = this.#earliest
     if (start < 0) for (const event of events) event.timeUs = (Math.round(event.timeUs * 1000) - start) / 1000

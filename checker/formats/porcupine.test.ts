@@ -107,9 +107,9 @@ test.each([
   ['{"f":"read","key":"k"}', '{"Value":1,"value":2}', 'its response has two fields for its value'],
   ['{"f":"write","value":1,"Value":2}', '{}', 'it has two fields called value'],
   ['{"f":"write","value":1}', '{"failed":"yes"}', 'failed should be true or false'],
-  ['{"f":"write","value":1}', '17', 'the response of this write has the value 17, but the invocation 1'],
+  ['{"f":"write","value":1}', '17', 'this write returned 17, which is not its argument'],
   ['{"op":0,"arg1":0}', '{"exists":true}', 'its response does not show what it read'],
-  ['{"op":2,"arg1":0,"arg2":1}', '{}', 'the response of a cas should say whether it swapped'],
+  ['{"op":2,"arg1":0,"arg2":1}', '{}', 'status:2:none=mismatch if its condition did not hold'],
   ['{"op":2,"key":"k","value":"a","version":0}', '{"Err":"OK"}', 'can only have get (0) and put (1)'],
 ])('the Input %s with the Output %s is an error with line and column', (input, output, message) => {
   for (const end of [7, infinity]) {

@@ -25,9 +25,9 @@ function refusalOf(text: string): string {
 }
 
 test.each([
-  ['words in a field with an unknown name', withField('state', 'committed', 'aborted'), '--fields outcome=state'],
-  ['a flag with an unknown name', withField('acked', true, false), '--fields done=acked'],
-  ['errors in a field with an unknown name', withField('reason', null, 'no quorum'), '--fields error=reason'],
+  ['words in a field with an unknown name', withField('state', 'committed', 'aborted'), '--fields field:state=outcome'],
+  ['a flag with an unknown name', withField('acked', true, false), '--fields field:acked=done'],
+  ['errors in a field with an unknown name', withField('reason', null, 'no quorum'), '--fields field:reason=error'],
   ['equal responses of a counter', '[0 :invoke :add 1] [0 :ok :add 1] '.repeat(2), '--no-adds-return-sums'],
   [
     'completions only',
@@ -48,10 +48,10 @@ test.each([
 
 test.each([
   ['an unknown status', withField('status', 'ok', 'busy'), '--fields status:busy=fail if'],
-  ['a code that is no HTTP status', withField('code', 20, 40), 'the outcome 20 is unknown'],
-  ['an unknown word among outcomes', withField('state', 'ok', 'conflict'), 'the outcome "conflict" is unknown'],
-  ['a mistyped event', '{"process":0,"type":"invoke","f":"read"}{"process":0,"type":"okk"}', 'the type "okk"'],
-  ['a version in a request', withField('version', 1, 2), 'if it expects it, --fields replaces=version'],
+  ['a code that is no HTTP status', withField('code', 20, 40), 'status:20=?'],
+  ['an unknown word among outcomes', withField('state', 'ok', 'conflict'), 'field:state=outcome'],
+  ['a mistyped event', '{"process":0,"type":"invoke","f":"read"}{"process":0,"type":"okk"}', 'status:okk=?'],
+  ['a version in a request', withField('version', 1, 2), 'field:version=replaces if a write expects it'],
   ['a time of day', '{"op":"put","value":1,"start":"10:00:01","end":"10:00:02"}', 'is not a time'],
   ['a row for each part of a transaction', withField('txn_id', 1, 2), 'write each transaction as one operation'],
   ['a row for each part, joined by xid', withField('xid', 1, 2), 'write each transaction as one operation'],
@@ -92,7 +92,7 @@ test.each([
   ['an amount that sums would round', '[0 :invoke :add 0.12345678]', 'at most 6 decimals'],
 ])('%s is refused without an offer to skip a field', (_, text, message) => {
   expect(refusalOf(text)).toContain(message)
-  expect(refusalOf(text)).not.toMatch(/--ignore-field|--key-field/)
+  expect(refusalOf(text)).not.toMatch(/--ignore-field|=unused if|=key if/)
 })
 
 test('a transaction with an unknown field is not called a line to remove', () => {

@@ -24,7 +24,7 @@ export interface History {
   readonly initial: KvValue
   /** Sentences about data that was left out or converted while reading. */
   readonly notes: readonly string[]
-  /** What each field, function and status of the file was taken to mean. It can be passed as `ReadOptions.fields`. */
+  /** What each field, function and status of the file was taken to mean. `?` marks an open item whose readings agree. It can be passed as `ReadOptions.fields`. */
   readonly mapping?: Readonly<Record<string, string>>
   /** Only in faultline's own format. */
   readonly header?: Header
@@ -61,6 +61,13 @@ export interface HistoryEvent {
   readonly file?: string
 }
 
+/**
+ * Takes a value in JSON or EDN, the cells of a row by their headers, or else a line of text. Returns an operation such as
+ * `{ client, f, key, value, result, outcome, start, end }`, or an event such as `{ client, type, f, key, value }`.
+ */
+// biome-ignore lint/suspicious/noExplicitAny: Only the user knows the shape of the records.
+export type RecordReader = (record: any, place: { readonly line: number }) => object | readonly object[] | undefined
+
 export interface ReadOptions {
   /**
    * Any part of the mapping, such as `{ client: 'worker', end_ms: '+took', 'f:store': 'write', 'status:409': 'fail' }`.
@@ -87,6 +94,13 @@ export interface ReadOptions {
    * model, so names such as `putIfAbsent` become writes. By default, that needs a field such as `if_match` or a status.
    */
   readonly keepsAllFields?: boolean
+  /**
+   * With `keepsAllFields`: the `fields` of an invocation and the `output` of a completion are their unchanged records. Only
+   * a missing end, the type of an event, or a word that is stated in `fields` then means a timeout or a failure.
+   */
+  readonly keepsRecords?: boolean | undefined
+  /** Converts each record of a file in any shape to one that the checker knows, to several, or to `undefined` to skip it. */
+  readonly reader?: RecordReader | undefined
   /** Gives each event its `line`, so that explanations can name it. */
   readonly keepsLines?: boolean | undefined
   /** The initial value that the check will use. It can decide whether the verdict depends on an ambiguous name. */

@@ -1,7 +1,10 @@
 /** A model that the user wrote receives every recorded field. */
+
 import { expect, test } from 'vitest'
 import { customCheckInput } from '../../api/check-input.ts'
+import type { History } from '../../base/history/history.ts'
 import type { Model } from '../../base/model.ts'
+import { checkHistory } from '../../cli/check-history.ts'
 import { readHistory } from '../guess.ts'
 import { verdictOf } from '../verdict.fixture.ts'
 
@@ -66,7 +69,9 @@ test.each([{ status: 'timeout' }, { status: 503 }, { error: 'reset' }, { output:
 )
 
 test('a timeout in a field without a role is refused', () => {
-  expect(() => received(lines({ op: 'lease', state: 'timeout', start: 1, end: 2 }))).toThrow('--fields outcome=state')
+  expect(() => received(lines({ op: 'lease', state: 'timeout', start: 1, end: 2 }))).toThrow(
+    '--fields field:state=outcome',
+  )
 })
 
 test('a history that the built-in roles explain keeps their forms, and gains what they lack', () => {
@@ -95,4 +100,48 @@ test.each([true, false, 0])('the response %s of a delete is added to its output'
     expect(JSON.stringify(deleted?.output)).toBe('{}')
     expect(deleted?.output).toHaveProperty('value', result)
   }
+})
+
+test('a response that has the form { value } arrives as it is, whatever its function is called', () => {
+  const outputs = ['get', 'total'].map(
+    (op) =>
+      received(lines({ op: 'add', value: 2, start: 1, end: 2 }, { op, output: { value: 2 }, start: 3, end: 4 }))[1]
+        ?.output,
+  )
+  expect(outputs).toEqual([{ value: 2 }, { value: 2 }])
+})
+
+const stages = ['pending', 'running', 'finished']
+const job: Model<number, unknown, { status: string }> = {
+  init: () => 0,
+  step: (stage, _, output) =>
+    output === undefined ? [stage] : [stages.indexOf(output.status)].filter((next) => next >= stage),
+}
+const looks = (...statuses: readonly string[]) =>
+  lines(...statuses.map((status, at) => ({ op: 'look', status, start: 2 * at, end: 2 * at + 1 })))
+
+test('a status that may be a state is checked as a timeout and as a response', () => {
+  const check = (history: History) => checkHistory(history, { customModel: job }).verdict
+  const verdictWith = (text: string, fields = {}) =>
+    check(readHistory(text, undefined, { ...options, fields, verdictOf: check }))
+  expect(verdictWith(looks('pending', 'running', 'timeout', 'finished'))).toBe('valid')
+  expect(() => verdictWith(looks('finished', 'pending'))).toThrow('status:pending=?')
+  expect(verdictWith(looks('finished', 'pending'), { 'status:pending': 'value' })).toBe('illegal')
+})
+
+test('a model that asks for the records gets them unchanged, and only a stated word is a timeout', () => {
+  const records = [
+    { Input: { op: 'get', Key: 1 }, status: 'timeout', error: { code: 5 }, id: 7, start: 1, end: 2 },
+    { Input: { op: 'put' }, reply: { state: 'lost' }, start: 3, end: 4 },
+  ]
+  const { events } = readHistory(lines(...records), undefined, {
+    ...options,
+    keepsRecords: true,
+    fields: { 'status:lost': 'info' },
+  })
+  const { operations } = customCheckInput({ init: () => 0, step: () => [0], readsRecords: true }, events)
+  expect(operations.map(({ input, output }) => [input, output])).toEqual([
+    [records[0], records[0]],
+    [records[1], undefined],
+  ])
 })

@@ -4,6 +4,7 @@
  * If the built-in roles explain the whole history, the model gets the forms of the built-in models, such as `read` for
  * `get`, and `addRecordedFields` adds what these forms lack. Otherwise `readAsRecorded` finds only the client, the
  * times and the outcome of each operation, and passes on its request and its response as they were recorded.
+ * A model that asks for the records unchanged always takes this second way, and gets each whole record.
  */
 
 import { type Fields, isFields, type Json } from '../../base/data/json.ts'
@@ -14,15 +15,18 @@ import { FormatError } from '../text/text.ts'
 import { nameClientsByFile, processesOf } from './mapping/clients.ts'
 import { type FoundFields, fieldsOf, missing } from './mapping/fields.ts'
 import { nameIn, removeSkipped } from './mapping/functions.ts'
+import { addOpenFields } from './mapping/open-fields.ts'
+import { applyStated } from './mapping/stated.ts'
 import { timesOf } from './mapping/times.ts'
-import { refuseUnknownFields } from './mapping/unknown-fields.ts'
 import { statedAs } from './names/entries.ts'
+import type { OpenItems } from './names/open-items.ts'
 import { isId, isIgnored, isNamed, isSkipped, likelyRole, type Role } from './names/roles.ts'
 import { isNothing } from './names/shapes.ts'
 import { eventTypeIn, isError, outcomeIn, statedTypeIn } from './names/statuses.ts'
 import type { Answer, Op } from './ops/op.ts'
 import { pairedByIds } from './ops/paired-ids.ts'
 import { answerReader } from './ops/row.ts'
+import { descriptions } from './outcomes/kinds.ts'
 import { isRequestName } from './table/records.ts'
 import { type Column, comparable, type Table } from './table/table.ts'
 import { isRepeated } from './values/answers.ts'
@@ -94,16 +98,32 @@ function droppedResult(op: Op, { f, key, type, output }: Draft, invocation: Draf
 
 const isBasic = (name: string) => name === 'f' || name === 'key' || name === 'value'
 
-export function readAsRecorded(table: Table, options: ReadOptions): History {
-  const layout = layoutOf(table, options)
+export function readAsRecorded(table: Table, options: ReadOptions, open: OpenItems): History {
+  const records = options.keepsRecords
+    ? table.rows().map((row) => [table.placeOf(row), recordAt(table, row)] as const)
+    : undefined
+  applyStated(table, options)
+  const whole = new Map(records)
+  const found = layoutOf(table, options)
+  const layout = {
+    ...found,
+    open,
+    recordAt: (row: number) => whole.get(table.placeOf(row)),
+    holdsStates: holdsStates(found),
+  }
   refuseUnclearFields(layout, options)
   const { notes } = table
   const events =
     layout.columns.type === undefined ? inOrderOfTime(operationsOf(layout)) : ofLog(eventsOf(layout), notes)
-  if (events.some(({ f }) => isStoreFunction(storeFunction(f))) || options.independent) {
+  if (!options.keepsRecords && (events.some(({ f }) => isStoreFunction(storeFunction(f))) || options.independent)) {
     notes.push('the model receives functions, values and responses as they were recorded, not as built-in models do')
   }
   return { model: 'cas-register', initial: null, events, notes }
+}
+
+function recordAt({ columns }: Table, row: number): Fields {
+  const own = [...columns.values()].filter(({ cells }) => cells[row] !== undefined)
+  return Object.fromEntries(own.map((column) => [column.written, comparable(column.cell(row))]))
 }
 
 interface Parts {
@@ -119,6 +139,13 @@ interface Layout extends FoundFields {
   readonly options: ReadOptions
   partsOf(row: number): Parts
   answerAt(row: number): Answer
+}
+
+interface Recording extends Layout {
+  readonly open: OpenItems
+  /** The unchanged record, if the model has asked for it. */
+  recordAt(row: number): Fields | undefined
+  readonly holdsStates: boolean
 }
 
 const structure: readonly Role[] = ['type', 'client', 'begin', 'end', 'duration', 'time', 'index', 'f', 'key', 'answer']
@@ -172,15 +199,16 @@ function layoutOf(table: Table, options: ReadOptions): Layout {
 }
 
 /** Fails if a field without a role seems to hold a time, the type of an event, or a timeout. */
-function refuseUnclearFields({ table, columns, unknown }: Layout, options: ReadOptions): void {
+function refuseUnclearFields({ table, columns, unknown, open }: Recording, options: ReadOptions): void {
   const isUnclear = (column: Column) => {
     const role = likelyRole(column.name, options)
     if (role === 'begin' || role === 'end') return (columns[role] ?? columns.type) === undefined
     if (columns.type === undefined && column.some((each) => eventTypeIn(each) === 'invoke'))
       return columns.begin === undefined
-    return role !== 'outcome' && column.some((each) => outcomeIn(each) === 'info')
+    return !options.keepsRecords && role !== 'outcome' && column.some((each) => outcomeIn(each) === 'info')
   }
-  refuseUnknownFields(table, columns, unknown.filter(isUnclear))
+  addOpenFields({ table, columns, unknown: unknown.filter(isUnclear) }, open)
+  if (open.needsUser) table.fail('the mapping is incomplete', 0)
 }
 
 /** Leaves out the ignored fields, and the colons of EDN's keywords. */
@@ -190,22 +218,21 @@ function asWritten(data: Fields, options: ReadOptions): Fields {
 }
 
 /** Each completion follows its invocation. */
-function operationsOf(layout: Layout): readonly Draft[] {
+function operationsOf(layout: Recording): readonly Draft[] {
   const { table, columns, partsOf } = layout
   const processOf = processesOf(table, columns)
   if (table.length > 0 && (columns.end ?? columns.duration) === undefined) table.fail(missing('end', columns), 0)
-  const { begins, ends } = timesOf(table, layout, false)
+  const { begins, ends } = timesOf(table, layout, { isLog: false, open: layout.open })
   return table.rows().flatMap((row) => {
     const [call = Number.NaN, end = Number.NaN] = [begins[row], ends[row]]
     if (Number.isNaN(call)) table.fail(missing('begin', columns), row)
     const [parts, process] = [partsOf(row), processOf(row)]
     const invocation = { ...invocationOf(layout, row, parts), process, timeUs: call / 1000 }
-    const type =
-      Number.isNaN(end) && isNothing(parts.response) ? 'info' : outcomeOf(layout.answerAt(row), parts, layout.options)
+    const type = Number.isNaN(end) && isNothing(parts.response) ? 'info' : outcomeOf(layout, row, parts)
     if (type === 'info') return [invocation]
     if (end < call) table.fail('the operation has a return before its call', row)
     // Without a field for the response, nothing shows which fields belong to it.
-    const output = columns.answer === undefined ? parts.others : (parts.response ?? null)
+    const output = layout.recordAt(row) ?? (columns.answer === undefined ? parts.others : (parts.response ?? null))
     return [
       invocation,
       { ...eventOf(layout, row), process, timeUs: end / 1000, type, ...(type === 'ok' && { output }) },
@@ -213,10 +240,10 @@ function operationsOf(layout: Layout): readonly Draft[] {
   })
 }
 
-function eventsOf(layout: Layout): readonly Draft[] {
+function eventsOf(layout: Recording): readonly Draft[] {
   const { table, columns, partsOf } = layout
   const processOf = processesOf(table, columns)
-  const { begins } = timesOf(table, layout, true)
+  const { begins } = timesOf(table, layout, { isLog: true, open: layout.open })
   const steps = table.rows().map((row) => {
     const type = statedTypeIn(columns.type?.value(row), layout.options) ?? table.fail(missing('type', columns), row)
     return { row, type, process: processOf(row), timeUs: (begins[row] ?? Number.NaN) / 1000 }
@@ -234,9 +261,11 @@ function eventsOf(layout: Layout): readonly Draft[] {
       return invocation
     }
     const begun = open.get(process)
-    const outcome = type === 'ok' ? outcomeOf(layout.answerAt(row), parts, layout.options) : type
+    const outcome = type === 'ok' ? outcomeOf(layout, row, parts) : type
     const event: Draft = { ...eventOf(layout, row, begun?.f), process, type: outcome, timeUs }
     if (outcome !== 'ok') return event
+    const output = layout.recordAt(row)
+    if (output !== undefined) return { ...event, output }
     const isNew = ([name, value]: readonly [string, Json]) =>
       value !== null && value !== parts.response && JSON.stringify(value) !== JSON.stringify(begun?.fields?.[name])
     if (Object.entries(parts.others).some((each) => isNew(each) && !isSkipped(plainName(each[0]), {}))) {
@@ -254,7 +283,9 @@ function eventsOf(layout: Layout): readonly Draft[] {
 }
 
 function eventOf({ table, columns, options }: Layout, row: number, begun?: string): Draft {
-  const name = nameIn(columns.f?.value(row) ?? begun ?? table.fail(missing('f', columns), row))
+  const name = nameIn(
+    columns.f?.value(row) ?? begun ?? (options.keepsRecords ? 'operation' : table.fail(missing('f', columns), row)),
+  )
   const f = statedAs('f', name, options) ?? name
   const key = columns.key?.value(row) ?? null
   const event: Draft = {
@@ -268,8 +299,10 @@ function eventOf({ table, columns, options }: Layout, row: number, begun?: strin
   return key === null ? event : { ...event, key: typeof key === 'string' ? key : JSON.stringify(key) }
 }
 
-function invocationOf(layout: Layout, row: number, { request, others }: Parts): Draft {
+function invocationOf(layout: Recording, row: number, { request, others }: Parts): Draft {
   const event = eventOf(layout, row)
+  const record = layout.recordAt(row)
+  if (record !== undefined) return { ...event, fields: record }
   const value = layout.columns.value?.value(row) ?? null
   const { f: _, ...recorded } = { ...others, ...request }
   return { ...event, ...(value !== null && { value }), fields: recorded }
@@ -279,25 +312,64 @@ function invocationOf(layout: Layout, row: number, { request, others }: Parts): 
  * Whether the operation has a response. A status such as `conflict` or 412 is a response, which only the model can judge.
  * So is an error inside the response, unless it names a timeout.
  */
-function outcomeOf(answer: Answer, { response, others }: Parts, options: ReadOptions): 'ok' | 'fail' | 'info' {
-  const inner = Object.entries(isFields(response) ? response : {})
-  const withRoles = (entries: readonly (readonly [string, Json])[], ...roles: readonly Role[]) =>
-    entries.flatMap(([name, value]) => (roles.includes(likelyRole(plainName(name), {}) ?? 'value') ? [value] : []))
-  const status = [answer.outcome, ...withRoles(Object.entries(others), 'outcome')]
-  for (const word of [
+function outcomeOf(layout: Recording, row: number, parts: Parts): 'ok' | 'fail' | 'info' {
+  const { options, open } = layout
+  const { response } = parts
+  const answer = layout.answerAt(row)
+  const status = [answer.outcome, ...withRoles(parts.others, 'outcome')]
+  const words = [
     answer.error,
-    ...withRoles(inner, 'error', 'outcome'),
+    ...withRoles(response, 'error', 'outcome'),
     ...status,
     typeof response === 'string' ? response : null,
-  ]) {
+  ]
+  for (const word of options.keepsRecords ? [...words, ...wordsIn(layout.recordAt(row))] : words) {
     const stated = isNothing(word) ? undefined : statedAs('status', String(word), options)
     if (stated !== undefined) return stated === 'fail' || stated === 'info' ? stated : 'ok'
   }
-  const said = status.map((each) => (typeof each === 'string' ? outcomeIn(each) : undefined))
-  if (said.includes('fail') || answer.failed === true) return 'fail'
+  if (options.keepsRecords) return 'ok'
+  const saidBy = (word: Json | undefined) => {
+    const said = outcomeIn(word)
+    if (
+      (said !== 'fail' && said !== 'info') ||
+      !layout.holdsStates ||
+      /^(?:time|deadline|info|indet)/i.test(String(word))
+    )
+      return said
+    return open.ask('status', String(word), row, {
+      [said]: descriptions[said],
+      value: 'it is a response, which your model judges',
+    })
+  }
+  if (status.some((each) => saidBy(each) === 'fail') || answer.failed === true) return 'fail'
   const isOpen = (each: Json | undefined) =>
-    typeof each === 'number' ? each === 408 || (each >= 500 && each < 600) : outcomeIn(each) === 'info'
-  const flags = [answer.unknown, ...withRoles(inner, 'unknown')]
-  if (flags.includes(true) || [...status, ...withRoles(inner, 'outcome', 'error')].some(isOpen)) return 'info'
-  return isError(answer.error) && status.every(isNothing) ? 'info' : 'ok'
+    typeof each === 'number' ? each === 408 || (each >= 500 && each < 600) : saidBy(each) === 'info'
+  if ([answer.unknown, ...withRoles(response, 'unknown')].includes(true)) return 'info'
+  if ([...status, ...withRoles(response, 'outcome')].some(isOpen)) return 'info'
+  const isLost = (error: Json) => (typeof error === 'number' ? isOpen(error) : outcomeIn(error) === 'info')
+  return withRoles(response, 'error').some(isLost) || (isError(answer.error) && status.every(isNothing)) ? 'info' : 'ok'
+}
+
+/** Whether a status may be the state of an object, such as `pending` for a job. It has a word that is no outcome, and never says ok. */
+function holdsStates({ table, partsOf, answerAt }: Layout): boolean {
+  const words = new Set<Json | undefined>()
+  for (const row of table.rows()) {
+    const { others, response } = partsOf(row)
+    for (const word of [answerAt(row).outcome, ...withRoles(others, 'outcome'), ...withRoles(response, 'outcome')])
+      words.add(word)
+  }
+  const texts = [...words].filter((word) => typeof word === 'string' && word !== '').map(String)
+  return (
+    !texts.some((word) => /^:?(?:ok|success)$/i.test(word)) && texts.some((word) => (outcomeIn(word) ?? 'ok') === 'ok')
+  )
+}
+
+function withRoles(fields: Json | undefined, ...roles: readonly Role[]): readonly Json[] {
+  const entries = Object.entries(isFields(fields) ? fields : {})
+  return entries.flatMap(([name, value]) => (roles.includes(likelyRole(plainName(name), {}) ?? 'value') ? [value] : []))
+}
+
+/** The strings in a record, at any depth. */
+function wordsIn(value: Json | undefined): readonly string[] {
+  return typeof value === 'string' ? [value] : isFields(value) ? Object.values(value).flatMap(wordsIn) : []
 }

@@ -6,82 +6,96 @@
  *     table/       text -> table, with a row for each record and a column for each field
  *     mapping/     table -> mapping, which says what each field, function and status means
  *     ops/         applies the mapping to each row
- *     outcomes/    decides whether each operation succeeded, failed or found nothing
+ *     outcomes/    the table of the kinds of response, which says whether each operation succeeded, failed or found nothing
  *     conditions/  what conditions, tags and statuses prove
  *     values/      ops -> events in the form that their model expects
  *     jepsen/      the same for Jepsen's Kafka workload, and for those of Maelstrom
+ *
+ * A step that does not know what something means adds an open item. `readings.ts` checks the readings of such items, and
+ * `refusal.ts` asks the user if they disagree. "The mapping" in the README has the rules.
  */
 
 import type { History, HistoryEvent, ReadOptions } from '../../base/history/history.ts'
-import { isStoreName } from '../../models/index.ts'
+import { isModelName, isStoreName } from '../../models/index.ts'
 import { isStoreFunction, plainName } from '../events/functions.ts'
 import { normalized } from '../events/normalize.ts'
 import { type Draft, expandDrains, inOrderOfTime, ofLog } from '../events/order.ts'
 import { FormatError, type Text } from '../text/text.ts'
-import { unambiguous } from './ambiguity.ts'
 import { isKafka, kafkaHistory, takeKafkaFields } from './jepsen/kafka.ts'
 import { isFinalMark, takeWorkloadFields, workloadHistory } from './jepsen/maelstrom.ts'
 import { mappingOf } from './mapping/mapping.ts'
-import { aboutUnmatched, applyPaths, statedPaths } from './mapping/stated.ts'
-import { statedAs } from './names/entries.ts'
-import { Questions } from './names/questions.ts'
+import { addOpenFunctions, isForeignAmong } from './mapping/open-fields.ts'
+import { aboutUnmatched, applyStated, statedPaths } from './mapping/stated.ts'
+import { openMark, statedAs } from './names/entries.ts'
+import { OpenItems } from './names/open-items.ts'
 import { contradictionIn, isId, isIgnored, isSkipped, problemWithEntry } from './names/roles.ts'
 import { aboutEnds } from './ops/durations.ts'
 import { eventsIn } from './ops/events.ts'
-import { findOp, listOf, type Ops, type Reading, readingOf } from './ops/op.ts'
+import { findOp, isFirstExample, listOf, type Ops, type Reading, readingOf } from './ops/op.ts'
 import { operationsIn } from './ops/operations.ts'
 import { refuseSharedIds, sharedTimes, withSharedTimes } from './ops/split-transactions.ts'
-import { withOutcomes } from './outcomes/with-outcomes.ts'
+import { Kinds } from './outcomes/kinds.ts'
 import { addRecordedFields, readAsRecorded } from './own-model.ts'
+import { partReader } from './part.ts'
+import { settled } from './readings.ts'
+import type { Read } from './refusal.ts'
 import { readCsv } from './table/csv.ts'
-import { type Notation, readRecords, twoTests } from './table/records.ts'
+import { type Notation, readRecords } from './table/records.ts'
 import type { Table } from './table/table.ts'
 import { aboutSessions, assumptionsOf } from './values/assumptions.ts'
-import { initialIn, settleEmptyReads, settleOwners } from './values/conventions.ts'
+import { addConstantCounts, initialIn, settleEmptyReads, settleOwners } from './values/conventions.ts'
 import { draftsOf } from './values/drafts.ts'
-import { meaningOf } from './values/meaning.ts'
+import { type Meaning, meaningOf, prepared } from './values/meaning.ts'
 
-export function readRecorded(text: Text, notation: Notation | 'csv', options: ReadOptions = {}): History {
-  for (const [subject, meaning] of Object.entries(options.fields ?? {})) {
-    const problem = subject.includes(':') ? problemWithEntry(subject, meaning) : undefined
-    if (problem !== undefined) throw new TypeError(`fields: ${problem}`)
-  }
-  const contradiction = contradictionIn(Object.entries(options.fields ?? {}))
-  if (contradiction !== undefined) throw new TypeError(`fields: ${contradiction}`)
-  if (!options.keepsAllFields)
-    return unambiguous(text, (stated, questions) => readMapped(text, notation, stated, { questions }), options)
-  const others = { ...options, keepsAllFields: false }
+interface Source {
+  readonly text: Text
+  readonly notation: Notation | 'csv'
+}
+
+export function readRecorded(text: Text, notation: Source['notation'], given: ReadOptions = {}): History {
+  const entries = Object.entries(given.fields ?? {}).filter(([, meaning]) => meaning !== openMark)
+  const [problem = contradictionIn(entries)] = entries.flatMap(
+    (entry) => (entry[0].includes(':') && problemWithEntry(...entry)) || [],
+  )
+  if (problem !== undefined) throw new TypeError(`fields: ${problem}`)
+  const read = given.keepsAllFields ? readForOwnModel : readMapped
+  return settled((more) => {
+    const fields = { ...Object.fromEntries(entries), ...more }
+    return read(
+      { text, notation },
+      given.fields === undefined && Object.keys(more).length === 0 ? given : { ...given, fields },
+    )
+  }, given)
+}
+
+function readForOwnModel(source: Source, given: ReadOptions): Read {
+  const { text, notation } = source
+  const options = { ...given, keepsAllFields: false }
   const skipping = {
-    isSkipped: (name: string) => isSkipped(name, options),
+    isSkipped: (name: string) => isSkipped(name, given),
     isId: () => false,
     keepsRequests: true,
-    isJoined: options.files !== undefined,
+    keepsErrors: given.keepsRecords === true,
+    isJoined: given.files !== undefined,
   }
-  const whole = () => {
-    const table = notation === 'csv' ? readCsv(text, options) : readRecords(text, notation, skipping)
-    applyPaths(table, options)
-    return table
-  }
+  const whole = () => (notation === 'csv' ? readCsv(text, given) : readRecords(text, notation, skipping))
   try {
-    return readMapped(text, notation, others, { whole })
+    const mapped = given.keepsRecords ? undefined : readMapped(source, options, () => withStated(whole(), given))
+    if (mapped && !(mapped.history instanceof Error) && !mapped.open.needsUser) return mapped
   } catch (error) {
-    if (!(error instanceof FormatError) || error.problem === twoTests) throw error
-    return readAsRecorded(whole(), others)
+    if (!(error instanceof FormatError)) throw error
   }
+  const [table, open] = [whole(), new OpenItems(options)]
+  return { table, open, history: attempt(() => readAsRecorded(table, options, open)) }
 }
 
-interface Extras {
-  readonly questions?: Questions
-  /** Reads the same records with all their fields, for the user's own model. */
-  readonly whole?: () => Table
+function withStated(table: Table, options: ReadOptions): Table {
+  applyStated(table, options)
+  return table
 }
 
-function readMapped(
-  text: Text,
-  notation: Notation | 'csv',
-  options: ReadOptions,
-  { questions = new Questions(options), whole }: Extras,
-): History {
+/** `whole` reads the same records with all their fields, for the user's own model. */
+function readMapped({ text, notation }: Source, options: ReadOptions, whole?: () => Table): Read {
   const skipping = {
     isSkipped: (name: string) => isSkipped(name, options) && !isFinalMark(name, options),
     isId: (name: string) => isId(name, options),
@@ -90,45 +104,81 @@ function readMapped(
       .map(plainName)
       .filter((name) => isIgnored(name, options)),
   }
-  const table = notation === 'csv' ? readCsv(text, options, questions) : readRecords(text, notation, skipping)
-  const finals = takeWorkloadFields(table, options)
-  const rewinds = isKafka(table) ? takeKafkaFields(table) : undefined
-  const readsConditions = whole === undefined && rewinds === undefined && (options.workload ?? 'detect') === 'detect'
-  const reading = readingOf(mappingOf(table, options, readsConditions), options, questions)
-  const ops = reading.isLog ? eventsIn(reading) : operationsIn(reading)
-  if (!options.separateOperations) refuseSharedIds(ops, reading)
-  if (readsConditions && !reading.isLog) reading.notes.push(...aboutEnds(reading))
-  const history =
-    workloadHistory(ops, { ...reading, finals }) ??
-    (rewinds &&
-      kafkaHistory(
-        listOf(reading.isLog ? ops : withOutcomes(ops, reading)),
-        notation === 'lines' ? undefined : rewinds,
-        reading,
-      )) ??
-    historyOf(ops, reading, whole)
-  if (notation === 'csv' && isStoreName(history.model)) refuseEmptyKeys(ops, reading)
-  const stated = Object.entries(options.fields ?? {}).filter(([subject]) => subject.includes(':'))
-  const notes = [...history.notes, ...aboutUnmatched(table, reading.entries, options)]
-  return { ...history, notes, mapping: { ...reading.entries, ...Object.fromEntries(stated) } }
+  const open = new OpenItems(options)
+  const stated = Object.fromEntries(Object.entries(options.fields ?? {}).filter(([subject]) => subject.includes(':')))
+  const table = notation === 'csv' ? readCsv(text, options, open) : readRecords(text, notation, skipping)
+  let further: Pick<Read, 'kinds' | 'partOf'> = {}
+  const history = attempt(() => {
+    const finals = takeWorkloadFields(table, options)
+    const rewinds = isKafka(table) ? takeKafkaFields(table) : undefined
+    const readsConditions = whole === undefined && rewinds === undefined && (options.workload ?? 'detect') === 'detect'
+    const reading = readingOf(mappingOf(table, options, readsConditions, open), options, {
+      open,
+      isForOwnModel: whole !== undefined,
+    })
+    const ops = reading.isLog ? eventsIn(reading) : operationsIn(reading)
+    if (!options.separateOperations) refuseSharedIds(ops, reading)
+    if (readsConditions && !reading.isLog) reading.notes.push(...aboutEnds(reading))
+    const decided = () => listOf(reading.isLog ? ops : new Kinds(ops, reading).applyTo(ops))
+    const ofJepsen =
+      workloadHistory(ops, { ...reading, finals }) ??
+      (rewinds && kafkaHistory(decided(), notation === 'lines' ? undefined : rewinds, reading))
+    const { history, ...more } = ofJepsen
+      ? { history: ofJepsen }
+      : readOps(ops, reading, whole && (() => ({ table: whole, ops: listOf(new Kinds(ops, reading).applyTo(ops)) })))
+    further = more
+    if (notation === 'csv' && isStoreName(history.model)) refuseEmptyKeys(ops, reading)
+    const notes = [...history.notes, ...aboutUnmatched(table, reading.entries, options)]
+    return { ...history, notes, mapping: { ...reading.entries, ...stated } }
+  })
+  Object.assign(open.entries, stated)
+  return { table, open, history, ...further }
 }
 
-function historyOf(ops: Ops, reading: Reading, whole: Extras['whole']): History {
-  const { columns, isLog, options, notes } = reading
-  const meaning = meaningOf(ops, reading)
+function attempt(read: () => History): Read['history'] {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof FormatError) return error
+    throw error
+  }
+}
+
+type Recorded = () => { readonly table: () => Table; readonly ops: ReturnType<typeof listOf> }
+
+function readOps(
+  given: Ops,
+  reading: Reading,
+  recorded: Recorded | undefined,
+): Pick<Read, 'kinds' | 'partOf'> & { history: History } {
+  const { options, notes, open, fail } = reading
+  const { ops, survey, hasTransactions } = prepared(given, reading)
+  // A program that does not say so may have its own model, which knows the recorded names.
+  if (options.keepsAllFields === false && !reading.isForOwnModel && !hasTransactions) {
+    addOpenFunctions(reading, isForeignAmong(survey.functions), open)
+    if (open.needsUser) fail('the mapping is incomplete', 0)
+  }
+  const meaning = meaningOf(new Kinds(ops, reading).applyTo(ops), survey, reading)
+  if (hasTransactions) notes.push(...aboutSessions(given, reading))
+  const history = historyOf(meaning, reading, recorded)
+  const read = (some: Ops, other: Reading) =>
+    attempt(() => historyOf(meaningOf(new Kinds(ops, other).applyTo(some), survey, other), other, undefined))
+  const kinds = () => new Kinds(ops, reading).listIn(ops)
+  return { history, kinds, partOf: open.all.size === 0 ? undefined : partReader({ ops, reading, history }, read) }
+}
+
+function historyOf(meaning: Meaning, reading: Reading, recorded: Recorded | undefined): History {
+  const { isLog, options, notes, isForOwnModel } = reading
   const { model } = meaning
-  if (meaning.hasTransactions) notes.push(...aboutSessions(ops, reading))
   const { drafts, conditions, hasEmptyReads, needsNormalizing } = draftsOf(meaning, reading)
   const initial =
     hasEmptyReads && isStoreName(model) && model !== 'conditional-kv' ? settleEmptyReads(drafts, reading) : null
-  notes.push(
-    ...(whole === undefined
-      ? reading.unchecked.notes()
-      : addRecordedFields(drafts, listOf(withOutcomes(ops, reading)), whole, options)),
-  )
+  const { table, ops } = recorded?.() ?? {}
+  notes.push(...(table && ops ? addRecordedFields(drafts, ops, table, options) : reading.unchecked.notes()))
   const ordered = isLog ? ofLog(drafts, notes) : ofOperations(drafts, model, reading)
   if (meaning.functions.includes('drain')) expandDrains(ordered) // Refuses a drain that makes the history undecidable.
-  if (whole === undefined && (model === 'mutex' || model === 'fenced-lock')) settleOwners(ordered, reading)
+  if (!isForOwnModel && (model === 'mutex' || model === 'fenced-lock')) settleOwners(ordered, reading)
+  if (!isForOwnModel && needsNormalizing && isModelName(model)) addConstantCounts(drafts, reading)
   notes.push(...assumptionsOf(model, drafts, options))
   const spellings = statedAs('cell', 'spellings', options)
   const areSame = spellings === undefined ? undefined : spellings === 'same'
@@ -136,12 +186,10 @@ function historyOf(ops: Ops, reading: Reading, whole: Extras['whole']): History 
   for (const [event, condition] of conditions) {
     event.value = event.value === undefined ? condition : { value: event.value, ...condition }
   }
-  // The register of Porcupine's first example, where `op` is true for a read, begins with 0.
-  const isFirstExample = columns.f?.values.some((f) => typeof f === 'boolean')
-  if (whole !== undefined && reading.table.initialName)
+  if (isForOwnModel && reading.table.initialName)
     notes.push(`beside the list of operations, "${reading.table.initialName}" was left out`)
-  const stated = whole === undefined ? initialIn(drafts, model, reading) : undefined
-  return { model, initial: stated ?? (isFirstExample ? 0 : initial), events, notes }
+  const stated = isForOwnModel ? undefined : initialIn(drafts, model, reading)
+  return { model, initial: stated ?? (isFirstExample(reading) ? 0 : initial), events, notes }
 }
 
 /** Orders the events of whole operations by their times. */

@@ -31,8 +31,9 @@ const rows: readonly Row[] = [
   ...[{ status: 'not_found' }, { error: 'not found' }, { result: 'not_found' }].map(
     (more): Row => [`a delete with ${JSON.stringify(more)}`, 'stale read', lines(put('a'), del(more))],
   ),
-  ['two deletes returned the value', /^double delete; not checked: the response of delete/, lines(put('a'), del({ result: 'a' }), del({ result: 'a' }))],
-  ['a create that returns the previous value', /^valid; not checked/, lines({ op: 'putIfAbsent', value: 'a', result: null }, { op: 'putIfAbsent', value: 'b', result: 'a' }, get('a'))],
+  ['two deletes returned the value', /^split-brain CAS; 2 operations that returned a value/, lines(put('a'), del({ result: 'a' }), del({ result: 'a' }))],
+  ['a create that returns another value', /^(?!valid)/, lines(put('z'), put('a'), { op: 'putIfAbsent', value: 'b', result: 'z' }, get('a'))],
+  ['a create that returns the previous value', 'valid', lines({ op: 'putIfAbsent', value: 'a', result: null }, { op: 'putIfAbsent', value: 'b', result: 'a' }, get('a'))],
   ['a result that writes also have', 'valid', lines(put('a', { result: true }), del({ result: false }), get('a'), del({ result: true })), { fields: { 'result:delete': 'done' } }],
   ['a read after such a delete', /^stale read/, lines(put('a', { result: true }), del({ result: false }), del({ result: true }), get('a'))],
   ['a flag that only some deletes have', /^valid; .* only other deletes/, lines(put('a'), del({ found: true }), put('b'), del())],
@@ -65,7 +66,7 @@ const rows: readonly Row[] = [
   ['an error among statuses', /^valid; 1 operation without a known status/, lines(put('a', { status: 'ECONNRESET' }), get('a', { status: 200 }))],
   ...[202, 203, 206, 307].flatMap((status): Row[] => [
     [`a put with ${status} that took effect`, `valid; 1 operation with the status ${status} counted as a timeout`, lines(put('a', { status }), get('a', { status: 200 }))],
-    [`a put with ${status} that did not`, `valid; 2 operations with the status ${status} counted as a timeout; 1 operation left out as failed: read with "${status}" (1)`, lines(put('a', { status }), get(null, { status: 404 }), get('part', { status }))],
+    [`a put with ${status} that did not`, `valid; 2 operations with the status ${status} counted as a timeout; 1 operation left out as failed: read with "${status}" (1)`, lines(put('a', { status }), get(null, { status: 404 }), get('part', { status })), { fields: { [`status:${status}`]: 'info' } }],
   ]),
   ['statuses of a queue', 'valid', lines({ op: 'enqueue', value: 1, status: 503 }, { op: 'enqueue', value: 2, status: 200 }, { op: 'dequeue', value: 2, status: 200 })],
 
@@ -156,7 +157,7 @@ test('a line about another key changes no verdict without a note', { tags: ['slo
 })
 
 test('a tag beside a write is refused if nothing shows whether it was expected or returned', () => {
-  expect(() => checked(lines(put('a', { etag: 'x' })))).toThrow('--fields version=etag if the write returned it')
+  expect(() => checked(lines(put('a', { etag: 'x' })))).toThrow('--fields field:etag=tag if the write returned it')
   const [first, head] = [put('a', { etag: 'none', status: 200 }), { op: 'HEAD', etag: 'x', status: 200 }]
   expect(() => checked(lines(first, head, put('b', { etag: 'x', status: 200 })))).toThrow('ambiguous')
   expect(() => checked(lines(first, put('b', { etag: 'x', status: 412 })))).toThrow('ambiguous')

@@ -3,16 +3,19 @@
  * response of each operation, `tags.ts` its condition and its tag, and `responses.ts` what the response proves.
  */
 
+import { groupBy } from '../../../base/data/group-by.ts'
 import { storeFunction } from '../../events/functions.ts'
 import type { MappedFunction } from '../mapping/functions.ts'
 import { functionIn } from '../names/conditions.ts'
 import { statedAs } from '../names/entries.ts'
+import { choicesFor } from '../names/open-items.ts'
 import { codeIn, isInconclusive, statusIn } from '../names/statuses.ts'
-import type { Op } from '../ops/op.ts'
+import { type Op, ofWholeFile } from '../ops/op.ts'
 import type { Survey } from '../ops/survey.ts'
 import { type ConditionContext, type Placed, type Recorded, recordedIn } from './exchanges.ts'
 import type { Exchange } from './flags.ts'
 import { Remarks } from './notes.ts'
+import { asSwap } from './previous.ts'
 import { Responses } from './responses.ts'
 import { resultsOf } from './results.ts'
 import { hasSucceeded, isBefore, Tags, unusedConditions } from './tags.ts'
@@ -28,7 +31,7 @@ export function needsConditions(survey: Survey, { taken, table, functions, optio
     const isRenamed = [f, storeFunction(name)].some((each) => (functionIn(each)?.[0] ?? each) !== each)
     return (
       (isRenamed && (isStated || options.keepsAllFields === false)) ||
-      (statedAs('result', name, options) ?? 'done') !== 'done'
+      (f !== 'cas' && (statedAs('result', name, options) ?? 'done') !== 'done')
     )
   }
   return survey.hasConditions || [...functions.values()].some(isVariant)
@@ -62,8 +65,9 @@ export function withConditions(ops: readonly Op[], context: ConditionContext): r
 
 function ofStore(ops: readonly Op[], context: ConditionContext, remarks: Remarks): readonly Op[] {
   const all = recordedIn(ops, context)
-  const tags = new Tags(all, context.taken.namedTag)
+  const tags = ofWholeFile(context, Tags, () => new Tags(all, context.taken.namedTag))
   refuseAmbiguousTags(all, tags, { ...context, remarks })
+  addUnusedTags(all, tags, context)
   addAmbiguousOptions(all, tags, context)
   const exchanges = all.map((each): Exchange => {
     const { invocation, request, response, completion, variant } = each
@@ -96,9 +100,30 @@ function ofStore(ops: readonly Op[], context: ConditionContext, remarks: Remarks
     const { f, invocation, completion, condition } = exchange
     const { place, end } = all[index] as Placed
     changed[place] = f === invocation.f && condition === undefined ? invocation : { ...invocation, f, facts: condition }
-    if (end !== undefined && completion !== undefined) changed[end] = responses.read(exchange, { ...completion, f })
+    if (end === undefined || completion === undefined) return
+    const response = responses.read(exchange, { ...completion, f })
+    const swap = asSwap(exchange, { response, meaning: results.get(invocation.name) }, { ...context, remarks })
+    changed[end] = swap?.completion ?? response
+    if (swap !== undefined) changed[place] = swap.invocation
   })
   return changed
+}
+
+/** Without a condition in any request, only an ETag is surely a tag. A field such as `tag` may name the variant of a response. */
+function addUnusedTags(all: readonly Recorded[], tags: Tags, { taken, open, options }: ConditionContext): void {
+  if (tags.hasConditions || taken.namedTag !== undefined) return
+  for (const [name = '', [first]] of groupBy(
+    all.filter((each) => tags.shownBy(each) !== undefined),
+    (each) => tags.fieldOf(each.invocation.f),
+  )) {
+    if (name.endsWith('etag') || statedAs('field', name, options) !== undefined) continue
+    const subject = `field:${taken.written.get(name) ?? name}`
+    const choices = choicesFor(subject, {
+      tag: 'it stands for one value of its key, as an ETag does',
+      unused: 'it does not',
+    })
+    open.add({ subject, row: first?.completion?.row ?? 0, choices })
+  }
 }
 
 /** Without conditions, the tag in the record of a whole write may be either. A read can show that it is the new one. */
@@ -107,7 +132,7 @@ function refuseAmbiguousTags(
   tags: Tags,
   context: ConditionContext & { readonly remarks: Remarks },
 ): void {
-  const { taken, isLog, fail, remarks } = context
+  const { taken, isLog, open, remarks } = context
   const name = tags.fieldOf('write') ?? ''
   const write = all.find(({ invocation: { f, row } }) => f === 'write' && taken.fieldsAt(row)?.[name] !== undefined)
   if (write === undefined || isLog || tags.hasConditions || taken.namedTag !== undefined) return
@@ -125,8 +150,14 @@ function refuseAmbiguousTags(
     }
     return
   }
-  const advice = `pass --fields version=${written} if the write returned it, or --fields replaces=${written} if it expected it`
-  fail(`the field ${JSON.stringify(written)} of a write is ambiguous; ${advice}`, write.invocation.row)
+  const subject = `field:${written}`
+  const choices = choicesFor(subject, { tag: 'the write returned it', replaces: 'the write expected it' })
+  open.add({
+    subject,
+    row: write.invocation.row,
+    choices,
+    problem: `the field ${JSON.stringify(written)} of a write is ambiguous`,
+  })
 }
 
 /**

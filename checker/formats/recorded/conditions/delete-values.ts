@@ -52,8 +52,8 @@ export function withDeleteResponses(ops: readonly Op[], reading: Reading): reado
   return changed
 }
 
-export function askAboutDelete({ name, row }: Op, { questions, table, entries }: Reading): string {
-  const meaning = questions.ask('result', name, table.lineOf(row), {
+export function askAboutDelete({ name, row }: Op, { open, entries }: Reading): string {
+  const meaning = open.ask('result', name, row, {
     done: 'the response of a delete does not say whether it found a value',
     found: 'it does',
   })

@@ -26,6 +26,7 @@ const sentences = {
   noFlag: (count: string) =>
     `whether ${count} found a value was not checked, as only other deletes say so; record false, too`,
   created: (count: string) => `201 may not mean that the key was absent, so that was not checked for ${count}`,
+  swap: (count: string) => `${count} that returned a value counted as a compare-and-set from the previous value`,
   emptyBody: (count: string) =>
     `a read that succeeded without a value counted as one of an absent key, for ${count}; pass --fields f:NAME=head if a function returns no value`,
   noValue: (count: string) =>

@@ -3,9 +3,11 @@
 import type { Json } from '../../../base/data/json.ts'
 import { isCount, kindOf } from '../names/conditions.ts'
 import { emptyMeanings, statedAs } from '../names/entries.ts'
+import { isNothing } from '../names/shapes.ts'
 import { codeIn, type Status, statusIn } from '../names/statuses.ts'
-import type { Op } from '../ops/op.ts'
-import { descriptions } from '../outcomes/outcome.ts'
+import { type Op, ofWholeFile } from '../ops/op.ts'
+import { isOkFlag } from '../outcomes/claims.ts'
+import { descriptions } from '../outcomes/kinds.ts'
 import { askAboutDelete } from './delete-values.ts'
 import type { ConditionContext } from './exchanges.ts'
 import { type Exchange, type Flag, flagsOf, groupOf, hasCondition, result, status, statusOf } from './flags.ts'
@@ -28,7 +30,7 @@ export class Responses {
 
   constructor(exchanges: readonly Exchange[], context: Context) {
     this.#context = context
-    this.#usage = new Usage(exchanges)
+    this.#usage = ofWholeFile(context, Usage, () => new Usage(exchanges))
     this.#surelyExists = existenceIn(exchanges)
   }
 
@@ -38,7 +40,7 @@ export class Responses {
     const { f } = exchange
     const said = statusOf(exchange)
     if (f === 'read') return this.#ofRead(exchange, op, said)
-    if ((said ?? 'ok') === 'ok' && this.#context.results.get(op.name) === 'previous')
+    if ((said ?? 'ok') === 'ok' && /^(?:previous|current)$/.test(this.#context.results.get(op.name) ?? ''))
       return this.#withPrevious(exchange, op)
     if (said === undefined || said === 'ok')
       return f === 'delete' ? this.#ofDelete(exchange, op) : this.#ofWrite(exchange, op)
@@ -78,19 +80,22 @@ export class Responses {
     }
     if (hasValues && hasStatus) this.#context.remarks.add('emptyBody')
     if (hasValues || response.status === undefined) return this.#ok(exchange, op, used)
+    const meanings = { info: 'no read records its value', missing: descriptions.missing }
+    if (this.#context.open.ask('status', `${op.name}:${response.status}`, op.row, meanings) === 'missing')
+      return this.#ok(exchange, op, used)
     this.#context.unchecked.add(undefined, 'read')
     return endedAs('info', exchange, op)
   }
 
   /** Programs in Go record "" for an absent key. It is a value if the key can have it, or if the response shows a key. */
   #isEmptyValue({ invocation, response, tag }: Exchange, exists = false): boolean {
-    const { options, remarks, questions, table } = this.#context
+    const { options, remarks, open } = this.#context
     const stated = statedAs('read', 'empty', options)
     if (this.#usage.keysWithEmptyValue.has(invocation.key)) return true
     if (stated !== undefined) return stated === 'value'
     const showsKey = exists || (codeIn(response.status) !== undefined && typeof tag === 'string')
     if (!showsKey && this.#usage.has('read', status, false))
-      return questions.ask('read', 'empty', table.lineOf(invocation.row), emptyMeanings) === 'value'
+      return open.ask('read', 'empty', invocation.row, emptyMeanings) === 'value'
     remarks.readAs('read:empty', showsKey ? 'value' : 'absent')
     return showsKey
   }
@@ -125,11 +130,11 @@ export class Responses {
         exchange.request.nx !== undefined ||
         exchange.request.xx !== undefined
       if (omitted !== result || isRedis) {
-        const { questions, table } = this.#context
+        const { open } = this.#context
         const { mismatch, info } = descriptions
-        // `outcome.ts` applies the answer, so only the first reading gets here.
+        // `kinds.ts` applies the answer, so only the first reading gets here.
         if (omitted !== result && Object.keys(response).length === 0 && op.status === undefined)
-          questions.ask('status', `${op.name}:none`, table.lineOf(op.row), { mismatch, info })
+          open.ask('status', `${op.name}:none`, op.row, { mismatch, info })
         else remarks.add('omitted', this.#text(omitted))
         return this.#refused(exchange, op, 'mismatch')
       }
@@ -181,8 +186,16 @@ export class Responses {
     const flags = given.filter((each) => !this.#usage.isUnused(group, each[0]) || (isStated && isAboutDelete(each)))
     const done =
       flags.find(([name, flag]) => kindOf(name) === 'done' && !flag) ?? flags.find(([name]) => kindOf(name) === 'done')
-    const [name = status, flag = true] = flags.find(isAboutDelete) ?? []
     const isConditional = hasCondition(exchange)
+    const own = flags.find(isAboutDelete)
+    // A flag such as `applied` says it, if no other flag of a delete ever changes.
+    const isIdle = own === undefined || this.#usage.isUnused(group, own[0])
+    const varies = done !== undefined && this.#usage.has(group, done[0], !done[1]) && !isOkFlag(done[0])
+    if (isStated && isIdle && varies && !isConditional) {
+      readAs('found')
+      return done[1] ? this.#ok(exchange, op, [done[0]], { existed: true }) : this.#notFound(exchange, op, [done[0]])
+    }
+    const [name = status, flag = true] = own ?? []
     if (name === 'existed' && !flag && stated !== 'done') {
       readAs('found')
       return this.#notFound(exchange, op, [name, done?.[0]])
@@ -221,11 +234,11 @@ export class Responses {
     return ended
   }
 
-  /** Only whether there was a previous value is checked. */
+  /** `previous.ts` checks the value itself. */
   #withPrevious(exchange: Exchange, op: Op): Op {
     const { f, invocation, tag, condition } = exchange
-    const existed = op.value !== null
-    this.#context.unchecked.add(undefined, f)
+    const existed = !isNothing(op.value) || (op.value === '' && this.#usage.keysWithEmptyValue.has(op.key))
+    if (this.#context.results.get(op.name) === 'current') return this.#ok(exchange, op, [], { tag })
     if (f === 'delete') return existed ? this.#ok(exchange, op, [], { existed }) : this.#notFound(exchange, op)
     // Some creates return the value that the key has afterwards.
     if (condition?.ifExists === false && op.value === invocation.value) return endedAs('info', exchange, op)
@@ -242,7 +255,8 @@ export class Responses {
     const { f, condition, ambiguity } = exchange
     const isCreate = condition?.ifExists === false
     const fits = said === 'mismatch' || (said === 'exists' && isCreate) || (said === 'missing' && !isCreate)
-    if (f === 'cas' && condition === undefined && fits) return { ...this.#ok(exchange, op, [used]), status: 'mismatch' }
+    if (f === 'cas' && condition === undefined && fits)
+      return { ...this.#ok(exchange, op, [used]), status: 'mismatch', value: op.value }
     if (condition === undefined || ambiguity !== undefined || !fits) {
       const isNoted = ambiguity === 'list' || (condition === undefined && ambiguity !== undefined)
       if (!isNoted) this.#context.remarks.add(ambiguity ?? 'unexplained')

@@ -17,7 +17,7 @@ import { hasSucceeded, isBefore } from './tags.ts'
 
 /** Returns the meaning of the result of each recorded name, unless it is the usual flag. */
 export function resultsOf(exchanges: readonly Exchange[], context: ConditionContext): ReadonlyMap<string, string> {
-  const { options, entries, questions, columns, isLog } = context
+  const { options, entries, open, columns, isLog } = context
   const results = new Map<string, string>()
   let stored: ReadonlySet<string> | undefined
   const idOf = ({ invocation }: Exchange, value: Json) => JSON.stringify([invocation.key, value])
@@ -47,7 +47,7 @@ export function resultsOf(exchanges: readonly Exchange[], context: ConditionCont
       },
     ] = calls as [Exchange]
     entries[`f:${name}`] = nameOfVariant(f, variant)
-    if (f !== 'write' && f !== 'delete') continue
+    if (f === 'read' || f === 'cas') continue
     const stated = statedAs('result', name, options)
     // The completion of an event often repeats its argument.
     const returned = calls.filter(
@@ -106,7 +106,7 @@ export function resultsOf(exchanges: readonly Exchange[], context: ConditionCont
         entries: Object.fromEntries(Object.entries(topics).map(([topic, each]) => [`${topic}:${name}`, each])),
       }
     })
-    if (choices.length > 1) questions.add({ subject: `f:${name}`, line: context.table.lineOf(row), choices })
+    if (choices.length > 1) open.add({ subject: `f:${name}`, row, choices })
   }
   return results
 }

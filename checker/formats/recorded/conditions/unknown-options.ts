@@ -10,7 +10,7 @@ import { type ConditionContext, type Recorded, tagText } from './exchanges.ts'
 import { isBefore, type Tags } from './tags.ts'
 
 export function addAmbiguousOptions(all: readonly Recorded[], tags: Tags, context: ConditionContext): void {
-  const { unknownOptions, questions, table } = context
+  const { unknownOptions, open } = context
   if (unknownOptions.length === 0) return
   const idOf = ({ key }: Op, tag: Json | undefined) => `${key} ${tagText(tag)}`
   const byRow = new Map<number | undefined, Recorded>()
@@ -37,6 +37,6 @@ export function addAmbiguousOptions(all: readonly Recorded[], tags: Tags, contex
       ? choice(first.value === '*' ? 'if-none-match' : 'if-absent', 'it asks for create-if-absent')
       : choice('if-match', 'it is the expected tag')
     const choices = [choice('unused', 'it is no condition'), condition]
-    questions.add({ subject: `field:${name}`, line: table.lineOf(first.op.row), choices })
+    open.add({ subject: `field:${name}`, row: first.op.row, choices })
   }
 }

@@ -10,6 +10,9 @@ import { type Columns, fieldsOf, missing } from './fields.ts'
 export function processesOf(table: Table, columns: Columns): (row: number) => number {
   const { client } = columns
   if (client === undefined) return impliedProcesses(table, columns)
+  // Go leaves out the client 0.
+  if (client.values.every((id) => typeof id === 'number' && id !== 0))
+    for (const row of table.rows((each) => client.cell(each) === undefined)) client.replace(row, 0)
   const idOf = (row: number) => comparable(client.cell(row))
   const ids = [...new Set(client.values.map(comparable))]
   const areNumbers = client.cells.length === table.length && client.areWhole

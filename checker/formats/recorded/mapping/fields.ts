@@ -1,5 +1,6 @@
 /** Finds the column for each role: the one that the user has named, or else the first known name whose values fit. */
 
+import { isFields } from '../../../base/data/json.ts'
 import type { ReadOptions } from '../../../base/history/history.ts'
 import { plainName } from '../../events/functions.ts'
 import { knownName } from '../names/conditions.ts'
@@ -26,6 +27,9 @@ export interface FoundFields {
 /** Roles that several fields may have, such as a process and a client. The first name counts. */
 const repeatable: readonly Role[] = ['client', 'time', 'duration', 'error']
 
+/** Roles that each function may record in a field of its own, such as `put_value` and `cas_value`. */
+const sharable: readonly Role[] = ['key', 'value', 'answer', 'from', 'to']
+
 export function fieldsOf(table: Table, options: ReadOptions): FoundFields {
   const free = new Map(table.columns)
   const columns: { [role in Role]?: Column } = {}
@@ -36,24 +40,47 @@ export function fieldsOf(table: Table, options: ReadOptions): FoundFields {
     free.delete(column.name)
     if (unit !== undefined) units.set(role, unit)
   }
-  for (const [role, given, unit] of namedRoles(options)) {
-    const all = Array.from(table.columns.values(), ({ written }) => written).join(', ')
-    take(
-      role,
-      free.get(plainName(given)) ?? table.fail(`no operation has the field ${given}; there are ${all}`, 0),
-      unit,
-    )
+  const join = (target: Column, column: Column, role: Role) => {
+    moveCells(column, target, { table, role })
+    for (const each of [free, table.columns]) each.delete(column.name)
+  }
+  const shared = new Set<Role>()
+  for (const [role, given, unit, mayShare] of namedRoles(options)) {
+    const [column, other] = [free.get(plainName(given)), columns[role]]
+    if (mayShare && sharable.includes(role)) shared.add(role)
+    if (column !== undefined && other !== undefined && shared.has(role)) join(other, column, role)
+    else if (column !== undefined) take(role, column, unit)
+    else if (other?.name === plainName(given) && unit !== undefined) units.set(role, unit)
+    else if (other?.name !== plainName(given) && !mayShare && !shared.has(role)) {
+      const all = Array.from(table.columns.values(), ({ written }) => written).join(', ')
+      table.fail(`no operation has the field ${given}; there are ${all}`, 0)
+    }
   }
   const hasUsualMeaning = ({ name }: Column) => knownName(name, options) === name
   for (const role of roles) {
     const known = namesFor(role, [...free.keys()]).flatMap((name) => free.get(name) ?? [])
     const fitting = known.filter((column) => hasUsualMeaning(column) && fits(role, column, table, columns, options))
     const isTaken = columns[role] !== undefined || (role === 'duration' && columns.end !== undefined)
-    if (!isTaken && fitting[0] !== undefined) take(role, fitting[0])
+    const [[best], named] = [fitting, columns[role]]
+    if (best !== undefined && !isTaken) take(role, best)
+    else if (best !== undefined && named !== undefined && shared.has(role)) join(named, best, role)
     if (repeatable.includes(role))
       further[role] = fitting.filter(({ name }) => free.delete(name) && !isIgnored(name, options))
   }
   return { columns, units, further, unknown: [...free.values()].filter(({ name }) => !isIgnored(name, options)) }
+}
+
+/** A value joins a response that is an object. Go writes the fields that a record does not use as 0 or "". */
+function moveCells(source: Column, target: Column, { table, role }: { table: Table; role: Role }): void {
+  for (const row of table.rows((each) => source.cell(each) !== undefined)) {
+    const [one, other] = [comparable(source.cell(row)), comparable(target.cell(row))]
+    const [response, value] = isFields(one) ? [one, other] : [other, one]
+    if (other === null || (!other && one) || one === other) target.replace(row, source.cell(row))
+    else if (role === 'answer' && isFields(response) && !('value' in response))
+      target.replace(row, { ...response, value })
+    else if (one)
+      table.fail(`"${target.written}" and "${source.written}" have the role ${role}, but different values`, row)
+  }
 }
 
 /** Some names have several roles, so their values decide: a `response` can be a time, an answer or a word such as ok. */

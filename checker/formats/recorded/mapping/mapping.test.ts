@@ -25,7 +25,7 @@ type Row = readonly [title: string, text: string, expected: RegExp, stated?: Rea
 const rows: readonly Row[] = [
   ['an unknown option', twice({ options: { onlyIfNew: true } }), /^refused.*field:onlyIfNew=/, { 'field:onlyIfNew=if-absent': 'illegal', 'field:onlyIfNew=unused': 'valid' }],
   ['the same in the record', twice({ onlyIfNew: true }), /^refused.*field:onlyIfNew=if-absent/, { 'field:onlyIfNew=if-absent': 'illegal' }],
-  ['the same in an unknown object', twice({ cfg: { when: { fresh: true } } }), /^refused.*"cfg"/, { 'field:cfg=options,field:when=options,field:fresh=if-absent': 'illegal' }],
+  ['the same in an unknown object', twice({ cfg: { when: { fresh: true } } }), /^refused.*"cfg.when.fresh"/, { 'field:cfg=options,field:when=options,field:fresh=if-absent': 'illegal' }],
   ['an unknown header', twice({ headers: { 'X-Create': '1' } }), /^valid.*headers.X-Create/, { 'field:X-Create=if-absent': 'illegal' }],
   ['an unknown condition', lines(put('a', { generation: 1 }), ...[2, 3].map((generation) => put(`v${generation}`, { generation, conditions: { GenerationMatch: 1 } }))), /^refused.*GenerationMatch/, { 'field:GenerationMatch=if-match': 'illegal' }],
   ...[{ timeout: 5 }, { consistent: true }, { retry: { max: 3 } }].flatMap((options): Row[] => [
@@ -111,7 +111,7 @@ const rows: readonly Row[] = [
 
 test.each(rows.map((row) => [row[0], row] as const))('%s', (_, [, text, expected, stated = {}]) => {
   const { verdict, says } = outcomeOf(text)
-  expect(`${verdict} ${says}`).toMatch(expected)
+  expect(`${verdict} ${says.replaceAll('\n', ' ')}`).toMatch(expected)
   for (const [option, wanted] of Object.entries(stated)) {
     const fields = Object.fromEntries(entriesIn(option))
     expect(outcomeOf(text, { fields }), option).toMatchObject({ verdict: wanted })

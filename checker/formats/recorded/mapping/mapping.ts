@@ -3,18 +3,20 @@
 import type { ReadOptions } from '../../../base/history/history.ts'
 import { plainName } from '../../events/functions.ts'
 import { functionIn, kindOf, nameOfKind } from '../names/conditions.ts'
-import type { Entries } from '../names/entries.ts'
+import { type Entries, statedAs } from '../names/entries.ts'
+import { OpenItems } from '../names/open-items.ts'
 import { roles, timeRoles, units } from '../names/roles.ts'
 import { hasParts } from '../names/shapes.ts'
-import { statusIn } from '../names/statuses.ts'
+import { isBareFailure, mayBeAcknowledgement, statusIn } from '../names/statuses.ts'
 import { type Cell, type Column, comparable, type Table } from '../table/table.ts'
 import { nameClientsByFile, processesOf } from './clients.ts'
 import { type ConditionFields, takeConditionFields } from './condition-fields.ts'
 import { type Columns, type FoundFields, fieldsOf, missing } from './fields.ts'
 import { functionsOf, type MappedFunction, nameIn, removeSkipped } from './functions.ts'
-import { applyPaths } from './stated.ts'
+import { addRepeatedIds } from './ids.ts'
+import { addOpenFields } from './open-fields.ts'
+import { applyStated } from './stated.ts'
 import { type Times, timesOf } from './times.ts'
-import { refuseUnknownFields } from './unknown-fields.ts'
 
 export interface Mapping extends Pick<FoundFields, 'columns' | 'further'> {
   readonly table: Table
@@ -29,17 +31,39 @@ export interface Mapping extends Pick<FoundFields, 'columns' | 'further'> {
   readonly entries: Entries
 }
 
-/** Fails if a field has no meaning. */
-export function mappingOf(table: Table, options: ReadOptions, readsConditions: boolean): Mapping {
-  const paths = applyPaths(table, options)
+/** Fails if a field is open. `open` then has all such fields, and the entries for the others. */
+export function mappingOf(
+  table: Table,
+  options: ReadOptions,
+  readsConditions: boolean,
+  open = new OpenItems(options),
+): Mapping {
+  const stated = applyStated(table, options)
   nameClientsByFile(table, options)
   const ofAllRows = fieldsOf(table, options)
   const skipped = removeSkipped(table, options, ofAllRows.columns)
   const all = Object.keys(skipped).length === 0 ? ofAllRows : fieldsOf(table, options)
   const functions = functionsOf(all.columns, options)
-  const { found = all, taken } = readsConditions ? takeConditionFields(table, { ...all, functions }, options) : {}
+  const { found: others = all, taken } = readsConditions
+    ? takeConditionFields(table, { ...all, functions }, options)
+    : {}
+  const found = withStatedFlags(others, options)
   const { columns, further } = found
-  refuseUnknownFields(table, columns, found.unknown)
+  const entriesWith = (times?: Times) => ({
+    ...fieldEntries(table, found, { times, taken }),
+    ...Object.fromEntries(Array.from(functions.values(), ({ name, f }) => [`f:${name}`, f])),
+    ...stated,
+    ...skipped,
+    ...statusEntries(taken?.status ?? columns.outcome),
+  })
+  const refuseOpen = () => {
+    if (!open.needsUser) return
+    Object.assign(open.entries, entriesWith())
+    table.fail('the mapping is incomplete', 0)
+  }
+  addOpenFields({ ...found, table, functions }, open)
+  refuseOpen()
+  if (readsConditions) addRepeatedIds(table, columns, { open, options })
   const onlyCompares = [...functions.values()].every(
     ({ f }) => functionIn(f) || /^(?:(?:en|de)queue|push|pop)$/.test(f),
   )
@@ -49,18 +73,20 @@ export function mappingOf(table: Table, options: ReadOptions, readsConditions: b
   const processOf = processesOf(table, columns)
   const isLog = columns.type !== undefined || table.length === 0 || areUntimedTransactions(table, columns)
   if (!isLog) refuseUntimed(table, columns)
-  const times = timesOf(table, found, isLog)
+  const times = timesOf(table, found, { isLog, open })
+  refuseOpen()
   const untimed = options.files && times.begins.findIndex(Number.isNaN)
   if (untimed !== undefined && untimed >= 0)
     table.fail('this record has no time, so the files cannot be joined', untimed)
-  const entries = {
-    ...fieldEntries(table, found, { times, taken }),
-    ...Object.fromEntries(Array.from(functions.values(), ({ name, f }) => [`f:${name}`, f])),
-    ...paths,
-    ...skipped,
-    ...statusEntries(taken?.status ?? columns.outcome),
-  }
-  return { table, columns, further, isLog, functions, times, processOf, taken, entries }
+  return { table, columns, further, isLog, functions, times, processOf, taken, entries: entriesWith(times) }
+}
+
+/** Outside a key-value store, a field that the user has called `done` or `found` has the role of that flag. */
+function withStatedFlags(found: FoundFields, options: ReadOptions): FoundFields {
+  const stated = (kind: string) => found.unknown.find(({ name }) => statedAs('field', name, options) === kind)
+  const [done = stated('done'), exists = stated('found')] = [found.columns.done, found.columns.exists]
+  const columns = { ...found.columns, ...(done && { done }), ...(exists && { exists }) }
+  return { ...found, columns, unknown: found.unknown.filter((each) => each !== done && each !== exists) }
 }
 
 /** Transactions without times are read as a log of their completions. */
@@ -77,31 +103,33 @@ function refuseUntimed({ fail }: Table, columns: Columns): void {
 /** Has an entry for each field with a value. */
 function fieldEntries(
   table: Table,
-  { columns, further }: FoundFields,
-  { times, taken }: Pick<Mapping, 'times' | 'taken'>,
+  { columns, further, unknown }: FoundFields,
+  { times, taken }: { times: Times | undefined; taken: Mapping['taken'] },
 ): Entries {
   const entries: Record<string, string> = {}
   const unused = new Set(table.skipped)
   for (const column of table.columns.values()) {
     // The file does not have the column that names the file of each row.
-    if (column.written === '' || !column.some() || further.error?.includes(column)) continue
+    if (column.written === '' || !column.some() || further.error?.includes(column) || unknown.includes(column)) continue
     const name = plainName(column.written) === column.name ? column.written : column.name
     const role = roles.find((each) => columns[each] === column)
     const kind = kindOf(taken?.names.get(column.name) ?? '')
-    const unit = role && ['ns', 'us', 'ms', 's'].find((each) => units[each] === times.units.get(role))
+    const unit = role && ['ns', 'us', 'ms', 's'].find((each) => units[each] === times?.units.get(role))
     if (kind !== undefined)
       entries[`field:${name}`] = taken?.names.get(column.name) === 'version' ? 'version' : nameOfKind(kind)
-    else if (role === undefined || (timeRoles.includes(role) && unit === undefined)) unused.add(name)
+    else if (role === undefined || (timeRoles.includes(role) && times && unit === undefined)) unused.add(name)
     else entries[unit === undefined ? role : `${role}_${unit}`] = name
   }
   for (const name of unused) entries[`field:${nameIn(name)}`] = 'unused'
   return entries
 }
 
-/** The entries for the known statuses in a column, apart from the words that stand for themselves. */
+/** The entries for the statuses in a column that have one meaning, apart from the words that stand for themselves. */
 function statusEntries(column: Column | undefined): Entries {
-  const entries = (column?.values ?? []).map((cell) => [nameIn(cell), statusIn(comparable(cell))])
-  return Object.fromEntries(
-    entries.flatMap(([name, status]) => (status === undefined || status === name ? [] : [[`status:${name}`, status]])),
-  )
+  const entries = (column?.values ?? []).flatMap((cell) => {
+    const [name, status] = [nameIn(cell), statusIn(comparable(cell))]
+    const mayBeOpen = status === 'conflict' || isBareFailure(name) || mayBeAcknowledgement(name)
+    return status === undefined || status === name || mayBeOpen ? [] : [[`status:${name}`, status]]
+  })
+  return Object.fromEntries(entries)
 }

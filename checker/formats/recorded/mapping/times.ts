@@ -2,6 +2,7 @@
 
 import { largestExactNs } from '../../events/order.ts'
 import { optionFor } from '../names/entries.ts'
+import { choicesFor, type OpenItems } from '../names/open-items.ts'
 import type { Role } from '../names/roles.ts'
 import type { Column, Table } from '../table/table.ts'
 import type { Columns, FoundFields } from './fields.ts'
@@ -17,10 +18,10 @@ export interface Times {
 }
 
 /** Large times count from the earliest one, so that a double holds them exactly. */
-export function timesOf(table: Table, found: FoundFields, isLog: boolean): Times {
+export function timesOf(table: Table, found: FoundFields, { isLog, open }: { isLog: boolean; open: OpenItems }): Times {
   const { columns } = found
   const first = isLog ? 'time' : 'begin'
-  const units = unitsOf(table, found, isLog ? [first] : [first, 'end', 'duration'])
+  const units = unitsOf(found, isLog ? [first] : [first, 'end', 'duration'], open)
   const read = (role: Role, origin: bigint) =>
     nanosecondsIn(table, columns[role], { places: units.get(role) ?? 0, origin, isEnd: role !== first })
   const sample =
@@ -67,7 +68,7 @@ function shift(times: Float64Array, by: number): void {
 }
 
 /** Without a unit, times are seconds if any has a fraction, and else nanoseconds. */
-function unitsOf(table: Table, { columns, units }: FoundFields, wanted: readonly Role[]): Times['units'] {
+function unitsOf({ columns, units }: FoundFields, wanted: readonly Role[], open: OpenItems): Times['units'] {
   const present = wanted.filter((role) => columns[role] !== undefined)
   // Whole numbers show no unit.
   const has = (role: Role, pattern: RegExp) =>
@@ -84,11 +85,11 @@ function unitsOf(table: Table, { columns, units }: FoundFields, wanted: readonly
   const isCounted = () =>
     [columns.begin, columns.duration].every((each) => each?.cells.every((time) => /^\d{0,9}$/.test(timeText(time))))
   if (unclear.length > 0 && (isKnown || (unclear.includes('duration') && !isCounted()))) {
-    const names = unclear.map((role) => columns[role]?.name).join(' and ')
-    table.fail(
-      `the unit of ${names} is unknown; for milliseconds pass ${withUnit(columns, unclear, 'ms')}, otherwise _s, _us or _ns`,
-      0,
-    )
+    for (const role of unclear) {
+      const subject = `field:${columns[role]?.written}`
+      const choices = choicesFor(subject, { [`${role}_ms`]: 'it counts milliseconds; otherwise write _s, _us or _ns' })
+      open.add({ subject, row: 0, choices, problem: `the unit of ${columns[role]?.written} is unknown` })
+    }
   }
   const hasFractions = present.some((role) => has(role, /^-?\d+\.\d*[1-9]/))
   return new Map(present.map((role) => [role, units.get(role) ?? (hasFractions ? 9 : 0)]))

@@ -25,11 +25,12 @@ export const meanings: Readonly<Record<'field' | 'status' | 'result' | 'read' | 
     'status',
     'options',
     'unused',
+    'skip',
   ],
-  /** `value`: a word that a read returns is no status. */
-  status: ['ok', 'fail', 'info', 'missing', 'mismatch', 'exists', 'unchanged', 'conflict', 'value'],
-  /** The bare result of a change says that it was made, that a delete found a value or only succeeded, or is the previous value. */
-  result: ['flag', 'found', 'done', 'previous'],
+  /** `value`: a word that a read returns is no status. `invoke` begins an operation. `skip` leaves out its records. */
+  status: ['ok', 'fail', 'info', 'missing', 'mismatch', 'exists', 'unchanged', 'conflict', 'value', 'invoke', 'skip'],
+  /** The bare result of a change says that it was made, that a delete found a value or only succeeded, or is the value before or after it. */
+  result: ['flag', 'found', 'done', 'previous', 'current'],
   /** `read:empty` is a read of "". */
   read: ['absent', 'value'],
   /** `lock:release` says which client may release a lock whose operations name no owner. */
@@ -37,6 +38,9 @@ export const meanings: Readonly<Record<'field' | 'status' | 'result' | 'read' | 
   /** `cell:spellings` says whether 1.10 and 1.1 in a table, or "1" and 1, are the same value. */
   cell: ['same', 'different'],
 }
+
+/** Marks an open item in a printed mapping. Such an entry states nothing. */
+export const openMark = '?'
 
 export const emptyMeanings = { absent: '"" means an absent key', value: '"" is a value' }
 
@@ -48,7 +52,9 @@ export function statedAs(topic: Topic, name: string, { fields }: ReadOptions): s
   const wanted = `${topic}:${name}`
   const isSame = (subject: string) => subject.startsWith(`${topic}:`) && spellingOf(subject) === spellingOf(wanted)
   const isLike = (subject: string) => topic === 'status' && matches(subject, wanted)
-  return fields[wanted] ?? fields[Object.keys(fields).find(isSame) ?? Object.keys(fields).find(isLike) ?? '']
+  const stated = fields[wanted] ?? fields[Object.keys(fields).find(isSame) ?? Object.keys(fields).find(isLike) ?? '']
+  // `roles.ts` reads an entry such as `field:t0=begin`.
+  return topic === 'field' && !meanings.field.includes(stated ?? '') ? undefined : stated
 }
 
 /** In a pattern, `*` stands for a key or a number: any characters but blanks and `+`, which joins the fields of a record. */

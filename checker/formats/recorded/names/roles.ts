@@ -1,6 +1,7 @@
 /**
  * The roles of the fields in a recorded history, and the names by which each role is known. Capitals and punctuation in
- * names do not matter. A field without a known role can change what an operation means, so such a history is refused.
+ * names do not matter. A field without a known role can change what an operation means, so it is open.
+ * These names are frozen: `--fields` and `--reader` cover all others.
  */
 
 import type { ReadOptions } from '../../../base/history/history.ts'
@@ -11,7 +12,7 @@ import { positionNames } from './logs.ts'
 /** In the order in which fields are assigned. Each role takes the first name that is free and whose values fit. */
 const table = {
   /** An event: `invoke`, `ok`, `fail` or `info`. */
-  type: ['type', 'event', 'phase'],
+  type: ['type', 'event', 'phase', 'kind'],
   client: [
     ...['process', 'client', 'clientid', 'processid', 'proc', 'pid', 'p', 'worker', 'workerid', 'thread', 'threadid'],
     'session',
@@ -122,7 +123,10 @@ export function isBookkeeping(name: string): boolean {
 /** Whether the user has said what this field holds. */
 export function isNamed(name: string, options: ReadOptions): boolean {
   const kind = statedAs('field', name, options) ?? 'unused'
-  return kind !== 'unused' || namedRoles(options).some(([, given]) => plainName(given) === name)
+  return (
+    kind !== 'unused' ||
+    namedRoles(options).some(([, given]) => [given, ...given.split('.')].map(plainName).includes(name))
+  )
 }
 
 /** The skipped fields that may hold a part of a response. The others describe the test: clocks, machines and traces. */
@@ -167,8 +171,11 @@ export function problemWithEntry(subject: string, meaning: string): string | und
   if (/^cell:(?!spellings$)/i.test(subject)) return `expected cell:spellings instead of ${subject}`
   if (/^lock:(?!release$)/i.test(subject)) return `expected lock:release instead of ${subject}`
   const expected = Object.entries(meanings).find(([topic]) => subject.startsWith(`${topic}:`))?.[1]
-  if (expected !== undefined)
-    return expected.includes(meaning) ? undefined : `expected one of ${expected.join(', ')} for ${subject}`
+  const isOfField = subject.startsWith('field:')
+  if (expected !== undefined) {
+    if (expected.includes(meaning) || (isOfField && roleNamed(meaning) !== undefined)) return undefined
+    return `expected one of ${[...new Set([...expected, ...(isOfField ? roles : [])])].join(', ')} for ${subject}`
+  }
   if (meaning !== '' && (subject.startsWith('f:') || roleNamed(subject) !== undefined)) return undefined
   return `expected ROLE=NAME,… with the roles ${roles.join(', ')}, or an entry such as f:store=write; see --help`
 }
@@ -177,7 +184,7 @@ export function problemWithEntry(subject: string, meaning: string): string | und
 export function contradictionIn(entries: readonly Entry[]): string | undefined {
   const earlier = new Map<string, { readonly text: string; readonly claim: string }>()
   for (const [subject, meaning] of entries) {
-    const [[role, name = '', places] = []] = namedRoles({ fields: { [subject]: meaning } })
+    const [[role, name = '', places] = []] = subject.includes(':') ? [] : namedRoles({ fields: { [subject]: meaning } })
     const id = role ?? (subject.startsWith('field:') ? spellingOf(subject) : subject)
     const entry = {
       text: `${subject}=${meaning}`,
@@ -190,14 +197,17 @@ export function contradictionIn(entries: readonly Entry[]): string | undefined {
   return undefined
 }
 
-type NamedRole = readonly [role: Role, name: string, places?: number | undefined]
+/** `mayShare`: other fields may have the same role, in other records. */
+type NamedRole = readonly [role: Role, name: string, places?: number | undefined, mayShare?: boolean]
 
-/** The roles that the user has named: `--fields end=+took` means that `took` is a duration. */
+/** The roles that the user has named, as `begin=t0` or as `field:t0=begin`. With `end=+took`, `took` is a duration. */
 export function namedRoles({ fields = {}, keyField }: ReadOptions): readonly NamedRole[] {
   const named = Object.entries(fields).flatMap(([given, name]): readonly NamedRole[] => {
+    const ofField = given.startsWith('field:') && !meanings.field.includes(name) ? roleNamed(name) : undefined
+    if (ofField !== undefined) return [[ofField.role, given.slice('field:'.length), ofField.places, true]]
     const { role, places } = roleNamed(given) ?? {}
     if (role === 'end' && name.startsWith('+')) return [['duration', name.slice(1), places]]
-    return role === undefined ? [] : [[role, name, places]]
+    return role === undefined ? [] : [[role, name, places, name.includes('.')]]
   })
   return keyField === undefined ? named : [...named, ['key', keyField]]
 }

@@ -17,7 +17,7 @@ import { meanings, statedAs } from './entries.ts'
 export type Status = 'ok' | 'fail' | 'info' | 'missing' | 'mismatch' | 'exists' | 'unchanged' | 'conflict'
 
 export function isStatus(word: string | undefined): word is Status {
-  return word !== undefined && word !== 'value' && meanings.status.includes(word)
+  return meanings.status.includes(word ?? '') && word !== 'value' && word !== 'invoke' && word !== 'skip'
 }
 
 /** The number of a status such as 200, "200", "200 OK" or "HTTP/1.1 200 OK". Clients record 0 if there was no response. */
@@ -78,6 +78,16 @@ export const isAboutTransport = remembered((error: string): boolean =>
     error,
   ),
 )
+
+/** Without a reason, these words say no more than `ok: false`. */
+export function isBareFailure(word: string): boolean {
+  return /^(?:error|fail|reject|refus)/i.test(word)
+}
+
+/** Some stores acknowledge each write with a status such as 202, and others only promise to try. */
+export function mayBeAcknowledgement(value: Json | undefined): boolean {
+  return isInconclusive(value) && /^2(?!06)/.test(String(codeIn(value)))
+}
 
 /** Whether this is a status below 400 that proves nothing, such as 202, 206 or 307. */
 export function isInconclusive(value: Json | undefined): boolean {

@@ -1,10 +1,10 @@
 /** An op is a record with the mapping applied: its fields have roles, but its values are still as recorded. */
 
-import type { Json } from '../../../base/data/json.ts'
+import { isFields, type Json } from '../../../base/data/json.ts'
 import type { HistoryEvent, ReadOptions } from '../../../base/history/history.ts'
 import { Unchecked } from '../../events/unchecked.ts'
 import type { Mapping } from '../mapping/mapping.ts'
-import type { Questions } from '../names/questions.ts'
+import type { OpenItems } from '../names/open-items.ts'
 import { type AnswerRole, mayBeResponse } from '../names/roles.ts'
 import type { Status } from '../names/statuses.ts'
 import type { Fail } from '../table/table.ts'
@@ -87,17 +87,25 @@ export function findOp(ops: Ops, test: (op: Op) => boolean): Op | undefined {
 /** The mapping and the options of one reading of a file, and what its steps report. */
 export interface Reading extends Mapping {
   readonly options: ReadOptions
+  /** Whether the user's own model will receive the events. */
+  readonly isForOwnModel: boolean
   readonly fail: Fail
   readonly notes: string[]
   readonly unchecked: Unchecked
   /** Later steps add the entries that depend on values, such as `result:remove=previous`. */
   readonly entries: Record<string, string>
-  readonly questions: Questions
+  readonly open: OpenItems
+  /** See `ofWholeFile`. */
+  readonly learned: Map<unknown, unknown>
   /** Each occurrence of a field inside `options` that has no known meaning. */
   readonly unknownOptions: { readonly name: string; readonly value: Json; readonly row: number }[]
 }
 
-export function readingOf(mapping: Mapping, options: ReadOptions, questions: Questions): Reading {
+export function readingOf(
+  mapping: Mapping,
+  options: ReadOptions,
+  { open, isForOwnModel }: Pick<Reading, 'open' | 'isForOwnModel'>,
+): Reading {
   const { fail, notes, skipped } = mapping.table
   const unchecked = new Unchecked(
     new Map(Object.entries(mapping.columns).map(([role, { written }]) => [role, written])),
@@ -109,8 +117,37 @@ export function readingOf(mapping: Mapping, options: ReadOptions, questions: Que
     fail,
     notes,
     unchecked,
-    entries: { ...mapping.entries },
-    questions,
+    entries: Object.assign(open.entries, mapping.entries),
+    open,
+    isForOwnModel,
+    learned: new Map(),
     unknownOptions: [],
   }
+}
+
+/** Returns what the first reading has learned from the whole file. A reading of a few keys must not infer anything else. */
+export function ofWholeFile<T>({ learned }: Reading, topic: unknown, learn: () => T): T {
+  if (!learned.has(topic)) learned.set(topic, learn())
+  return learned.get(topic) as T
+}
+
+/** The register of Porcupine's first example, where `op` is true for a read, begins with 0. */
+export function isFirstExample({ columns }: Reading): boolean {
+  return columns.f?.values.some((f) => typeof f === 'boolean') === true
+}
+
+export function isOfJepsen({ isLog, columns }: Reading): boolean {
+  return isLog && columns.client?.name === 'process'
+}
+
+/** The name of a key in events; empty if there is none. */
+export function keyText(key: Json): string {
+  return key === null ? '' : typeof key === 'object' ? textOf(key) : String(key)
+}
+
+/** The JSON text of a value, with the fields of each object in one order. */
+export function textOf(value: Json): string {
+  return JSON.stringify(value, (_, each: Json) =>
+    isFields(each) ? Object.fromEntries(Object.entries(each).sort(([a], [b]) => (a < b ? -1 : 1))) : each,
+  )
 }

@@ -4,6 +4,7 @@ import { isFields, type Json } from '../../../base/data/json.ts'
 import { withPlainNames } from '../../events/functions.ts'
 import { missing } from '../mapping/fields.ts'
 import { isPoll } from '../names/logs.ts'
+import { choicesFor } from '../names/open-items.ts'
 import { answerRoles } from '../names/roles.ts'
 import { hasList, hasParts, isNothing, isTransaction } from '../names/shapes.ts'
 import { outcomeIn } from '../names/statuses.ts'
@@ -134,14 +135,22 @@ function isPlain(cell: unknown): boolean {
 
 /** Programs often leave out empty values, but hardly those of all reads. */
 function refuseBlindReads(reading: Reading): void {
-  const { table, columns, taken, fail } = reading
+  const { table, columns, taken, options, open } = reading
   const isRead = (row: number) => functionAt(reading, row).f === 'read'
   const answers = [columns.value, columns.answer, ...answerRoles.map((role) => columns[role])]
   const hasAnswer = (row: number) =>
     answers.some((each) => each?.cell(row) !== undefined) || taken?.fieldsAt(row) !== undefined
   const first = table.find(isRead)
   if (first === undefined || table.find((row) => isRead(row) && hasAnswer(row)) !== undefined) return
-  fail('no read says what it returned; pass --fields answer=NAME', first)
+  const subject = `status:${functionAt(reading, first).name}:none`
+  if (options.fields?.[subject] !== undefined) return
+  const choices = choicesFor(subject, { ok: 'a read without a value found nothing' })
+  open.add({
+    subject,
+    row: first,
+    choices,
+    problem: 'no read says what it returned; if a field does, pass --fields answer=NAME',
+  })
 }
 
 function refuseTwoValues([argument, seen]: readonly (Json | undefined)[], row: number, fail: Fail): void {

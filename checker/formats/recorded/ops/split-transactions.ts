@@ -5,7 +5,7 @@
 
 import type { HistoryEvent } from '../../../base/history/history.ts'
 import { isStoreFunction } from '../../events/functions.ts'
-import { oneRecordEach } from '../mapping/unknown-fields.ts'
+import { oneRecordEach } from '../mapping/open-fields.ts'
 import type { Cell } from '../table/table.ts'
 import { findOp, listOf, type Op, type Ops, type Reading } from './op.ts'
 

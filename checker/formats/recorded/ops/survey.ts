@@ -13,6 +13,8 @@ export interface Survey {
   /** Whether a write or a compare-and-set stores an object or a list. */
   readonly hasComposites: boolean
   readonly hasTransactions: boolean
+  /** Whether a response is an object with more than a value. */
+  readonly hasObjectResponses: boolean
   /** Whether the record of a whole delete has a value. */
   readonly hasDeleteValues: boolean
   /** Whether a value or an outcome says something that only `conditions/` can read. */
@@ -21,7 +23,13 @@ export interface Survey {
 
 export function surveyOf(ops: Ops, { options }: Reading): Survey {
   const functions = new Set<string>()
-  const found = { hasComposites: false, hasTransactions: false, hasDeleteValues: false, hasConditions: false }
+  const found = {
+    hasComposites: false,
+    hasTransactions: false,
+    hasObjectResponses: false,
+    hasDeleteValues: false,
+    hasConditions: false,
+  }
   const kindNamed = remembered((name: string) => kindOf(knownName(name, options)))
   forEachOp(ops.unusual ?? ops, ({ type, f, value, answer }) => {
     functions.add(f)
@@ -38,6 +46,7 @@ export function surveyOf(ops: Ops, { options }: Reading): Survey {
     found.hasTransactions ||= hasParts(value) || isTransaction(value)
     if (!isFields(value)) return
     for (const name in value) {
+      found.hasObjectResponses ||= type !== 'invoke' && name !== 'value'
       const kind = kindNamed(name)
       if (kind === undefined) continue
       found.hasConditions ||=

@@ -1,7 +1,8 @@
-/** What each field of a response says by itself about the outcome of its operation. `outcome.ts` weighs these claims. */
+/** What each field of a response says by itself about the outcome of its operation. `meanings.ts` weighs these claims. */
 
 import { isFields, type Json } from '../../../base/data/json.ts'
 import { functionOf, plainName, remembered, takesNothing } from '../../events/functions.ts'
+import { errorPattern } from '../../events/left-out.ts'
 import { nameIn } from '../mapping/functions.ts'
 import { functionIn, kindOf, knownName } from '../names/conditions.ts'
 import { answerRoleOf, isIgnored } from '../names/roles.ts'
@@ -14,16 +15,21 @@ export interface Claim {
   readonly source: 'error' | 'status' | 'result' | 'flag'
   /** Its name in an entry of the mapping: `404`, `key not found`, or `ok:false` for a flag. */
   readonly word: string
+  /** The word without the key and the ids that an error quotes, such as `key * not found`. */
+  readonly pattern: string
   /**
    * - `not-ok` is about the request, as `ok` is. A request can succeed, and report that its change was `unapplied`.
    * - `not-found` is a false flag. Unlike `missing`, it also appears beside errors, as Go writes all fields.
    * - `error` and `unknown` are an error and a status without a known meaning.
+   * - `unwritten` is a returned word that nobody wrote.
    */
-  readonly says: Status | 'not-ok' | 'applied' | 'unapplied' | 'found' | 'not-found' | 'error' | 'unknown'
+  readonly says: Status | 'not-ok' | 'applied' | 'unapplied' | 'found' | 'not-found' | 'error' | 'unknown' | 'unwritten'
 }
 
 /** `read` includes each function that can find nothing, such as a dequeue. A `write` does not need its key to exist. */
-export const actionOf = remembered((name: string): 'read' | 'write' | 'cas' | 'delete' | 'other' => {
+export type Action = 'read' | 'write' | 'cas' | 'delete' | 'other'
+
+export const actionOf = remembered((name: string): Action => {
   const f = functionIn(name)?.[0] ?? functionOf(['enqueue', 'dequeue', 'push', 'pop'], name)
   if (f === 'cas' || f === 'delete') return f
   return takesNothing(f) ? 'read' : /^(?:write|append|enqueue|push)$/.test(f) ? 'write' : 'other'
@@ -45,23 +51,25 @@ export function claimReader({ columns, taken, options, fail }: Reading, isStore:
     if (role === 'status' || role === 'outcome') {
       if (typeof value === 'boolean') return add(claims, op, 'ok', 'done', value)
       if (typeof value === 'object') fail(unknownOutcome(JSON.stringify(value)), op.row)
-      claims.push({ source: 'status', word: wordOf(value), says: statusIn(value) ?? 'unknown' })
+      claims.push(claimOf('status', wordOf(value), statusIn(value) ?? 'unknown'))
     } else if (role === 'error') {
-      if (isError(value)) claims.unshift({ source: 'error', word: wordOf(value), says: meaningOfError(value) })
+      if (!isError(value)) return
+      const [word, says] = [wordOf(value), meaningOfError(value)]
+      claims.unshift({ source: 'error', word, pattern: says === 'error' ? errorPattern(word, op.key) : word, says })
     } else if (role !== undefined && Object.hasOwn(flags, role)) {
       const flag = flagIn(value)
       if (role === 'done' ? flag === undefined : /unknown|failed/.test(role) && typeof value !== 'boolean')
         fail(`${role} should be true or false, not ${JSON.stringify(value)}`, op.row)
       const isOfRequest = role === 'done' && isOkFlag(name)
       const says = flag === undefined ? undefined : flags[isOfRequest ? 'ok' : role]?.[Number(flag)]
-      if (says !== undefined) claims.push({ source: 'flag', word: `${plainName(name)}:${flag}`, says })
+      if (says !== undefined) claims.push(claimOf('flag', `${plainName(name)}:${flag}`, says))
     }
   }
   function addAll(claims: Claim[], op: Op, fields: Json | undefined): void {
     if (isFields(fields)) for (const name in fields) add(claims, op, name, roleOf(name), fields[name])
   }
   // A number in an error is an HTTP status only in a file that has statuses or tags.
-  const meaningOfError = (error: Json) =>
+  const meaningOfError = (error: Json): Claim['says'] =>
     errorIn(error) ?? (taken?.names.size && (codeIn(error) ?? 0) >= 300 ? statusIn(error) : undefined) ?? 'error'
   return (op) => {
     const claims: Claim[] = []
@@ -83,6 +91,19 @@ const flags: Readonly<Record<string, readonly (Claim['says'] | undefined)[]>> = 
   found: ['not-found', 'found'],
   unknown: [undefined, 'info'],
   failed: [undefined, 'fail'],
+}
+
+export function claimOf(source: Claim['source'], word: string, says: Claim['says']): Claim {
+  return { source, word, pattern: word, says }
+}
+
+export function isPositive({ says }: Claim): boolean {
+  return says === 'ok' || says === 'found' || says === 'applied'
+}
+
+/** Names all responses with these claims, such as `reset+200`. */
+export function responseName(claims: readonly Claim[]): string {
+  return claims.map(({ pattern }) => pattern).join('+') || 'none'
 }
 
 export function wordOf(value: Json): string {

@@ -8,7 +8,7 @@ import { FormatError } from '../../text/text.ts'
 import { Unreadable, ValueReader } from '../../text/value-reader.ts'
 import { functionIn } from '../names/conditions.ts'
 import { statedAs } from '../names/entries.ts'
-import type { Questions } from '../names/questions.ts'
+import type { OpenItems } from '../names/open-items.ts'
 import { type Role, timeRoles } from '../names/roles.ts'
 import type { Cell, Column, Fail, Table } from './table.ts'
 
@@ -21,7 +21,7 @@ interface Sheet {
   readonly fail: Fail
   readonly table: Table
   readonly options: ReadOptions
-  readonly questions: Questions
+  readonly open: OpenItems
 }
 
 /** Replaces the text in each cell by its value. */
@@ -108,7 +108,7 @@ function usualSpelling(cell: string): string {
  * The cells that stay strings, because another text would become the same value. Two spellings that are both written are
  * two values. If one is only read, the store or the program that saved the table may have changed it.
  */
-function distinctSpellings({ columns, table, isPadded, options, questions }: Sheet): ReadonlySet<string> {
+function distinctSpellings({ columns, isPadded, options, open }: Sheet): ReadonlySet<string> {
   const values = columns.filter(({ role }) => valueRoles.includes(role))
   const textOf = (cell: unknown) => (isPadded ? String(cell).trim() : String(cell))
   const usualOf = remembered(usualSpelling)
@@ -144,11 +144,7 @@ function distinctSpellings({ columns, table, isPadded, options, questions }: She
     const isWritten = (text: string) => [text, `${text}.0`, text.replace(/\.0$/, '')].some((each) => written.has(each))
     const [, row] = [...read].find(([text]) => written.size > 0 && !isWritten(text)) ?? []
     const meaning =
-      written.size > 1
-        ? 'different'
-        : row === undefined
-          ? stated
-          : questions.ask('cell', 'spellings', table.lineOf(row), meanings)
+      written.size > 1 ? 'different' : row === undefined ? stated : open.ask('cell', 'spellings', row, meanings)
     return meaning === 'different' ? [...written, ...(usual === '' ? [] : read.keys())] : []
   })
   return new Set(distinct.filter((text) => odd.has(text)))

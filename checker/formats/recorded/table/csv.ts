@@ -16,7 +16,7 @@ import {
   wholeOf,
   withLineFeeds,
 } from '../../text/text.ts'
-import { Questions } from '../names/questions.ts'
+import { OpenItems } from '../names/open-items.ts'
 import { isId, isSkipped, likelyRole } from '../names/roles.ts'
 import { convertCells, isNoValue } from './csv-cells.ts'
 import { type FailAtOffset, forEachRow, maxCells, type RawCell } from './csv-rows.ts'
@@ -35,7 +35,7 @@ export function isTable(start: string, options: ReadOptions): boolean {
   return headerOf(wholeOf(withLineFeeds(start)), options) !== undefined
 }
 
-export function readCsv(given: Text, options: ReadOptions, questions = new Questions(options)): Table {
+export function readCsv(given: Text, options: ReadOptions, open = new OpenItems(options)): Table {
   const text = withLineFeeds(given)
   const fail: FailAtOffset = (message, at) => {
     throw new FormatError(message, ...positionIn(text, at))
@@ -72,7 +72,7 @@ export function readCsv(given: Text, options: ReadOptions, questions = new Quest
   // If the header has a blank after each separator, so have the rows.
   const isPadded = header.cells.some((name) => name !== name.trim())
   const typed = Array.from(table.columns.values(), (column) => ({ column, role: likelyRole(column.name, options) }))
-  convertCells({ columns: typed, separator: header.separator, isPadded, fail: table.fail, table, options, questions })
+  convertCells({ columns: typed, separator: header.separator, isPadded, fail: table.fail, table, options, open })
   const preamble = start.slice(0, header.at).replace(/^sep=.\n/, '')
   if (/[\p{L}\d]/u.test(preamble))
     table.notes.push(`the lines above the header were left out (${preamble.trimEnd().split('\n').length})`)

@@ -19,6 +19,8 @@ interface Skipping {
   isId(name: string): boolean
   /** Whether a request stays one field. By default its fields count as fields of the record. */
   readonly keepsRequests?: boolean
+  /** Whether an error is read like any value. By default only its text is kept. */
+  readonly keepsErrors?: boolean
   /** Whether the text joins several files, each of which may be a list. */
   readonly isJoined?: boolean
 }
@@ -49,7 +51,7 @@ export const isRequestName = (name: string): boolean => requests.test(name)
 const noRecord = 'an op should have the form {:process 0, :type :invoke, :f :read, :value nil}'
 /** A list that is empty or begins with a record. The tuple of an old version of Jepsen begins with its process instead. */
 const listOfRecords = /^.(?:[\s,]|;[^\n]*\n)*[[({#\])]/
-const listOfMaps = /^[[(](?:[\s,]|#[\w.]+)*\{/
+export const listOfMaps: RegExp = /^[[(](?:[\s,]|#[\w.]+)*\{/
 /** The start of an event: its process and its type. */
 const eventStart = String.raw`(?=:?[\w.-]+\s+:(?:invoke|ok|fail|info)\s)`
 /** The logger that prints the events of Jepsen. It depends on the version. */
@@ -188,6 +190,13 @@ class RecordReader {
       this.#table.column(request).cells[row] = written
       return reader.peek() === '{' ? this.#readFields(request) : this.#readField('value')
     }
+    // A request may have a field with the name of an earlier one of its record, such as `kind`.
+    const isSecond =
+      field.column === undefined &&
+      request !== undefined &&
+      this.#fields.ofRecords.has(written) &&
+      this.#table.cell(row, name) !== undefined
+    if (isSecond) field.column = this.#table.column(request + name, `${request}.${written.replace(/^:/, '')}`)
     field.column ??= this.#table.column(name, written.replace(/^:/, ''))
     const { cells } = field.column
     if (cells.length > row) reader.fail(`it has two fields called ${name}`)
@@ -229,7 +238,7 @@ class RecordReader {
     if (this.#skipping.isSkipped(name)) return 'skipped'
     if (requests.test(name) && !this.#skipping.keepsRequests) return 'request'
     if (isInRequest && isStoreFunction(storeFunction(name))) return 'variant'
-    return name === 'error' || name === 'exception' ? 'error' : 'plain'
+    return (name === 'error' || name === 'exception') && !this.#skipping.keepsErrors ? 'error' : 'plain'
   }
 
   /** Reads one event from each line: its process, type, function and value, and optionally an error in any form. */
@@ -279,7 +288,7 @@ class RecordReader {
   }
 }
 
-const wrappers = /^(?:\w*(?:ops|operations|history|events|records|calls|log))$/
+export const wrappers: RegExp = /^(?:\w*(?:ops|operations|history|events|records|calls|log))$/
 
 function isList(char: string): boolean {
   return char === '[' || char === '('

@@ -5,7 +5,8 @@
 
 import type { Json } from '../../../base/data/json.ts'
 import { plural } from '../../../base/text/plural.ts'
-import { FormatError, positionIn, type Text } from '../../text/text.ts'
+import { visible } from '../../../base/text/visible.ts'
+import { FormatError, piecesIn, positionIn, type Text } from '../../text/text.ts'
 import { Unreadable } from '../../text/value-reader.ts'
 import { hasParts } from '../names/shapes.ts'
 
@@ -109,6 +110,8 @@ export class Column {
   }
 }
 
+const maxQuoted = 200
+
 export class Table {
   /** By plain name. */
   readonly columns = new Map<string, Column>()
@@ -126,7 +129,10 @@ export class Table {
   #lines: number[] = []
   #places: readonly number[] | undefined
 
+  readonly #text: Text
+
   constructor(text: Text) {
+    this.#text = text
     this.fail = (message, row) => {
       throw new FormatError(message, ...positionIn(text, this.#offsets[row] ?? 0))
     }
@@ -155,6 +161,23 @@ export class Table {
 
   lineOf(row: number): number {
     return this.#lines[row] ?? 1
+  }
+
+  /** The beginning of a record as it was written, on one line. */
+  quote(row: number): string {
+    const start = this.#offsets[row] ?? 0
+    let [text, offset] = ['', 0]
+    for (const piece of piecesIn(this.#text)) {
+      text += piece.slice(Math.max(0, start - offset), Math.max(0, start + 10 * maxQuoted - offset))
+      offset += piece.length
+      if (offset >= start + 10 * maxQuoted) break
+    }
+    const own = text.slice(0, (this.#offsets[row + 1] ?? Number.POSITIVE_INFINITY) - start)
+    const record = (/^[{[]\s*\n/.test(own) ? own.replace(/\s*\n\s*/g, ' ') : own).replace(
+      /(?:(?<=\})[\s\]]*|[\s,]*)(?:\n.*)?$/s,
+      '',
+    )
+    return visible(record.length > maxQuoted ? `${record.slice(0, maxQuoted)}…` : record)
   }
 
   placeOf(row: number): number {

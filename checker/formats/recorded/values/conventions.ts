@@ -8,15 +8,17 @@ import { functionOf, plainName } from '../../events/functions.ts'
 import { keysOf } from '../../events/numbers.ts'
 import type { Draft } from '../../events/order.ts'
 import { emptyMeanings, statedAs } from '../names/entries.ts'
+import { choicesFor } from '../names/open-items.ts'
 import { isIgnored } from '../names/roles.ts'
 import { isNothing } from '../names/shapes.ts'
-import type { Reading } from '../ops/op.ts'
+import { isOfJepsen, type Reading } from '../ops/op.ts'
+import type { Table } from '../table/table.ts'
 
 /**
  * Programs in Go read "" for an absent key. It may also be a value if the file stores it, or also has reads of null.
  * Returns the initial value, and makes the reads of an absent key agree with it.
  */
-export function settleEmptyReads(events: readonly Draft[], { options, entries, questions, table }: Reading): '' | null {
+export function settleEmptyReads(events: readonly Draft[], { options, entries, open, table }: Reading): '' | null {
   const hasRead = ({ output }: Draft, value: Json) => isFields(output) && output.value === value
   const valuesOf = ({ value }: Draft) => (value === undefined ? [] : [value].flat())
   const keys = keysOf(events)
@@ -33,7 +35,7 @@ export function settleEmptyReads(events: readonly Draft[], { options, entries, q
     events.every((event) => event.f !== 'delete' && valuesOf(event).every((each) => typeof each !== 'string'))
   const meaning =
     read !== undefined && !isInitialEmpty && (hasNull || storing.size > 0)
-      ? questions.ask('read', 'empty', read.line ?? 1, emptyMeanings)
+      ? open.ask('read', 'empty', rowOf(read, table), emptyMeanings)
       : (statedAs('read', 'empty', options) ?? (read === undefined || showsInitial ? 'value' : 'absent'))
   entries['read:empty'] = meaning
   if (meaning === 'value') return null
@@ -52,17 +54,37 @@ export function settleEmptyReads(events: readonly Draft[], { options, entries, q
   return initial
 }
 
+/** A version that never changes may be that of the protocol. */
+export function addConstantCounts(events: readonly Draft[], { table, open, options }: Reading): void {
+  for (const name of ['version', 'revision']) {
+    const first = isConstant(events, name) && events.find(({ output }) => isFields(output) && name in output)
+    if (!first || statedAs('field', name, options) || options.fields?.[name]) continue
+    const subject = `field:${name}`
+    const choices = choicesFor(subject, { version: 'it counts the changes of a key', unused: 'it does not' })
+    open.add({ subject, row: rowOf(first, table), choices, hasUsualChoice: true })
+  }
+}
+
+/** Whether several outputs have this field, all with the same value. */
+export function isConstant(events: readonly Draft[], name: string): boolean {
+  const shown: Json[] = []
+  const differs = events.some(
+    ({ output }) => isFields(output) && name in output && shown.push(output[name] ?? null) && shown.at(-1) !== shown[0],
+  )
+  return shown.length > 2 && !differs
+}
+
 /** The owner of a lock is the value of an operation, or else its `client`. In Jepsen's histories, any client may release it. */
-export function settleOwners(events: readonly Draft[], { options, entries, questions, columns, isLog }: Reading): void {
+export function settleOwners(events: readonly Draft[], reading: Reading): void {
+  const { options, entries, open } = reading
   const unowned = events.filter(({ type, value }) => type === 'invoke' && value === undefined)
   if (unowned.length === 0) return
   const hasClients = unowned.every(({ client }) => client !== undefined)
-  const isOfJepsen = isLog && columns.client?.name === 'process' && !hasClients
-  const stranger = isOfJepsen ? undefined : releaseByStranger(unowned)
+  const stranger = isOfJepsen(reading) && !hasClients ? undefined : releaseByStranger(unowned)
   const meaning =
     stranger === undefined
       ? (statedAs('lock', 'release', options) ?? (hasClients ? 'holder' : 'anyone'))
-      : questions.ask('lock', 'release', stranger.line ?? 1, {
+      : open.ask('lock', 'release', rowOf(stranger, reading.table), {
           anyone: 'any client may release a lock',
           holder: 'only the client that acquired it may',
         })
@@ -71,6 +93,10 @@ export function settleOwners(events: readonly Draft[], { options, entries, quest
     if (meaning === 'holder') event.client ??= event.process
     else if (event.client !== undefined) event.value = true // An unknown owner.
   }
+}
+
+function rowOf({ line }: Draft, table: Table): number {
+  return table.find((row) => table.lineOf(row) === line) ?? 0
 }
 
 /** The first release that follows no acquire by its client. */

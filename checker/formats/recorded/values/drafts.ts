@@ -7,11 +7,10 @@ import { isStoreFunction } from '../../events/functions.ts'
 import { mayNeedNormalizing } from '../../events/normalize.ts'
 import type { Draft } from '../../events/order.ts'
 import { isPoll } from '../names/logs.ts'
-import { forEachOp, type Op, type Reading } from '../ops/op.ts'
+import { forEachOp, keyText, type Op, type Reading } from '../ops/op.ts'
 import type { Fail } from '../table/table.ts'
 import { isRepeated } from './answers.ts'
 import type { Meaning } from './meaning.ts'
-import { textOf } from './opaque.ts'
 import { defined, type Ended, endingReader } from './outputs.ts'
 import { addUnchecked } from './unchecked-fields.ts'
 
@@ -109,7 +108,7 @@ export function draftsOf({ ops, model }: Meaning, reading: Reading): Drafts {
 function keyNames(fail: Fail): (key: Json, row: number) => string {
   const keys = new Map<string, Json>()
   return (key, row) => {
-    const name = typeof key === 'object' ? textOf(key) : String(key)
+    const name = keyText(key)
     const known = keys.get(name)
     if (known === undefined) keys.set(name, key)
     else if (typeof known !== typeof key)

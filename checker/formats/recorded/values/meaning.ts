@@ -9,60 +9,98 @@
 
 import { isFields, type Json } from '../../../base/data/json.ts'
 import type { ReadOptions } from '../../../base/history/history.ts'
-import { impliedModel } from '../../events/functions.ts'
+import { impliedModel, isStoreFunction } from '../../events/functions.ts'
 import { needsConditions, withConditions } from '../conditions/conditions.ts'
 import { withDeleteResponses } from '../conditions/delete-values.ts'
 import { functionIn } from '../names/conditions.ts'
 import { isOfLog } from '../names/logs.ts'
 import { isTransaction } from '../names/shapes.ts'
 import { findOp, listOf, type Op, type Ops, type Reading } from '../ops/op.ts'
-import { surveyOf } from '../ops/survey.ts'
-import { withOutcomes } from '../outcomes/with-outcomes.ts'
+import { type Survey, surveyOf } from '../ops/survey.ts'
 import type { Fail } from '../table/table.ts'
 import { withOpaqueValues } from './opaque.ts'
+import { addOpenResponseFields } from './response-fields.ts'
 import { refuseJoinedLists, withWrites } from './transactions.ts'
+import { refuseWrappedValues } from './wrapped.ts'
 
 export interface Meaning {
   /** One op for each given op, with a bare argument or response as its value. */
   readonly ops: Ops
   readonly model: string
   readonly functions: readonly string[]
+}
+
+/** Ops whose values are bare requests and responses, without keys. */
+export interface Prepared {
+  readonly ops: Ops
+  readonly survey: Survey
   readonly hasTransactions: boolean
 }
 
-export function meaningOf(given: Ops, reading: Reading): Meaning {
-  const { options, isLog, taken, notes, fail } = reading
-  let ops = given
-  let survey = surveyOf(ops, reading)
-  const { hasTransactions } = survey
-  const apply = (step: (ops: readonly Op[]) => readonly Op[]) => {
-    const before = listOf(ops)
-    ops = step(before)
-    if (ops !== before) survey = surveyOf(ops, reading)
-  }
-  if (options.independent ?? areKeyed(ops)) apply((all) => withoutKeys(all, options, fail))
+export function prepared(given: Ops, reading: Reading): Prepared {
+  const { options, isLog, taken, fail } = reading
+  const steps = new Steps(given, surveyOf(given, reading), reading)
+  const { hasTransactions } = steps.survey
+  if (options.independent ?? areKeyed(given)) steps.apply((all) => withoutKeys(all, options, fail))
   if (taken !== undefined) {
+    const { survey } = steps
     const isRegister = !survey.hasTransactions && survey.functions.every((f) => f !== 'append' && functionIn(f))
-    if (survey.hasComposites && isRegister && ops.some((op) => !isVersioned(op)))
-      apply((all) => withOpaqueValues(all, reading, needsConditions(survey, { ...reading, taken })))
-    if (survey.hasDeleteValues && !isLog) apply((all) => withDeleteResponses(all, reading))
+    if (survey.hasComposites && isRegister && steps.ops.some((op) => !isVersioned(op)))
+      steps.apply((all) => withOpaqueValues(all, reading, needsConditions(survey, { ...reading, taken })))
+    if (isRegister) refuseWrappedValues(steps.ops, reading)
+    if (steps.survey.hasDeleteValues && !isLog) steps.apply((all) => withDeleteResponses(all, reading))
   }
-  const decided = withOutcomes(ops, reading)
-  ops = decided
+  return { ops: steps.ops, survey: steps.survey, hasTransactions }
+}
+
+/** `decided` are prepared ops with their outcomes. */
+export function meaningOf(decided: Ops, survey: Survey, reading: Reading): Meaning {
+  const { taken, notes, fail } = reading
+  const steps = new Steps(decided, survey, reading)
   if (taken !== undefined) {
+    if (survey.functions.every((f) => functionIn(f)) && survey.hasObjectResponses)
+      addOpenResponseFields(decided, reading)
     // Only `conditional-kv` knows a delete that found nothing.
     const hasMiss = () =>
       survey.functions.includes('delete') &&
       (decided.unusual ?? decided).some(({ f, status }) => f === 'delete' && status === 'missing')
     if (needsConditions({ ...survey, hasConditions: survey.hasConditions || hasMiss() }, { ...reading, taken }))
-      apply((all) => withConditions(all, { ...reading, taken }))
+      steps.apply((all) => withConditions(all, { ...reading, taken }))
   }
-  if (!ops.some((op) => !isVersioned(op))) apply(withoutVersions)
-  if (survey.hasTransactions) apply((all) => withWrites(all.map(asTransaction), notes, fail))
+  if (!steps.ops.some((op) => !isVersioned(op))) steps.apply(withoutVersions)
+  if (steps.survey.hasTransactions) steps.apply((all) => withWrites(all.map(asTransaction), notes, fail))
+  const { ops } = steps
+  const { functions } = steps.survey
   const hasFacts = ops !== decided && ops.some(({ facts }) => facts !== undefined)
-  const model = hasFacts ? 'conditional-kv' : modelOf(ops, survey.functions)
+  // No other model has both of these functions.
+  const isMixed =
+    reading.options.keepsAllFields === false &&
+    !reading.isForOwnModel &&
+    functions.every(isStoreFunction) &&
+    functions.includes('cas') &&
+    functions.includes('append')
+  const model = hasFacts || isMixed ? 'conditional-kv' : modelOf(ops, functions)
   if (model === 'transactions') refuseJoinedLists(listOf(ops), fail)
-  return { ops, model, functions: survey.functions, hasTransactions }
+  return { ops, model, functions }
+}
+
+/** Keeps the survey up to date while the ops change. */
+class Steps {
+  ops: Ops
+  survey: Survey
+  readonly #reading: Reading
+
+  constructor(ops: Ops, survey: Survey, reading: Reading) {
+    this.ops = ops
+    this.survey = survey
+    this.#reading = reading
+  }
+
+  apply(step: (ops: readonly Op[]) => readonly Op[]): void {
+    const before = listOf(this.ops)
+    this.ops = step(before)
+    if (this.ops !== before) this.survey = surveyOf(this.ops, this.#reading)
+  }
 }
 
 function modelOf(ops: Ops, functions: readonly string[]): string {

@@ -4,7 +4,7 @@ import { isFields, type Json } from '../../../base/data/json.ts'
 import { plainName } from '../../events/functions.ts'
 import { kindOf, knownName } from '../names/conditions.ts'
 import { answerRoleOf, isSkipped } from '../names/roles.ts'
-import type { Op, Reading } from '../ops/op.ts'
+import { type Op, type Reading, textOf } from '../ops/op.ts'
 import { actionOf } from '../outcomes/claims.ts'
 
 /** An object such as `{ "value": 1, "version": 2 }` is a request, unless reads return it and nothing has a condition. */
@@ -38,8 +38,7 @@ export function withOpaqueValues(ops: readonly Op[], { options }: Reading, hasCo
     const fields = Object.entries(response)
     const isInner = (name: string, each: Json) => answerRoleOf(name) === 'value' || (name === 'Ok' && isComposite(each))
     const isEnvelope =
-      (!shapes.has(shapeOf(response)) && fields.every(([name]) => answerRoleOf(name) !== undefined || isKnown(name))) ||
-      fields.some(([name, each]) => isInner(name, each) && texts.has(textOf(each)))
+      !shapes.has(shapeOf(response)) || fields.some(([name, each]) => isInner(name, each) && texts.has(textOf(each)))
     if (!isEnvelope) return opaque(response)
     return Object.fromEntries(fields.map(([name, each]) => [name, isInner(name, each) ? opaque(each) : each]))
   }
@@ -64,10 +63,4 @@ function isComposite(value: Json): boolean {
 /** A string that looks like JSON gets quotes, so that it differs from the object. */
 function opaque(value: Json): Json {
   return isComposite(value) || (typeof value === 'string' && /^[[{"]/.test(value)) ? textOf(value) : value
-}
-
-export function textOf(value: Json): string {
-  return JSON.stringify(value, (_, each: Json) =>
-    isFields(each) ? Object.fromEntries(Object.entries(each).sort(([a], [b]) => (a < b ? -1 : 1))) : each,
-  )
 }

@@ -2,8 +2,10 @@
 
 import { type Fields, isFields, type Json } from '../../../base/data/json.ts'
 import { isStoreName } from '../../../models/index.ts'
-import { isStoreFunction, plainName, remembered, withPlainNames } from '../../events/functions.ts'
+import { eventFor, isStoreFunction, plainName, remembered, withPlainNames } from '../../events/functions.ts'
+import { statedAs } from '../names/entries.ts'
 import { isPoll, logPositionIn } from '../names/logs.ts'
+import { choicesFor } from '../names/open-items.ts'
 import { isIgnored, isSkipped } from '../names/roles.ts'
 import { listOf, type Op, type Ops, type Reading } from '../ops/op.ts'
 import { actionOf, returnedBy } from '../outcomes/claims.ts'
@@ -19,6 +21,8 @@ export interface Ended {
 }
 
 const written: Ended = { type: 'ok', output: {}, isWhole: true }
+
+const sums = { current: 'it returns the new sum', previous: 'it returns the sum before it, as fetch-and-add does' }
 
 function isPlainSuccess({ answer, facts, status = 'ok' }: Op): boolean {
   for (const role in answer) if (role !== 'outcome' || answer.outcome !== 'ok') return false
@@ -45,6 +49,7 @@ export function endingReader(ops: Ops, model: string, reading: Reading): (op: Op
     Object.keys(value).every(isPart)
       ? value
       : Object.fromEntries(Object.entries(value).filter(([name]) => isPart(name)))
+  const hasBuiltInWrites = reading.taken !== undefined && [...reading.functions.values()].some(({ f }) => f !== 'read')
   const keepsOutputs = isPart('value')
   let row = 0
   let showsValues: boolean | undefined
@@ -66,9 +71,34 @@ export function endingReader(ops: Ops, model: string, reading: Reading): (op: Op
     // A read that matches any value says nothing.
     const isWildcard =
       nilReadsMatchAnything && f === 'read' && seen === null && /^(?:counter|bank|set|list)$/.test(model)
-    const isAcknowledgement = model === 'counter' && f !== 'read' && /^:?ok$/i.test(String(seen))
-    if (repeats.has(f) || isAcknowledgement) return { type: 'ok', output: null }
-    return { type: isWildcard ? 'fail' : 'ok', output: f === 'read' ? { value: output } : output }
+    if (repeats.has(f)) return { type: 'ok', output: null }
+    // The user's own model gets `{ value }` whether or not the response had that form already.
+    const isWrapped = f !== 'read' || (reading.isForOwnModel && isFields(output) && 'value' in output)
+    return { type: isWildcard ? 'fail' : 'ok', output: isWrapped ? output : { value: output } }
+  }
+
+  /** An add returns the new sum, or the previous one, as fetch-and-add does. */
+  function ofAdd(op: Op, argument: Json | undefined, seen: Json): Ended {
+    const { f, name } = op
+    const [sum, stated] = [returnedBy(op), statedAs('result', name, options)]
+    if (/^:?ok$/i.test(String(seen)) || stated === 'done') return { type: 'ok', output: null }
+    if (typeof sum !== 'number' || reading.isForOwnModel) return ofObject(op, seen)
+    if (stated === undefined) {
+      const subject = `result:${name}`
+      if (!repeats.has(f) && !reading.open.all.has(subject))
+        reading.open.add({ subject, row, choices: choicesFor(subject, sums), hasUsualChoice: true })
+      return ofObject(op, seen)
+    }
+    reading.entries[`result:${name}`] = stated
+    const { value: amount } = eventFor(['add'], {
+      index: 0,
+      timeUs: 0,
+      process: 0,
+      type: 'invoke',
+      f,
+      value: argument ?? null,
+    })
+    return { type: 'ok', output: stated === 'previous' ? Number((sum + Number(amount)).toFixed(6)) : sum }
   }
 
   return (op, argument) => {
@@ -93,9 +123,9 @@ export function endingReader(ops: Ops, model: string, reading: Reading): (op: Op
       if (!showsValues && (op.answer.version ?? op.answer.revision) === undefined)
         fail('its response does not show what it read')
     }
-    if (isStore && isStoreFunction(f) && !(f === 'read' && isOpaque(seen)))
-      return ofStore(outputOf(op, argument, withResponse(op.answer, seen, fail), fail), op.facts)
-    return ofObject(op, isEmpty ? null : seen)
+    if (isStore && isStoreFunction(f) && !(f === 'read' && isOpaque(seen) && !hasBuiltInWrites))
+      return ofStore(outputOf(op, argument, withResponse(op, seen, reading), reading), op.facts)
+    return model === 'counter' && f !== 'read' ? ofAdd(op, argument, seen) : ofObject(op, isEmpty ? null : seen)
   }
 }
 

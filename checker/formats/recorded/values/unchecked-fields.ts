@@ -33,7 +33,8 @@ export function addUnchecked(
       unchecked.addRole(role, f)
   if (!isTakenApart) return
   if (!isFields(value)) {
-    if (f === 'cas' && typeof value !== 'boolean' && !saysNothing(value, argument)) unchecked.add(undefined, f)
+    const isChecked = typeof value === 'boolean' || isKept('exists', value, event)
+    if (f === 'cas' && !isChecked && !saysNothing(value, argument)) unchecked.add(undefined, f)
     return
   }
   for (const name in value) {
