@@ -88,8 +88,17 @@ function emitExit(exitCode: number): void {
   process.emit('exit', exitCode)
 }
 
+/** The stack of an error in compiling an ES module lacks its file and line. Node.js keeps them in a private field. */
+function placeOf(error: unknown): string {
+  const { privateSymbols } = binding<{ privateSymbols: Record<string, symbol | undefined> }>('util')
+  const { arrow_message_private_symbol: place = Symbol(), decorated_private_symbol: isInStack = Symbol() } =
+    privateSymbols
+  const fields: Record<symbol, unknown> = Object(error)
+  return typeof fields[place] === 'string' && !fields[isInStack] ? `${fields[place]}\n` : ''
+}
+
 function dieOfError(self: Ending, error: unknown, exitCode: number): void {
   if (self.isDead) return
-  self.options.onOutput(2, Buffer.from(`${inspect(error)}\n\nNode.js ${process.version}\n`))
+  self.options.onOutput(2, Buffer.from(`${placeOf(error)}${inspect(error)}\n\nNode.js ${process.version}\n`))
   self.exit(exitCode, error)
 }

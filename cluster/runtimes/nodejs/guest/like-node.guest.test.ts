@@ -94,6 +94,22 @@ test.for(endingProbes)('the end of $probe is judged as on Node.js', { tags: ['sl
   )
 })
 
+test.each([
+  ['main.mjs', "import './broken.mjs'"],
+  ['main.mjs', "await import('./broken.mjs')"],
+  ['main.mjs', "import './broken.cjs'"],
+  ['main.cjs', "require('./broken.mjs')"],
+  ['main.cjs', "require('./broken.cjs')"],
+  ['main.mjs', "import './broken.mts'"],
+  ['main.mjs', "import './broken-import.mjs'"],
+])('the log of %s with %s names the place of the syntax error once', async (name, source) => {
+  const broken = '\nfoo(;\n'
+  const files = { 'broken.mjs': broken, 'broken.cjs': broken, 'broken.mts': broken }
+  const cwd = projectWith({ ...files, 'broken-import.mjs': "\nimport { absent } from 'node:fs'", [name]: source })
+  const { exitCode, output } = await inSimulation(join(cwd, name))
+  expect([exitCode, output.match(/broken[\w.-]+:2\b/g)?.length]).toEqual([1, 1])
+})
+
 test.each(Object.entries(http2Probes))('%s', { tags: ['slow'] }, (_name, probe) => {
   const script = scriptOf(probe)
   expect(inOwnSimulation(script)).toEqual(onNode(script))
