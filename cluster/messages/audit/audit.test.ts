@@ -618,3 +618,17 @@ test('an accepted heartbeat is not said to have entries', () => {
   s.answer(s.append('n1', 'n2', { term: 1, prev: '13/1', commit: 12 }))
   expect(s.audit.result().broken[0]?.sentence).toContain('n2 accepted a heartbeat that follows entry 13 of term 1')
 })
+
+test.each([
+  [false, 'its reply has'],
+  [true, 'it responds to a request of'],
+])('a granted vote of an older term is named as not counted (paired: %s)', (isPaired, reason) => {
+  const s = new Script(isPaired).begin()
+  const late = s.reply(s.ask('n2', 'n3', 2, '12/1'))
+  s.ask('n2', 'n1', 3, '12/1')
+  s.deliver(late)
+  s.append('n2', 'n3', { term: 3, prev: '12/1' })
+  expect(s.audit.result().broken[0]?.sentence).toContain(
+    `with 1 of 3 votes; it needed 2. The vote that n3 granted is not counted, because ${reason} the older term 2`,
+  )
+})

@@ -95,6 +95,8 @@ export class Part {
   readonly voteRequests = new Map<NodeId, RaftMessage>()
   /** The last refusal of its vote that reached it as a candidate. */
   refusal: RaftMessage | undefined
+  /** The last granted vote that reached it as a candidate, but had an older term. */
+  olderGrant: RaftMessage | undefined
   /** The highest index that a request of this term's leader has reached, of those that it received. */
   covered = none
   /** The same without the requests that it cannot have accepted. */

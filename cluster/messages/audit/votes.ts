@@ -139,7 +139,11 @@ function checkCandidateLog(cluster: Cluster, vote: { request: RaftMessage; reply
 /** Counts a reply that may grant a vote. Without a term, it counts in the receiver's latest election. */
 export function grantDelivered(cluster: Cluster, reply: RaftMessage): void {
   const { from, to } = reply.wire
-  const term = cluster.term(termOf(reply) ?? cluster.node(to).campaigned)
+  const { campaigned } = cluster.node(to)
+  const number = termOf(reply) ?? campaigned
+  const latest = cluster.terms.get(campaigned)?.parts.get(to)
+  if (latest && reply.isYes && number < campaigned) latest.olderGrant = reply
+  const term = cluster.term(number)
   if (term === undefined) return
   const part = term.of(to)
   part.grants.set(from, reply)
@@ -160,7 +164,7 @@ export function refusalDelivered(cluster: Cluster, reply: RaftMessage): void {
 export function elected(cluster: Cluster, first: RaftMessage, term: Term): void {
   const { from } = first.wire
   const number = term.election.term
-  const { candidacy, grants, refusal } = term.of(from)
+  const { candidacy, grants, olderGrant, refusal } = term.of(from)
   const before = cluster.terms.get(number - 1)
   const earlier = before?.leader?.node === from ? undefined : before?.parts.get(from)
   const [voters, supporters] = [cluster.members.heldBy(from, number), [from, ...grants.keys()]]
@@ -174,8 +178,11 @@ export function elected(cluster: Cluster, first: RaftMessage, term: Term): void 
     const stale = earlier?.candidacy ? [earlier.candidacy, ...earlier.grants.values()] : []
     cluster.suspect({ ...broken, sentence }, [...stale, first])
   } else if (candidacy !== undefined) {
-    const refused = broken && refusal && { ...broken, sentence: `${broken.sentence}. ${refusal.wire.from} had refused` }
-    cluster.suspect(refused ?? broken, [candidacy, ...grants.values(), ...(refusal ? [refusal] : []), first])
+    const uncounted = olderGrant && !grants.has(olderGrant.wire.from) ? [olderGrant] : []
+    const refusals = refusal ? [refusal] : []
+    const reasons = [...uncounted.map(uncountedText), ...refusals.map(({ wire }) => `${wire.from} had refused`)]
+    const explained = broken && { ...broken, sentence: [broken.sentence, ...reasons].join('. ') }
+    cluster.suspect(explained, [candidacy, ...grants.values(), ...uncounted, ...refusals, first])
     const { hasAskedAgain, secondGrants = new Set() } = term.of(from)
     const isDouble =
       (hasAskedAgain && areMajority(cluster, from, term, secondGrants)) ||
@@ -186,6 +193,11 @@ export function elected(cluster: Cluster, first: RaftMessage, term: Term): void 
   if (conflict === undefined) return
   const sentence = `${from} voted for ${term.election.votes.get(from)?.candidate} in term ${number}, and sent an append as its leader`
   cluster.suspect({ ...conflict, sentence }, [conflict.earlier, first])
+}
+
+function uncountedText(grant: RaftMessage): string {
+  const part = grant.request ? 'it responds to a request of' : 'its reply has'
+  return `The vote that ${grant.wire.from} granted is not counted, because ${part} the older term ${termOf(grant)}`
 }
 
 /**
