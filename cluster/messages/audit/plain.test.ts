@@ -190,3 +190,10 @@ describe('two majorities', () => {
     expect([hasFailedAssumption(s, term), rulesOf(s)]).toEqual([true, []])
   })
 })
+
+test('a reply that fits several requests is not advised to name a field that it lacks', () => {
+  const s = new Script().begin()
+  s.send('n1', 'n2', { term: 1, lastIncludedIndex: 9, lastIncludedTerm: 1 })
+  s.send('n2', 'n1', { term: 1, success: true })
+  expect(s.audit.result().switchedOff).toMatchObject([{ advice: expect.stringContaining('fit several requests') }])
+})

@@ -15,7 +15,7 @@ export function topicOf({ topic, isGiven, isPre }: Label, fields: Fields): Topic
     isPre || granted !== undefined || (lastIndex !== undefined && lastTerm !== undefined && !hasFlag(fields))
   if (Number(isAppend) + Number(isVote) + Number(snapshotIndex !== undefined) > 1) return undefined
   if (isAppend || (success !== undefined && fields.match !== undefined)) return 'append'
-  // A bare `{ term, success }` may respond to any request.
+  // A bare `{ term, success }` may respond to any request. `BareReplies` finds out to which.
   return isVote ? 'vote' : snapshotIndex === undefined ? undefined : 'snapshot'
 }
 

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import type { RaftMapping } from '../../interfaces/audit-settings.ts'
 import type { WireMessage } from '../../interfaces/wire.ts'
 import { describeRaft, raftText } from './describe.ts'
+import { termOf } from './positions.ts'
 import { RaftReader } from './reader.ts'
 
 function wire(body: unknown, more: Partial<WireMessage> = {}): WireMessage {
@@ -78,6 +79,34 @@ test.each<[string, unknown[], string[]]>([
   const reader = new RaftReader()
   const texts = bodies.map((body) => described(wire(body, { request: wire(vote), status: 200 }), reader))
   expect(texts).toEqual(expected.map((answer) => `3: vote ${answer}`))
+})
+
+const snapshot = { term: 3, lastIncludedIndex: 9, lastIncludedTerm: 2 }
+const bare = { term: 3, success: true, conflictIndex: 0, conflictTerm: 0 }
+const back = { from: 'n2', to: 'n1' }
+
+test('a bare reply responds to the only request of its connection, in the term of that request', () => {
+  const reader = new RaftReader()
+  for (const [openedUs, body] of [vote, append, snapshot].entries()) reader.read(wire(body, { openedUs }))
+  const replies = [1, 2, 0, 1].map((openedUs) => reader.read(wire({ ...bare, term: 2 }, { ...back, openedUs })))
+  expect(replies.map(({ kind }) => kind)).toEqual(['append-reply', 'snapshot-reply', 'vote-reply', 'other'])
+  expect(replies.map(termOf)).toEqual([3, 3, 3, 2])
+})
+
+test.each<[string, unknown, unknown[], string]>([
+  ['votes have their own flag', { granted: true }, [append], '3: append ok'],
+  ['votes have both flags', { granted: true, success: true }, [append], 'opaque'],
+  ['votes have the same flag', { success: true }, [append], 'opaque'],
+  ['a snapshot was sent', { granted: true }, [append, snapshot], 'opaque'],
+  ['a write was forwarded', { granted: true }, [append, { key: 'a' }], 'opaque'],
+  ['no append was sent', { granted: true }, [], 'opaque'],
+])('a bare reply on a lasting connection, if %s', (_, answer, bodies, expected) => {
+  const reader = new RaftReader()
+  const greeting = wire(vote)
+  reader.read(greeting)
+  reader.read(wire({ term: 3, ...Object(answer) }, back))
+  for (const body of [vote, ...bodies]) reader.read(wire(body, { greeting }))
+  expect(described(wire(bare, back), reader)).toBe(expected)
 })
 
 test('a flag that the definition names is trusted at once', () => {

@@ -5,6 +5,7 @@
 import type { FieldRole, MessageKind, RaftMapping } from '../../interfaces/audit-settings.ts'
 import type { WireMessage } from '../../interfaces/wire.ts'
 import { MessageMap } from '../message-map.ts'
+import { BareReplies } from './bare-replies.ts'
 import { EtcdPorts } from './etcd-ports.ts'
 import { FieldFinder, type Fields, type Path, type Rivals } from './fields.ts'
 import { contradicts, hasFlag, isReplyBy, mayMatter, requestKind, topicOf } from './kinds.ts'
@@ -80,6 +81,7 @@ export class RaftReader {
   readonly #labels: Labels
   readonly #libraries = new LibraryReader()
   readonly #plainRequests = new PlainRequests()
+  readonly #bareReplies = new BareReplies()
   readonly #read = new MessageMap<RaftMessage>()
   readonly #seen = new Map<MessageKind, Seen>()
   readonly #replies = { vote: noReplies(), append: noReplies(), snapshot: noReplies(), heartbeat: noReplies() }
@@ -115,6 +117,7 @@ export class RaftReader {
     const message = wire.library ? this.#ofLibrary(wire, request) : this.#interpret(wire, request)
     this.#read.set(wire, message)
     this.#count(message)
+    if (!wire.library) this.#bareReplies.sent(message)
     return message
   }
 
@@ -187,13 +190,14 @@ export class RaftReader {
     }
   }
 
-  #interpret(wire: WireMessage, paired: RaftMessage | undefined): RaftMessage {
+  #interpret(wire: WireMessage, ofWire: RaftMessage | undefined): RaftMessage {
     const fields = this.#finder.fieldsOf(wire.body)
     const own = this.#labels.of(wire.path, fields.type ?? eventOf(wire.body), fields.envelope)
     const ported = this.etcdPorts.read(wire, own, fields)
     if (ported) return this.#ofPort(wire, own, ported)
+    const paired = ofWire ?? this.#bareReplies.takeRequest(wire, own, fields)
     const request = paired && this.#answers(wire, paired, own, fields) ? paired : undefined
-    const label = paired ? own : this.#plainRequests.labelOf(wire, own, fields)
+    const label = paired ? own : this.#plainRequests.labelOf(wire, this.#bareReplies.labelOf(wire, own, fields), fields)
     const topic = request ? requestTopics[request.kind] : topicOf(label, fields)
     const isReceipt = request && topic && this.#replies[topic].areSeparate && !label.topic && isBare(fields)
     const kind = topic === undefined || isReceipt ? 'other' : kindOf(topic, label, fields, request)

@@ -6,6 +6,7 @@ import type { AuditSettings, FieldRole, MessageKind, RaftMapping } from '../../.
 import { hasFlag, unreadParts } from '../../../messages/raft/kinds.ts'
 import { type KindSummary, type RaftMessage, RaftReader } from '../../../messages/raft/reader.ts'
 import { rolesOfKind } from '../../../messages/raft/roles.ts'
+import { isBareReply } from '../../raft/bare-replies.ts'
 import type { Fix } from '../assumptions/assumptions.ts'
 import { auditLine, withProposals } from './audit-line.ts'
 import { candidates } from './candidates.ts'
@@ -116,6 +117,9 @@ export class Adviser {
   }
 
   #onLabel(label: string | undefined, kind: MessageKind | undefined): Proposal | string {
+    const opaque = this.#samples.flatMap(({ message }) => (message.isOpaque && !message.label.name ? message : []))
+    if (label === undefined && opaque.length > 0 && opaque.every((each) => isBareReply(each.label, each.fields)))
+      return 'They are replies that fit several requests. Give each a field `type` with its kind, or the `id` of its request'
     if (label === undefined) return 'Name the field that tells their kind in `audit.fields.type`'
     const own = this.#samples.filter(({ message }) => (message.request?.label ?? message.label).name === label)
     const messages = own.map(({ message }) => message)
