@@ -218,7 +218,7 @@ function refuseOtherFunctions(name: string, known: readonly string[], events: re
   const knowing = modelsKnowing(functions)
   const advice =
     knowing.length > 0
-      ? `try --model ${knowing.join(' or --model ')}`
+      ? `try --model ${knowing.join(' or --model ')}, or pass --fields f:${f}=FUNCTION if it is another name for one of these`
       : `no included model knows all of ${functions.join(', ')}, so write a model and give its file, as --model ./my-model.ts. If it is another name for one of these, pass --fields f:${f}=FUNCTION, or f:${f}=skip to leave it out`
   throw new HistoryError(`${name} knows ${known.join(', ')}, but not ${JSON.stringify(f)}; ${advice}`, index)
 }

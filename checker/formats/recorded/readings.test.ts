@@ -43,6 +43,8 @@ test.each<[title: string, text: (isBroken: boolean) => string, marks: string, st
   ['a flag for events', (bug) => events('is_invoke', [true, false], (fields) => fields, bug ? 5 : 6), 'field:is_invoke,status:true,status:false', 'field:is_invoke=type,status:true=invoke,status:false=ok'],
   ['nested fields', (bug) => events('step', ['invoke', 'return'], (detail) => ({ detail }), bug ? 5 : 6), 'field:step,field:detail.op,field:detail.value', 'type=step,f=detail.op,value=detail.value'],
   ['a field for each function', (bug) => lines({ op: 'put', put_val: 1 }, { op: 'cas', expected: 1, value: 2, swapped: true }, get(bug ? 1 : 2)), 'field:put_val', 'field:put_val=value'],
+  ['a read with the flag of a write that never ended', (bug) => lines(put(1, { ok: true }), get(1, { ok: true }), put(2, { ok: false, end: null }), bug ? get(1, { ok: true }) : del({ ok: true }), get(null, { ok: false })), 'status:get:ok:false', 'status:get:ok:false=missing'],
+  ['a queue with PUSH and POP', (bug) => lines(...['PUSH', 'POP'].flatMap((op) => [1, 2, 3, 4, 5, 6, 7, 8, 9, bug && op === 'POP' ? 9 : 10].map((value) => ({ op, value })))), 'f:PUSH,f:POP', 'f:PUSH=enqueue,f:POP=dequeue'],
   ['records of the test', (bug) => `${jsonLines({ fault: 'kill' })}\n${lines(put(1), get(bug ? 2 : 1))}`, 'field:fault', 'field:fault=skip'],
 ])('%s', (_, text, marks, stated) => {
   const firsts = [false, true].map((isBroken) => outcomeOf(text(isBroken)))
@@ -60,6 +62,7 @@ test.each([
   ['a read that failed as a write did', lines(put(1, { success: true }), get(null, { success: false }), put(2, { success: false }), get(1, { success: true }))],
   ...[{ error: 'ConditionalRequestConflict' }, {}].map((more) => [`409 with ${JSON.stringify(more)} beside 412`, lines(put('a', { ...http, etag: 'e1' }), put('b', { if_match: 'e1', status: 409, ...more }), put('c', { if_match: 'e0', status: 412 }), get('a', http))]),
   ['ids that each client counts', lines(put(1, { client: 1, id: 1 }), get(1, { client: 2, id: 1 }), put(2, { client: 2, id: 2 }), get(2, { client: 1, id: 3 })).replaceAll('"key":"k",', '')],
+  ['completions with only an id', jsonLines({ type: 'invoke', client: 0, id: 1, ...put(1) }, { type: 'invoke', client: 1, id: 2, op: 'get' }, { type: 'ok', id: 2, value: 1 }, { type: 'ok', id: 1 })],
   ['a response that repeats its key', lines(put(1), { op: 'get', response: { key: 'k', value: 1 } })],
   ['a message beside 404', lines({ op: 'get', response: { status: 404, message: 'no such object' } }, put(1), get(1))],
   ['an empty cell for found beside a refused cas', 'op,expected,value,swapped,found,start,end\nput,,1,,,1,2\ncas,5,6,false,,3,4\nget,,1,,true,5,6'],

@@ -15,37 +15,30 @@
  * `refusal.ts` asks the user if they disagree. "The mapping" in the README has the rules.
  */
 
-import type { History, HistoryEvent, ReadOptions } from '../../base/history/history.ts'
-import { isModelName, isStoreName } from '../../models/index.ts'
-import { isStoreFunction, plainName } from '../events/functions.ts'
-import { normalized } from '../events/normalize.ts'
-import { type Draft, expandDrains, inOrderOfTime, ofLog } from '../events/order.ts'
+import type { History, ReadOptions } from '../../base/history/history.ts'
+import { isStoreName } from '../../models/index.ts'
+import { plainName } from '../events/functions.ts'
 import { FormatError, type Text } from '../text/text.ts'
+import { readOps, refuseEmptyKeys } from './history.ts'
 import { isKafka, kafkaHistory, takeKafkaFields } from './jepsen/kafka.ts'
 import { isFinalMark, takeWorkloadFields, workloadHistory } from './jepsen/maelstrom.ts'
 import { mappingOf } from './mapping/mapping.ts'
-import { addOpenFunctions, isForeignAmong } from './mapping/open-fields.ts'
 import { aboutUnmatched, applyStated, statedPaths } from './mapping/stated.ts'
-import { openMark, statedAs } from './names/entries.ts'
+import { openMark } from './names/entries.ts'
 import { OpenItems } from './names/open-items.ts'
 import { contradictionIn, isId, isIgnored, isSkipped, problemWithEntry } from './names/roles.ts'
 import { aboutEnds } from './ops/durations.ts'
 import { eventsIn } from './ops/events.ts'
-import { findOp, isFirstExample, listOf, type Ops, type Reading, readingOf } from './ops/op.ts'
+import { listOf, readingOf } from './ops/op.ts'
 import { operationsIn } from './ops/operations.ts'
-import { refuseSharedIds, sharedTimes, withSharedTimes } from './ops/split-transactions.ts'
+import { refuseSharedIds } from './ops/split-transactions.ts'
 import { Kinds } from './outcomes/kinds.ts'
 import { addRecordedFields, readAsRecorded } from './own-model.ts'
-import { partReader } from './part.ts'
 import { settled } from './readings.ts'
-import type { Read } from './refusal.ts'
+import { attempt, type Read } from './refusal.ts'
 import { readCsv } from './table/csv.ts'
 import { type Notation, readRecords } from './table/records.ts'
 import type { Table } from './table/table.ts'
-import { aboutSessions, assumptionsOf } from './values/assumptions.ts'
-import { addConstantCounts, initialIn, settleEmptyReads, settleOwners } from './values/conventions.ts'
-import { draftsOf } from './values/drafts.ts'
-import { type Meaning, meaningOf, prepared } from './values/meaning.ts'
 
 interface Source {
   readonly text: Text
@@ -105,113 +98,43 @@ function readMapped({ text, notation }: Source, options: ReadOptions, whole?: ()
       .filter((name) => isIgnored(name, options)),
   }
   const open = new OpenItems(options)
-  const stated = Object.fromEntries(Object.entries(options.fields ?? {}).filter(([subject]) => subject.includes(':')))
   const table = notation === 'csv' ? readCsv(text, options, open) : readRecords(text, notation, skipping)
-  let further: Pick<Read, 'kinds' | 'partOf'> = {}
-  const history = attempt(() => {
-    const finals = takeWorkloadFields(table, options)
-    const rewinds = isKafka(table) ? takeKafkaFields(table) : undefined
-    const readsConditions = whole === undefined && rewinds === undefined && (options.workload ?? 'detect') === 'detect'
-    const reading = readingOf(mappingOf(table, options, readsConditions, open), options, {
-      open,
-      isForOwnModel: whole !== undefined,
-    })
-    const ops = reading.isLog ? eventsIn(reading) : operationsIn(reading)
-    if (!options.separateOperations) refuseSharedIds(ops, reading)
-    if (readsConditions && !reading.isLog) reading.notes.push(...aboutEnds(reading))
-    const decided = () => listOf(reading.isLog ? ops : new Kinds(ops, reading).applyTo(ops))
-    const ofJepsen =
-      workloadHistory(ops, { ...reading, finals }) ??
-      (rewinds && kafkaHistory(decided(), notation === 'lines' ? undefined : rewinds, reading))
-    const { history, ...more } = ofJepsen
-      ? { history: ofJepsen }
-      : readOps(ops, reading, whole && (() => ({ table: whole, ops: listOf(new Kinds(ops, reading).applyTo(ops)) })))
-    further = more
-    if (notation === 'csv' && isStoreName(history.model)) refuseEmptyKeys(ops, reading)
-    const notes = [...history.notes, ...aboutUnmatched(table, reading.entries, options)]
-    return { ...history, notes, mapping: { ...reading.entries, ...stated } }
-  })
-  Object.assign(open.entries, stated)
-  return { table, open, history, ...further }
+  const read = attempt(() => readTable(table, { notation, options, open, whole }))
+  Object.assign(
+    open.entries,
+    Object.fromEntries(Object.entries(options.fields ?? {}).filter(([subject]) => subject.includes(':'))),
+  )
+  if (read instanceof Error) return { table, open, history: read }
+  return { ...read, table, open, history: { ...read.history, mapping: { ...open.entries } } }
 }
 
-function attempt(read: () => History): Read['history'] {
-  try {
-    return read()
-  } catch (error) {
-    if (error instanceof FormatError) return error
-    throw error
+interface Context {
+  readonly notation: Source['notation']
+  readonly options: ReadOptions
+  readonly open: OpenItems
+  readonly whole: (() => Table) | undefined
+}
+
+function readTable(table: Table, { notation, options, open, whole }: Context): ReturnType<typeof readOps> {
+  const finals = takeWorkloadFields(table, options)
+  const rewinds = isKafka(table) ? takeKafkaFields(table) : undefined
+  const isForOwnModel = whole !== undefined
+  const readsConditions = !isForOwnModel && rewinds === undefined && (options.workload ?? 'detect') === 'detect'
+  const reading = readingOf(mappingOf(table, options, readsConditions, open), options, { open, isForOwnModel })
+  const ops = reading.isLog ? eventsIn(reading) : operationsIn(reading)
+  if (!options.separateOperations) refuseSharedIds(ops, reading)
+  if (readsConditions && !reading.isLog) reading.notes.push(...aboutEnds(reading))
+  const decided = () => listOf(new Kinds(ops, reading).applyTo(ops))
+  const ofJepsen =
+    workloadHistory(ops, { ...reading, finals }) ??
+    (rewinds &&
+      kafkaHistory(reading.isLog ? listOf(ops) : decided(), notation === 'lines' ? undefined : rewinds, reading))
+  const { history, ...further } = ofJepsen
+    ? { history: ofJepsen }
+    : readOps(ops, reading, whole && ((events) => addRecordedFields(events, decided(), whole, options)))
+  if (notation === 'csv' && isStoreName(history.model)) refuseEmptyKeys(ops, reading)
+  return {
+    ...further,
+    history: { ...history, notes: [...history.notes, ...aboutUnmatched(table, reading.entries, options)] },
   }
-}
-
-type Recorded = () => { readonly table: () => Table; readonly ops: ReturnType<typeof listOf> }
-
-function readOps(
-  given: Ops,
-  reading: Reading,
-  recorded: Recorded | undefined,
-): Pick<Read, 'kinds' | 'partOf'> & { history: History } {
-  const { options, notes, open, fail } = reading
-  const { ops, survey, hasTransactions } = prepared(given, reading)
-  // A program that does not say so may have its own model, which knows the recorded names.
-  if (options.keepsAllFields === false && !reading.isForOwnModel && !hasTransactions) {
-    addOpenFunctions(reading, isForeignAmong(survey.functions), open)
-    if (open.needsUser) fail('the mapping is incomplete', 0)
-  }
-  const meaning = meaningOf(new Kinds(ops, reading).applyTo(ops), survey, reading)
-  if (hasTransactions) notes.push(...aboutSessions(given, reading))
-  const history = historyOf(meaning, reading, recorded)
-  const read = (some: Ops, other: Reading) =>
-    attempt(() => historyOf(meaningOf(new Kinds(ops, other).applyTo(some), survey, other), other, undefined))
-  const kinds = () => new Kinds(ops, reading).listIn(ops)
-  return { history, kinds, partOf: open.all.size === 0 ? undefined : partReader({ ops, reading, history }, read) }
-}
-
-function historyOf(meaning: Meaning, reading: Reading, recorded: Recorded | undefined): History {
-  const { isLog, options, notes, isForOwnModel } = reading
-  const { model } = meaning
-  const { drafts, conditions, hasEmptyReads, needsNormalizing } = draftsOf(meaning, reading)
-  const initial =
-    hasEmptyReads && isStoreName(model) && model !== 'conditional-kv' ? settleEmptyReads(drafts, reading) : null
-  const { table, ops } = recorded?.() ?? {}
-  notes.push(...(table && ops ? addRecordedFields(drafts, ops, table, options) : reading.unchecked.notes()))
-  const ordered = isLog ? ofLog(drafts, notes) : ofOperations(drafts, model, reading)
-  if (meaning.functions.includes('drain')) expandDrains(ordered) // Refuses a drain that makes the history undecidable.
-  if (!isForOwnModel && (model === 'mutex' || model === 'fenced-lock')) settleOwners(ordered, reading)
-  if (!isForOwnModel && needsNormalizing && isModelName(model)) addConstantCounts(drafts, reading)
-  notes.push(...assumptionsOf(model, drafts, options))
-  const spellings = statedAs('cell', 'spellings', options)
-  const areSame = spellings === undefined ? undefined : spellings === 'same'
-  const events = needsNormalizing || areSame ? normalized(ordered, notes, areSame) : ordered
-  for (const [event, condition] of conditions) {
-    event.value = event.value === undefined ? condition : { value: event.value, ...condition }
-  }
-  if (isForOwnModel && reading.table.initialName)
-    notes.push(`beside the list of operations, "${reading.table.initialName}" was left out`)
-  const stated = isForOwnModel ? undefined : initialIn(drafts, model, reading)
-  return { model, initial: stated ?? (isFirstExample(reading) ? 0 : initial), events, notes }
-}
-
-/** Orders the events of whole operations by their times. */
-function ofOperations(
-  drafts: readonly Draft[],
-  model: string,
-  { table, columns, options, fail }: Reading,
-): readonly HistoryEvent[] {
-  const events = inOrderOfTime(drafts)
-  const part = options.separateOperations ? undefined : withSharedTimes(events)
-  if (part !== undefined) fail(sharedTimes, table.find((row) => table.lineOf(row) === part.line) ?? 0)
-  // Operations without a client may come from any number of clients. Transactions and logs have their own rules.
-  if (columns.client === undefined && model !== 'transactions' && model !== 'log') {
-    for (const event of drafts) if (event.type === 'invoke') event.isPipelined = true
-  }
-  return events
-}
-
-/** A spreadsheet saves merged cells as empty ones, apart from the first. They are not a register without a name. */
-function refuseEmptyKeys(ops: Ops, { columns, fail }: Reading): void {
-  if (!columns.key?.some() || !columns.key.cells.includes(null)) return
-  const empty = findOp(ops, ({ type, f, key }) => type === 'invoke' && key === null && isStoreFunction(f))
-  if (empty !== undefined)
-    fail('this row has no key, unlike other rows; fill in each cell, also where cells were merged', empty.row)
 }

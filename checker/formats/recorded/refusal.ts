@@ -19,6 +19,16 @@ export interface Read {
   readonly partOf?: ((keys: ReadonlySet<string>) => (entries: Entries) => Read) | undefined
 }
 
+/** Returns the error of a reading that fails, because another reading may succeed. */
+export function attempt<T>(read: () => T): T | FormatError {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof FormatError) return error
+    throw error
+  }
+}
+
 /** The file can be read, once the user has filled in the mapping. The message has several lines. */
 export class MappingError extends FormatError {
   /** Each open item has the meaning `?`. */
@@ -83,7 +93,7 @@ function refusal(cause: string, read: Read, listed: readonly OpenItem[], others:
     ...Array.from(marked, (subject) => [subject, openMark]),
   ])
   const lines = [
-    `${cause}. Replace each ${openMark} in this mapping, and pass it:`,
+    `${cause}. Replace each ${openMark} that applies, check the known kinds, and pass this mapping:`,
     `  ${optionFor(mapping)}`,
     ...listed
       .slice(0, maxItems)

@@ -3,23 +3,25 @@
 import type { ReadOptions } from '../../../base/history/history.ts'
 import { hasParts } from '../names/shapes.ts'
 import { eventTypeIn } from '../names/statuses.ts'
-import { type Cell, comparable, type Table } from '../table/table.ts'
+import { type Cell, type Column, comparable, type Table } from '../table/table.ts'
 import { type Columns, fieldsOf, missing } from './fields.ts'
 
 /** Keeps the numbers of processes, also those in names such as `client-3`. Others are numbered in order of appearance. */
 export function processesOf(table: Table, columns: Columns): (row: number) => number {
   const { client } = columns
   if (client === undefined) return impliedProcesses(table, columns)
-  // Go leaves out the client 0.
-  if (client.values.every((id) => typeof id === 'number' && id !== 0))
-    for (const row of table.rows((each) => client.cell(each) === undefined)) client.replace(row, 0)
+  fillInClients(table, client, columns)
   const idOf = (row: number) => comparable(client.cell(row))
   const ids = [...new Set(client.values.map(comparable))]
   const areNumbers = client.cells.length === table.length && client.areWhole
   const odd = areNumbers
     ? undefined
     : table.find((row) => !Number.isSafeInteger(client.cells[row]) && typeof idOf(row) !== 'string')
-  if (odd !== undefined) table.fail('process should be a whole number or a name', odd)
+  if (odd !== undefined)
+    table.fail(
+      client.has(odd) ? `${client.written} should be a whole number or a name` : missing('client', columns),
+      odd,
+    )
   const isNegative = (id: unknown) => typeof id === 'number' && id < 0
   const given = ids.map((id) => (isNegative(id) ? -1 : Number(/^\D*(\d{1,6})$/.exec(String(id))?.[1] ?? Number.NaN)))
   // Negative processes, which often set up a test, get the numbers after all others.
@@ -32,6 +34,24 @@ export function processesOf(table: Table, columns: Columns): (row: number) => nu
     table.notes.push(`process ${renamed.slice(0, 3).join(', ')}${renamed.length > 3 ? ', and so on' : ''}`)
   if (areNumbers && ids.every((id) => processes.get(id) === id)) return (row) => Number(client.cells[row])
   return (row) => processes.get(idOf(row)) ?? 0
+}
+
+/** A completion without a client belongs to the invocation with its id. Go leaves out the client 0. */
+function fillInClients(table: Table, client: Column, { type }: Columns): void {
+  const lacking = table.rows((row) => client.cell(row) === undefined)
+  if (lacking.length === 0) return
+  const [id] = table.ids
+  const isRequest = (row: number) => type === undefined || eventTypeIn(type.cell(row)) === 'invoke'
+  const hasZero = lacking.some(isRequest) && client.values.every((each) => typeof each === 'number' && each !== 0)
+  const owners = new Map<Cell | undefined, Cell | undefined>()
+  for (const row of table.rows()) {
+    const own =
+      client.cell(row) ?? (isRequest(row) ? undefined : owners.get(id?.cell(row))) ?? (hasZero ? 0 : undefined)
+    if (own !== client.cell(row)) client.replace(row, own)
+    // An id that is open twice names no client.
+    if (id?.has(row) && isRequest(row)) owners.set(id.cell(row), owners.has(id.cell(row)) ? undefined : own)
+    else owners.delete(id?.cell(row))
+  }
 }
 
 /** In joined files without clients, each file is a client. Fails if two files share a client, as those of two tests do. */

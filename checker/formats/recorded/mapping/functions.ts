@@ -2,7 +2,7 @@
 
 import type { ReadOptions } from '../../../base/history/history.ts'
 import { plural } from '../../../base/text/plural.ts'
-import { isTxnFunction, modelsKnowing, storeFunction, takesNothing } from '../../events/functions.ts'
+import { isTxnFunction, modelsKnowing, plainName, storeFunction, takesNothing } from '../../events/functions.ts'
 import { functionIn } from '../names/conditions.ts'
 import { type Entries, statedAs } from '../names/entries.ts'
 import { eventTypeIn } from '../names/statuses.ts'
@@ -23,7 +23,7 @@ export interface MappedFunction {
 const numbered: Readonly<Record<string, string>> = { true: 'read', 0: 'read', false: 'write', 1: 'write', 2: 'append' }
 
 export function mappedFunction(name: string, f: string): MappedFunction {
-  return { name, f, takesNothing: takesNothing(f), isTxn: isTxnFunction(f) }
+  return { name, f, takesNothing: takesNothing(f) || takesNothing(plainName(f)), isTxn: isTxnFunction(f) }
 }
 
 /** The function for each cell that has a name. */

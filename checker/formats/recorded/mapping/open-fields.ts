@@ -269,6 +269,7 @@ function generalAdvice(field: Field, { table, columns }: Layout, lacks: Lacks): 
     ...(mayBeStatus && !isInAll && lacks('error') && asError),
     ...(mayBeStatus && lacks('outcome') && asOutcome),
     ...unused,
+    ...(!isOfRequest && lacks('answer') && { answer: asValues.answer }),
     ...(isInAll && lacks('key') && { key: 'it holds the key' }),
     ...(isInAll && lacks('client') && { client: 'it names the client' }),
     ...(!isInAll && { skip: 'the records with this field are no operations' }),

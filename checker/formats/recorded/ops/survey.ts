@@ -13,8 +13,8 @@ export interface Survey {
   /** Whether a write or a compare-and-set stores an object or a list. */
   readonly hasComposites: boolean
   readonly hasTransactions: boolean
-  /** Whether a response is an object with more than a value. */
-  readonly hasObjectResponses: boolean
+  /** The names of the fields inside responses. */
+  readonly responseFields: ReadonlySet<string>
   /** Whether the record of a whole delete has a value. */
   readonly hasDeleteValues: boolean
   /** Whether a value or an outcome says something that only `conditions/` can read. */
@@ -22,11 +22,10 @@ export interface Survey {
 }
 
 export function surveyOf(ops: Ops, { options }: Reading): Survey {
-  const functions = new Set<string>()
+  const [functions, responseFields] = [new Set<string>(), new Set<string>()]
   const found = {
     hasComposites: false,
     hasTransactions: false,
-    hasObjectResponses: false,
     hasDeleteValues: false,
     hasConditions: false,
   }
@@ -46,7 +45,7 @@ export function surveyOf(ops: Ops, { options }: Reading): Survey {
     found.hasTransactions ||= hasParts(value) || isTransaction(value)
     if (!isFields(value)) return
     for (const name in value) {
-      found.hasObjectResponses ||= type !== 'invoke' && name !== 'value'
+      if (type !== 'invoke') responseFields.add(name)
       const kind = kindNamed(name)
       if (kind === undefined) continue
       found.hasConditions ||=
@@ -57,5 +56,5 @@ export function surveyOf(ops: Ops, { options }: Reading): Survey {
     }
   })
   found.hasTransactions ||= [...functions].some(isTxnFunction)
-  return { ...found, functions: [...functions] }
+  return { ...found, responseFields, functions: [...functions] }
 }

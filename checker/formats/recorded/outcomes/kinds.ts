@@ -5,37 +5,16 @@
 
 import { isFields, type Json } from '../../../base/data/json.ts'
 import { initialOption } from '../../../base/text/shell-word.ts'
-import { modelsKnowing, remembered } from '../../events/functions.ts'
-import { functionIn, isCondition, kindOf, knownName } from '../names/conditions.ts'
-import { optionFor, statedAs } from '../names/entries.ts'
+import { isCondition, kindOf } from '../names/conditions.ts'
+import { optionFor } from '../names/entries.ts'
 import { choicesFor, meaningIn } from '../names/open-items.ts'
 import { codeIn, isStatus, type Status, statusIn, unknownOutcome } from '../names/statuses.ts'
-import {
-  forEachOp,
-  isFirstExample,
-  isOfJepsen,
-  keyText,
-  mappedOps,
-  type Op,
-  type Ops,
-  ofWholeFile,
-  type Reading,
-} from '../ops/op.ts'
-import { comparable } from '../table/table.ts'
-import {
-  actionOf,
-  type Claim,
-  claimOf,
-  claimReader,
-  isOkFlag,
-  isPositive,
-  responseName,
-  returnedBy,
-  wordOf,
-} from './claims.ts'
+import { forEachOp, keyText, mappedOps, type Op, type Ops, type Reading } from '../ops/op.ts'
+import { actionOf, type Claim, claimOf, responseName, wordOf } from './claims.ts'
+import { type Dialect, dialectOf } from './dialect.ts'
 import { type Kind, type Meanings, meaningsOf, type Outcome } from './meanings.ts'
-import { classOf, isWritten, resultClaim, sampleSize, type Values, valuesLike } from './results.ts'
-import { schemaOf } from './schema.ts'
+import { classOf, isWritten, resultClaim } from './results.ts'
+import { statedMeanings } from './stated.ts'
 
 /** A row of the table. */
 export interface KindOfResponse {
@@ -60,45 +39,13 @@ export const descriptions: Readonly<Record<Status, string>> = {
 
 export class Kinds {
   readonly #reading: Reading
-  readonly #file: Values
-  readonly #claimsOf: (op: Op) => Claim[]
+  readonly #file: Dialect
   readonly #table = new Map<string, KindOfResponse>()
-  /** Whether the responses have a field for a status, and one for `ok`. */
-  readonly #has: { readonly status: boolean; readonly ok: boolean }
 
   /** `whole` are the ops of the whole file, also if only some of them get an outcome. */
   constructor(whole: Ops, reading: Reading) {
-    const { columns, taken, options } = reading
-    const functions = Array.from(reading.functions.values(), ({ f }) => f)
-    const isStore = columns.replaces === undefined && functions.every((f) => functionIn(f) !== undefined)
-    const hasModel = isStore || modelsKnowing(functions).length > 0
-    const hasRemovals = functions.some((f) =>
-      isStore ? actionOf(f) === 'delete' : f !== 'read' && actionOf(f) === 'read',
-    )
-    const hasAppends = functions.includes('append')
-    const records = { claimsOf: claimReader(reading, isStore), isConditional: (op: Op) => this.#isConditional(op) }
     this.#reading = reading
-    this.#claimsOf = records.claimsOf
-    this.#has = ofWholeFile(reading, responseFieldsOf, () => responseFieldsOf(reading))
-    this.#file = {
-      isLog: reading.isLog,
-      isStore,
-      isOfHttp: (taken?.names.size ?? 0) > 0,
-      hasModel,
-      isBuiltIn: taken !== undefined && hasModel,
-      reads: isStore && hasAppends ? 'joined' : (isStore || hasRemovals) && !hasAppends ? 'whole' : 'other',
-      isExact: options.reader !== undefined,
-      isValue: options.reader ? () => true : ofWholeFile(reading, valuesLike, () => valuesLike(firstArguments(whole))),
-      mayZeroBeAbsent: hasRemovals || (columns.key !== undefined && !isOfJepsen(reading)),
-      initial: options.initial ?? reading.table.initial ?? (isFirstExample(reading) ? 0 : undefined),
-      stated: Object.keys(options.fields ?? {}).some((subject) => subject.startsWith('status:'))
-        ? remembered((word: string) => statedAs('status', word, options))
-        : undefined,
-      statedResult: remembered(
-        (name: string) => /^(?:previous|current)$/.exec(statedAs('result', name, options) ?? '')?.[0],
-      ),
-      schema: () => ofWholeFile(reading, schemaOf, () => schemaOf(whole, records)),
-    }
+    this.#file = dialectOf(whole, reading)
   }
 
   /** Gives each completion the outcome of its kind. */
@@ -125,10 +72,10 @@ export class Kinds {
     const file = this.#file
     const result =
       op.type === 'ok'
-        ? resultClaim(op, request.value, () => this.#claimsOf(op).map((each) => this.#asStated(each)), file)
+        ? resultClaim(op, request.value, () => this.#file.claimsOf(op).map((each) => this.#asStated(each)), file)
         : undefined
     if (skipsPlain && result === undefined && this.#isPlainSuccess(op)) return op
-    const claims = this.#claimsOf(op)
+    const claims = this.#file.claimsOf(op)
     const named = file.stated && wordOf(this.#reading.columns.type?.value(op.row) ?? '')
     if (named && (file.stated?.(named) ?? op.type) !== op.type) claims.push(claimOf('status', named, 'unknown'))
     if (result !== undefined) claims.splice(result.says === 'ok' ? claims.length : 0, 0, result)
@@ -150,7 +97,7 @@ export class Kinds {
 
   #rowOf(op: Op, request: Op, claims: readonly Claim[]): KindOfResponse {
     const { stated } = this.#file
-    const isConditional = this.#isConditional(request)
+    const isConditional = this.#file.isConditional(request)
     // A tag beside an empty result also shows that there was a response.
     const hasTag =
       claims.length === 0 &&
@@ -172,47 +119,13 @@ export class Kinds {
       claims,
       result,
     }
-    const row = this.#decided(kind, this.#stated(kind) ?? meaningsOf(kind, this.#file), op.row)
+    const row = this.#decided(
+      kind,
+      statedMeanings(kind, this.#file, this.#reading.entries) ?? meaningsOf(kind, this.#file),
+      op.row,
+    )
     this.#table.set(id, row)
     return row
-  }
-
-  /** The entry for the whole kind counts first, and then those for its returned word, error, status and flags. */
-  #stated(kind: Kind): Meanings | undefined {
-    const { stated } = this.#file
-    if (stated === undefined) return undefined
-    const { claims, recorded } = kind
-    const whole = [
-      kind.name,
-      ...claims.flatMap(({ says, word }) => (says === 'unwritten' ? `${recorded}:${word}` : [])),
-    ].find((each) => isStatus(stated(each)))
-    // An entry for the reads without a value says nothing about those with one.
-    const hasValue = kind.result !== 'null' && claims.every(isPositive)
-    if (whole !== undefined && !(hasValue && stated(whole) === 'missing'))
-      return { name: whole, outcomes: [stated(whole) === 'ok' ? 'applied' : statusNamed(stated(whole))] }
-    const error = claims.find(({ source }) => source === 'error')
-    for (const claim of claims) {
-      const meaning = stated(claim.word) ?? stated(claim.pattern)
-      const name = stated(claim.pattern) === meaning ? claim.pattern : claim.word
-      if (!isStatus(meaning)) continue
-      // A printed mapping repeats that 400 is a failure. That says nothing about an error such as `NoSuchKey` beside it.
-      const isRepeated = meaning === claim.says && claim !== error && error !== undefined
-      if (isRepeated && (meaning !== 'conflict' || isStatus(error.says))) continue
-      if (meaning !== 'ok') return { name, outcomes: [meaning] }
-      this.#reading.entries[`status:${name}`] = meaning
-      if (claim.says === 'not-ok' || claim.says === 'unapplied') return { outcomes: ['applied'] }
-      // A request that succeeded may still report a refused change, or an absent key.
-      const flags = claims.filter(
-        (each) =>
-          each !== claim &&
-          (each.says === 'unwritten' || (each.source === 'flag' && !/^(?:info|fail)$/.test(each.says))),
-      )
-      return meaningsOf(
-        { ...kind, type: 'ok', claims: [{ ...claim, source: 'status', says: 'ok' }, ...flags] },
-        this.#file,
-      )
-    }
-    return undefined
   }
 
   #decided(kind: Kind, { name, outcomes, isContradictory }: Meanings, row: number): KindOfResponse {
@@ -253,44 +166,10 @@ export class Kinds {
 
   /** Fast path: most records say only that all went well. */
   #isPlainSuccess({ type, f, value, answer }: Op): boolean {
-    const { stated, isOfHttp } = this.#file
+    const { stated, isOfHttp, hasOkFlags, hasStatuses } = this.#file
     if (type !== 'ok' || f === 'cas' || stated !== undefined || isOfHttp) return false
     if (isFields(value)) for (const name in value) if (name !== 'value') return false
-    const { outcome, error, done = !this.#has.ok, exists = true, unknown, failed } = answer
-    return (outcome === 'ok' || !this.#has.status) && done === true && exists === true && !error && !unknown && !failed
-  }
-
-  #isConditional({ f, row, value }: Op): boolean {
-    const { taken, options } = this.#reading
-    if (!this.#file.isStore || actionOf(f) === 'read') return false
-    if (actionOf(f) === 'cas' || functionIn(f)?.[1] !== 'plain') return true
-    const hasCondition = (fields: Json | undefined) =>
-      isFields(fields) && Object.keys(fields).some((name) => isCondition(kindOf(knownName(name, options))))
-    return hasCondition(taken?.fieldsAt(row)) || hasCondition(value)
-  }
-}
-
-function firstArguments(ops: Ops): readonly Json[] {
-  const values: Json[] = []
-  ops.some((op) => op.type === 'invoke' && values.push(isFields(op.value) ? returnedBy(op) : op.value) === sampleSize)
-  return values
-}
-
-function statusNamed(word: string | undefined): Status {
-  return isStatus(word) ? word : 'info'
-}
-
-function responseFieldsOf({ columns, taken, options }: Reading): { status: boolean; ok: boolean } {
-  const isStatusName = remembered((name: string) => kindOf(knownName(name, options)) === 'status')
-  const isInResponses = (isWanted: (name: string) => boolean) =>
-    columns.answer?.some((cell) => {
-      const response = comparable(cell)
-      return isFields(response) && Object.keys(response).some(isWanted)
-    }) === true
-  return {
-    status: Boolean(columns.outcome ?? taken?.status) || isInResponses(isStatusName),
-    ok:
-      [columns.done?.name ?? '', ...(taken?.names.values() ?? [])].some((name) => isOkFlag(name)) ||
-      isInResponses(isOkFlag),
+    const { outcome, error, done = !hasOkFlags, exists = true, unknown, failed } = answer
+    return (outcome === 'ok' || !hasStatuses) && done === true && exists === true && !error && !unknown && !failed
   }
 }

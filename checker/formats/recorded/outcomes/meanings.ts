@@ -21,7 +21,7 @@ import {
 } from '../names/statuses.ts'
 import type { Op } from '../ops/op.ts'
 import { type Action, type Claim, responseName } from './claims.ts'
-import type { Schema } from './schema.ts'
+import type { Dialect } from './dialect.ts'
 
 export interface Kind {
   /** Such as `get:reset+200`. */
@@ -47,17 +47,6 @@ export interface Meanings {
   /** The name under which the user can state the outcome. */
   readonly name?: string
   readonly isContradictory?: boolean
-}
-
-export interface Dialect {
-  readonly isLog: boolean
-  readonly isStore: boolean
-  /** Whether the user's reader has made the records, so that `fail` and each returned value mean what they say. */
-  readonly isExact: boolean
-  /** Whether the file has fields for conditions, tags or HTTP statuses. */
-  readonly isOfHttp: boolean
-  /** Takes a pass over the file, so plain records do without it. */
-  schema(): Schema
 }
 
 export function meaningsOf(kind: Kind, dialect: Dialect): Meanings {

@@ -5,32 +5,15 @@ import { isNothing } from '../names/shapes.ts'
 import { codeIn, isStatus, mayBeFailure, mayBeNothing, outcomeIn, statusIn } from '../names/statuses.ts'
 import type { Op } from '../ops/op.ts'
 import { actionOf, type Claim, claimOf, isPositive, returnedBy, wordOf } from './claims.ts'
-import type { Dialect, Kind } from './meanings.ts'
-
-export interface Values extends Dialect {
-  /** Whether a built-in model has all functions. */
-  readonly hasModel: boolean
-  /** Whether that model will check the file. The user's own model may expect any word as a response. */
-  readonly isBuiltIn: boolean
-  /** `whole`: each read returns one written value, as in a register or a queue. `joined`: it returns all appends. */
-  readonly reads: 'whole' | 'joined' | 'other'
-  /** See `valuesLike`. */
-  readonly isValue: (value: Json) => boolean
-  /** Whether a read of 0 may stand for an absent key, as in Go. In a single register, it is the initial value. */
-  readonly mayZeroBeAbsent: boolean
-  readonly initial: Json | undefined
-  /** Absent if the user has stated no status. */
-  readonly stated: ((word: string) => string | undefined) | undefined
-  /** `previous` or `current`, if the user has stated that a function returns a value. */
-  statedResult(name: string): string | undefined
-}
+import type { Dialect } from './dialect.ts'
+import type { Kind } from './meanings.ts'
 
 /** The claim of a word or a flag in the place of a value. `others` are those of the other fields. */
 export function resultClaim(
   op: Op,
   argument: Json | undefined,
   others: () => readonly Claim[],
-  file: Values,
+  file: Dialect,
 ): Claim | undefined {
   const [value, isRead] = [returnedBy(op), actionOf(op.f) === 'read']
   const returns = actionOf(op.f) === 'cas' && typeof value !== 'boolean' ? file.statedResult(op.name) : undefined
@@ -62,26 +45,7 @@ export function resultClaim(
     : says && claimOf('result', word, says)
 }
 
-/** So many invocations show what values look like. */
-export const sampleSize = 200
-
-/**
- * Returns a test for the values that are no words: a positive number, or a string with a digit and only the punctuation of
- * these arguments. So `v7` is a value even if nobody wrote it, and `error: 503` is not.
- */
-export function valuesLike(written: readonly (Json | undefined)[]): (value: Json | undefined) => boolean {
-  const marks = new Set(
-    written
-      .flat()
-      .join('')
-      .replace(/[\p{L}\d]/gu, ''),
-  )
-  const escaped = Array.from(marks, (mark) => `\\u{${mark.codePointAt(0)?.toString(16)}}`).join('')
-  const form = new RegExp(`^(?=\\D*\\d)(?:[\\p{L}\\d${escaped}]{40}|[\\p{L}\\d${escaped}]*$)`, 'u')
-  return (value) => (typeof value === 'number' ? value > 0 : typeof value === 'string' && form.test(value))
-}
-
-export function classOf(op: Op, claims: readonly Claim[], file: Values): Kind['result'] {
+export function classOf(op: Op, claims: readonly Claim[], file: Dialect): Kind['result'] {
   const { value } = op
   if (value === null || (isFields(value) && Object.values(value).every(isNothing))) return 'null'
   if (actionOf(op.f) !== 'read' || claims.every(isPositive) || claims[0]?.source === 'result')
@@ -97,7 +61,7 @@ export function classOf(op: Op, claims: readonly Claim[], file: Values): Kind['r
 function saidByRead(
   value: string | number | boolean,
   others: () => readonly Claim[],
-  file: Values,
+  file: Dialect,
 ): Claim['says'] | undefined {
   if (!file.hasModel || !mayBeWord(value, file) || isWritten(value, file)) return undefined
   const known = outcomeIn(value) && statusIn(value)
@@ -106,7 +70,7 @@ function saidByRead(
 }
 
 /** A number such as 7, a single letter or the text of an object can only be a value. */
-function mayBeWord(value: string | number | boolean, { reads, isValue, mayZeroBeAbsent }: Values): boolean {
+function mayBeWord(value: string | number | boolean, { reads, isValue, mayZeroBeAbsent }: Dialect): boolean {
   if (isValue(value) || value === true) return false
   if (typeof value === 'string' && reads === 'other') return mayBeNothing(value) || mayBeFailure(value)
   if (reads === 'other') return false
@@ -118,7 +82,7 @@ function saidByChange(
   op: Op,
   value: string | number | boolean,
   others: () => readonly Claim[],
-  file: Values,
+  file: Dialect,
 ): Claim['says'] | undefined {
   const known = file.isStore ? statusIn(value) : outcomeIn(value) && statusIn(value)
   const code = codeIn(value)
@@ -135,11 +99,11 @@ function saidByChange(
     : undefined
 }
 
-function hasSwapFlag({ schema }: Values): boolean {
+function hasSwapFlag({ schema }: Dialect): boolean {
   return schema().has('cas', 'says applied') || schema().has('cas', 'says unapplied')
 }
 
-export function isWritten(value: Json, { schema, initial, reads }: Values): boolean {
+export function isWritten(value: Json, { schema, initial, reads }: Dialect): boolean {
   if (value === initial || schema().isWritten(value)) return true
   return reads === 'joined' && typeof value === 'string' && schema().endsWithWritten(value)
 }

@@ -20,7 +20,7 @@ export interface Schema {
 }
 
 export interface Records {
-  claimsOf(op: Op): readonly Claim[]
+  claimsOf(op: Op): Claim[]
   isConditional(request: Op): boolean
 }
 
@@ -45,7 +45,8 @@ export function schemaOf(ops: Ops, { claimsOf, isConditional }: Records): Schema
     if (isClear && claims.some(({ word }) => /^20[014]\b/.test(word))) own.push('a code')
     if (action !== 'read' && outcomeIn(returnedBy(op)) && !written.has(returnedBy(op))) own.push('a word as its result')
     const isPlain = action === 'write' && !isConditional(requests[op.process] ?? op)
-    if (isPlain) traits.add(`plain whole ${responseName(claims)}`)
+    // The flags of a write that never ended are no response.
+    if (isPlain && op.type !== 'info') traits.add(`plain whole ${responseName(claims)}`)
     for (const group of [action, 'any', ...(isPlain ? ['plain'] : [])])
       for (const each of own) traits.add(`${group} ${each}`)
   })

@@ -54,6 +54,22 @@ export function settleEmptyReads(events: readonly Draft[], { options, entries, o
   return initial
 }
 
+/** With fewer pops, a stack that returns its oldest items may simply have a bug. */
+const popsOfQueue = 10
+
+/** Some queues call their functions push and pop. */
+export function addQueueNames(events: readonly Draft[], { table, open, options, functions }: Reading): void {
+  const [push, pop] = ['push', 'pop'].map((f) => [...functions.values()].find((each) => plainName(each.f) === f)?.name)
+  const pops = events.filter(({ type, f }) => type === 'ok' && plainName(f) === 'pop')
+  if (push === undefined || pops[0] === undefined || pops.length < popsOfQueue || statedAs('f', push, options)) return
+  const choice = (adds: string, takes: string, text: string) => ({
+    entries: { [`f:${push}`]: adds, [`f:${pop}`]: takes },
+    text,
+  })
+  const choices = [choice('push', 'pop', 'it is a stack'), choice('enqueue', 'dequeue', 'it is a queue')]
+  open.add({ subject: `f:${push}`, row: rowOf(pops[0], table), choices, hasUsualChoice: true })
+}
+
 /** A version that never changes may be that of the protocol. */
 export function addConstantCounts(events: readonly Draft[], { table, open, options }: Reading): void {
   for (const name of ['version', 'revision']) {

@@ -58,8 +58,7 @@ export function meaningOf(decided: Ops, survey: Survey, reading: Reading): Meani
   const { taken, notes, fail } = reading
   const steps = new Steps(decided, survey, reading)
   if (taken !== undefined) {
-    if (survey.functions.every((f) => functionIn(f)) && survey.hasObjectResponses)
-      addOpenResponseFields(decided, reading)
+    if (survey.functions.every((f) => functionIn(f))) addOpenResponseFields(decided, survey.responseFields, reading)
     // Only `conditional-kv` knows a delete that found nothing.
     const hasMiss = () =>
       survey.functions.includes('delete') &&

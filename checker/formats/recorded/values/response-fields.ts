@@ -10,13 +10,14 @@ import { forEachOp, isOfJepsen, listOf, type Op, type Ops, type Reading } from '
 import { isOpaque, repeatsKey } from './answers.ts'
 
 /** `ops` have their outcomes. An unknown field is open, unless it can only be a detail of an outcome that is known. */
-export function addOpenResponseFields(ops: Ops, reading: Reading): void {
+export function addOpenResponseFields(ops: Ops, names: ReadonlySet<string>, reading: Reading): void {
   const { options, open, unchecked, functions, taken } = reading
   // Without changes, an object such as the balances of a bank may be what a read returns.
   const hasChanges = [...functions.values()].some(({ f }) => f !== 'read')
   const roleOf = remembered((name: string) =>
     isSkipped(plainName(name), options) ? 'unused' : (kindOf(knownName(name, options)) ?? answerRoleOf(name)),
   )
+  if ([...names].every((name) => name !== 'Ok' && roleOf(name) !== undefined)) return
   const has = (response: Fields, role: string) =>
     Object.keys(response).some((name) => roleOf(name) === role && !isNothing(response[name]))
   let written: ReadonlySet<Json> | undefined
