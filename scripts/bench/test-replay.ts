@@ -38,26 +38,48 @@ const asksForEdit = /^(After your|Fix )/
 /** Both versions print such a line as soon as a run fails. */
 const firstFailure = /\(not yet repeated\)|^run \S+.* (illegal|invariant|node-crash|stuck) /m
 
-export async function ratiosTable(stores: readonly FixedStore[], places: Places): Promise<string> {
+const titles = {
+  total: 'until clean',
+  useless: 'after an edit that fixes nothing, against `replay`',
+  next: 'until the next bug',
+  first: 'first call',
+}
+
+/** With `isShort`, no fix is made, and the table has only the two columns that need none. */
+export async function ratiosTable(
+  stores: readonly FixedStore[],
+  places: Places,
+  { isShort }: { readonly isShort: boolean },
+): Promise<string> {
+  const columns = isShort ? (['useless', 'first'] as const) : (['total', 'useless', 'next', 'first'] as const)
   const rows: number[][] = []
   const lines: string[] = []
   for (const store of stores) {
     const useless = await medians(() => afterUselessEdit(store, places))
     const first = await medians(() => untilFirstFailure(store, places))
-    const now = await withTest(store, places)
-    const before = await withAdvice(store, places, now.total * mostTimes)
-    const next = [median(now.untilNext.slice(0, before.untilNext.length)), median(before.untilNext)]
-    const pairs = [[now.total, before.total], useless, next, first]
+    const { next = [], total = [], unclean = '' } = isShort ? {} : await untilClean(store, places)
+    const pairs = columns.map((column) => ({ total, useless, next, first })[column])
     rows.push(pairs.map(([a = 0, b = 0]) => a / b))
-    const unclean = [now.isClean ? [] : 'test', before.isClean ? [] : 'the release'].flat().join(' and ')
     const cells = pairs.map(([a = 0, b = 0]) => `${(a / b).toFixed(2)} (${a.toFixed(1)} of ${b.toFixed(1)} s)`)
     lines.push(`| ${store.name}${unclean && `, not clean with ${unclean}`} | ${cells.join(' | ')} |`)
     console.error(lines.at(-1))
   }
-  const ratios = [0, 1, 2, 3].map((at) => median(rows.map((row) => row[at] ?? 0)).toFixed(2))
-  const head =
-    '| store | until clean | after an edit that fixes nothing, against `replay` | until the next bug | first call |'
-  return [head, '|---|---|---|---|---|', ...lines, `| median | ${ratios.join(' | ')} |`].join('\n')
+  const ratios = columns.map((_column, at) => median(rows.map((row) => row[at] ?? 0)).toFixed(2))
+  const head = [
+    `| store | ${columns.map((column) => titles[column]).join(' | ')} |`,
+    `|---|${'---|'.repeat(columns.length)}`,
+  ]
+  return [...head, ...lines, `| median | ${ratios.join(' | ')} |`].join('\n')
+}
+
+async function untilClean(store: FixedStore, places: Places) {
+  const now = await withTest(store, places)
+  const before = await withAdvice(store, places, now.total * mostTimes)
+  return {
+    total: [now.total, before.total],
+    next: [median(now.untilNext.slice(0, before.untilNext.length)), median(before.untilNext)],
+    unclean: [now.isClean ? [] : 'test', before.isClean ? [] : 'the release'].flat().join(' and '),
+  }
 }
 
 /** A store in the subfolders 0, 1, 2 and so on. It runs on real processes if its `start` has no Node.js. */

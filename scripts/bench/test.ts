@@ -29,14 +29,17 @@ program
   .command('replay')
   .description('Replays recorded fixes with `test`, and with the advice of a release. Prints the ratios of CPU time.')
   .requiredOption('--release <dir>', 'a checkout of version 0.8.0')
+  .option('--short', 'measure only the edit that fixes nothing, and the first call', false)
   .argument(
     '[stores...]',
     `${fixedStores.map(({ name }) => name).join(', ')}, or a folder with the store after each fix in 0, 1, 2 and so on, each with kv.yaml (default: the first two)`,
   )
-  .action(async (names: string[], { release }: { release: string }) => {
+  .action(async (names: string[], { release, short }: { release: string; short: boolean }) => {
     const named = names.map((name) => fixedStores.find((each) => each.name === name) ?? recordedStore(resolve(name)))
     const stores = names.length === 0 ? fixedStores : named
-    console.log(await ratiosTable(stores, { checkout, release: resolve(release), projects: projects() }))
+    console.log(
+      await ratiosTable(stores, { checkout, release: resolve(release), projects: projects() }, { isShort: short }),
+    )
   })
 
 await program.parseAsync()
