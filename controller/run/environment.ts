@@ -1,6 +1,7 @@
 /** Describes the environment of a run: versions, git repository, and the command that started it. */
 import { existsSync, readFileSync } from 'node:fs'
-import { execaSync } from '../../cluster/base/lazy-packages.ts'
+import { fileURLToPath } from 'node:url'
+import { git } from '../../cluster/base/git.ts'
 import { packageRoot } from '../../cluster/base/package-root.ts'
 import { masked, storedOption } from '../../cluster/base/secrets.ts'
 import { quoted } from '../../results/format/shell.ts'
@@ -46,11 +47,10 @@ function readGitState(): Environment['git'] | undefined {
   // An installed package may be inside its user's repository.
   if (!existsSync(new URL('.git', packageRoot)))
     return existsSync(packedGitState) ? JSON.parse(readFileSync(packedGitState, 'utf8')) : undefined
-  const options = { cwd: packageRoot, reject: false } as const
-  const commit = execaSync('git', ['rev-parse', 'HEAD'], options)
-  if (commit.failed) return undefined // The command git is missing.
-  const status = execaSync('git', ['--no-optional-locks', 'status', '--porcelain', '--untracked-files=no'], options)
-  return { commit: commit.stdout, dirty: status.stdout !== '' }
+  const cwd = fileURLToPath(packageRoot)
+  const commit = git(cwd, 'rev-parse', 'HEAD')?.trim()
+  if (commit === undefined) return undefined // The command git is missing.
+  return { commit, dirty: git(cwd, 'status', '--porcelain', '--untracked-files=no') !== '' }
 }
 
 /** The current command line, stored with each run. Reports are shared, so they must not contain passwords. */

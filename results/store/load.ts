@@ -5,7 +5,7 @@ import { type DecodedHistory, decode, FormatError } from 'porcupine-ts/formats'
 import { fileLines, filePieces } from '../../cluster/base/file-pieces.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
-import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
 import { isPlan } from '../../nemesis/plan/plan-schema.ts'
 import { DamagedRunError, reasonOf } from './disk.ts'
 import { isFields } from './fields.ts'
@@ -101,9 +101,21 @@ function readOutcome(dir: string, notes: string[]): Outcome | undefined {
 
 function readSetup(dir: string): Pick<LoadedRun, 'plan' | 'environment'> {
   return {
-    plan: required(dir, files.plan, isPlan),
+    plan: required(dir, files.plan, isStoredPlan),
     environment: translatedEnvironment(required(dir, files.environment, isEnvironment)),
   }
+}
+
+/** The texts of the latest plans that were valid. The pages of a campaign read a few plans a hundred times. */
+const validPlans: string[] = []
+const mostValidPlans = 16
+
+/** Checking a plan takes seven times as long as parsing it. */
+function isStoredPlan(value: unknown, text: string): value is Plan {
+  if (validPlans.includes(text)) return true
+  if (!isPlan(value)) return false
+  if (validPlans.push(text) > mostValidPlans) validPlans.shift()
+  return true
 }
 
 /** The names of all runs below `root`, oldest first. Empty if `root` does not exist. */
@@ -208,11 +220,11 @@ function readLines<T>(
   return values
 }
 
-function required<T>(dir: string, file: string, isIt: (value: unknown) => value is T): T {
+function required<T>(dir: string, file: string, isIt: (value: unknown, text: string) => value is T): T {
   const text = textOf(dir, file)
   if (text === undefined) throw new DamagedRunError(`${dir} is not a run: it has no ${file}`)
   const value = parsed(text)
-  if (isIt(value)) return value
+  if (isIt(value, text)) return value
   throw new DamagedRunError(`${join(dir, file)} is damaged, or was written by another version of faultline`)
 }
 
