@@ -81,7 +81,7 @@ export class ResponseTests {
       return await inProjectTurn<readonly Finding[]>(plan, { signal: this.#signal }, () =>
         mode === 'real'
           ? onProcesses(plan, testResponses, { root, signal: this.#signal })
-          : testResponsesIsolated({ plan, flags }, this.#signal),
+          : testResponsesIsolated({ plan, flags }, { signal: this.#signal }),
       )
     } catch (error) {
       // A test that cannot run must not cost the finding.

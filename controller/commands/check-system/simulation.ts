@@ -66,7 +66,11 @@ async function checkPlan(checklist: Checklist, plan: Plan): Promise<void> {
 }
 
 /** Reports the trial of a simulation, and tests what the responses mean. */
-export async function checkServing(checklist: Checklist, plan: Plan, { runaway, why }: Trial): Promise<void> {
+export async function checkServing(
+  checklist: Checklist,
+  plan: Plan,
+  { responses, runaway, why }: Trial,
+): Promise<void> {
   const { name, nodes } = plan.system
   const { system: kind } = partsOf(plan)
   const { isolation } = runtimeOf(name, kind, 'sim')
@@ -76,7 +80,7 @@ export async function checkServing(checklist: Checklist, plan: Plan, { runaway, 
   checklist.pass(`${plural(nodes, 'simulated node')} started and served requests`)
   // Only a definition can misread a response.
   if (isolation === undefined || !('definition' in kind)) return
-  checklist.addFindings(await testResponsesIsolated({ plan, flags: isolation.flags }))
+  checklist.addFindings(responses ?? (await testResponsesIsolated({ plan, flags: isolation.flags })))
 }
 
 function simulateCommand({ system }: Pick<Plan, 'system'>): string {

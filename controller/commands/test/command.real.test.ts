@@ -127,9 +127,33 @@ test('a store that the simulation refuses runs on real processes, with the reaso
   const summaries = globSync(join(cwd, 'results/campaigns/*/summary.json')).map((file) => readFileSync(file, 'utf8'))
   expect(summaries.map((text) => JSON.parse(text).incomplete)).not.toContain('unfinished')
 
-  // In a new project, the trial before the first run meets it.
+  // In a new project, the check before the first run meets it.
   rmSync(root, { recursive: true })
   expect(await call()).toMatchObject(real)
+})
+
+test('a new store that does not start is no finding', { timeout: 400_000 }, async () => {
+  const { call, cwd, root } = project()
+  appendFileSync(join(cwd, 'store.mjs'), "import './missing.mjs'\n")
+  expect(await call()).toMatchObject({ outcome: 'harness', reason: expect.stringContaining('missing.mjs') })
+  expect(readFindings(root)).toEqual([])
+})
+
+test('a store whose runs do not repeat does not pass in simulation', { timeout: 400_000 }, async () => {
+  const { cwd, edit, fix } = project()
+  fix('DROP')
+  fix('CRASH')
+  const leak = "response.setHeader('x-clock', process.getBuiltinModule('perf_hooks').performance.nodeTiming.duration)"
+  edit('store.mjs', (text) => text.replace('  const { key', `  ${leak}\n$&`))
+  const call = launch(['test', '--for', '3s', '--jobs', '1'], { cwd })
+  let output = ''
+  call.stdout.on('data', (text) => {
+    output += text
+  })
+  await eventually('the real search', () => output.includes('Searching for'), 200_000)
+  call.kill('SIGINT')
+  await call
+  expect(output).toMatch(/Searching in simulation.*Using real processes, because .*another\s+run\s+each\s+time/s)
 })
 
 test('a known issue does not stop it, and the library returns the same result', { timeout: 400_000 }, async () => {

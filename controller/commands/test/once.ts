@@ -20,14 +20,13 @@ import {
 import { claimLabel } from '../../planning/inputs/labels.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
 import { firstSeed, seedAfter } from '../../planning/inputs/seed.ts'
-import { planOf } from '../../planning/planner/planner.ts'
 import { withRemedy } from '../../run/simulate/trial.ts'
 import { wrapped } from '../../terminal/display.ts'
 import { unlessInterrupted } from '../../terminal/interrupt.ts'
 import { type CampaignOptions, planOptionsFrom } from '../options.ts'
 import { campaignFrom } from '../run/campaign.ts'
 import { brokenResult, interruptedResult, resultOf } from './result.ts'
-import { type Setup, type SetupOptions, setUp } from './setup.ts'
+import { obstacleToSimulation, type Setup, type SetupOptions, setUp } from './setup.ts'
 
 export interface TestOptions extends Omit<CampaignOptions, 'database' | 'firstSeed' | 'name' | 'system'> {
   readonly system: string
@@ -44,12 +43,12 @@ export const usualSearchMs: Readonly<Record<Mode, number>> = { sim: 60_000, real
 export async function testOnce(options: TestOptions, refusal?: string): Promise<TestResult> {
   const { root, system, yes } = options
   const given = { ...planOptionsFrom({ ...options, seed: options.firstSeed ?? firstSeed }), system }
-  const label = await unlessInterrupted(async () => {
-    if (!obstacleToProcesses()) planOf(given) // Reports a wrong name or option before anything is stored.
-    return claimLabel(root, system, [...readIssues().keys()])
+  const asked = await unlessInterrupted(async (): Promise<SetupOptions> => {
+    const obstacle = refusal ?? obstacleToSimulation(given) // Reports a wrong name or option before anything is stored.
+    return { given, root, label: claimLabel(root, system, [...readIssues().keys()]), yes, obstacle }
   })
-  if (label === undefined) return interruptedResult(options)
-  const asked: SetupOptions = { given, root, label, yes, refusal }
+  if (asked === undefined) return interruptedResult(options)
+  const { label } = asked
   noteTested(root, label, {})
   let setup = await unlessInterrupted(() => setUp(asked))
   if (setup === undefined) return interruptedResult(options)
@@ -64,7 +63,10 @@ export async function testOnce(options: TestOptions, refusal?: string): Promise<
     const isDue =
       setup.checked?.result === 'begun' || (setup.checked?.result === 'failed' && setup.checks === undefined)
     if (looped.ending.summary.passed && !looped.broken && isDue) {
-      setup = (await unlessInterrupted(() => setUp({ ...asked, isWhole: true }))) ?? setup
+      const { mode, notSimulated } = setup
+      const whole = { ...asked, isWhole: true, obstacle: mode === 'real' ? notSimulated : undefined }
+      setup = (await unlessInterrupted(() => setUp(whole))) ?? setup
+      if (setup.mode !== mode) return await testOnce(options, setup.notSimulated)
       if (setup.isBroken) return brokenResult(options, setup)
       noteTested(root, label, { checked: setup.checked })
     }

@@ -17,7 +17,7 @@ import { definitionOf, NotSimulated, systemNamed } from '../../planning/inputs/p
 import { randomSeed } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { checkSimulable } from '../../run/simulate/simulate.ts'
-import { trialOf, withRemedy } from '../../run/simulate/trial.ts'
+import { quickTrialOf, trialOf, withRemedy } from '../../run/simulate/trial.ts'
 import { type CheckLine, Checklist } from '../check-system/checklist.ts'
 import { checkReal } from '../check-system/command.ts'
 import { adviseExclusions } from '../check-system/faults.ts'
@@ -45,16 +45,15 @@ export interface SetupOptions {
   readonly root: string
   readonly label: string
   readonly yes: boolean
-  /** A run of this call has shown why the simulation cannot go on. */
-  readonly refusal?: string | undefined
+  /** Why the system cannot be simulated, if that is known already. */
+  readonly obstacle: string | undefined
   /** Runs all steps of the check, unless they have passed before. Default: false. */
   readonly isWhole?: boolean
 }
 
 export async function setUp(options: SetupOptions): Promise<Setup> {
-  const { given, isWhole = false, label, refusal, root } = options
+  const { given, isWhole = false, label, obstacle, root } = options
   const { system, systemOptions, workload } = given
-  const obstacle = refusal ?? obstacleToSimulation(given)
   if (!isDefinitionFile(system)) return { mode: obstacle ? 'real' : 'sim', notSimulated: obstacle }
   const definition = hashOf([definitionOf(systemNamed(system), workload), systemOptions, workload])
   const { checked } = testedOf(root, label) ?? {}
@@ -72,11 +71,13 @@ export async function setUp(options: SetupOptions): Promise<Setup> {
     ...(opTimeoutMs !== undefined && { opTimeoutMs }),
   }
   const plan = obstacle === undefined ? planOf({ ...asked, faults: [], isSimulated: true }) : undefined
-  const trial = plan && (await trialOf(plan))
+  // Only the whole trial sees that runs do not repeat, which may be why the last check used real processes.
+  const trial = plan && (await (isWhole || checked?.mode === 'real' ? trialOf(plan) : quickTrialOf(plan)))
   const notSimulated = obstacle ?? (trial?.why === undefined ? undefined : withRemedy({ ...trial, why: trial.why }))
   const mode = notSimulated === undefined || obstacleToProcesses() ? 'sim' : 'real'
+  const endsSimulation = isWhole && plan !== undefined && mode === 'real'
   // The check on real processes has all steps of the simulated one.
-  if (isChecked('real')) return { mode, notSimulated, checked }
+  if (endsSimulation || isChecked('real')) return { mode, notSimulated, checked }
   const why =
     checked === undefined ? 'is new' : checked.definition === definition ? 'needs real processes now' : 'has changed'
   console.log(isWhole ? `No run has failed. Checking all of ${system}.` : `Checking ${system}, because it ${why}.`)
@@ -100,19 +101,23 @@ export async function setUp(options: SetupOptions): Promise<Setup> {
   return isBroken ? facts : { ...facts, checked: { definition, mode, result } }
 }
 
-/** Says what rules out the simulation before any node has run. Throws its refusal if real processes cannot run either. */
-function obstacleToSimulation(given: SetupOptions['given']): string | undefined {
+/**
+ * Says what rules out the simulation before any node has run. Throws a `UsageError` if real processes cannot run either. A
+ * real plan probes the tools of this machine, so it is drawn only then.
+ */
+export function obstacleToSimulation(given: SetupOptions['given']): string | undefined {
   const { sim } = systemNamed(given.system).runtimes
   const hasProcesses = obstacleToProcesses() === undefined
-  if (hasProcesses && (sim === undefined || sim.isImitation))
+  if (hasProcesses && (sim === undefined || sim.isImitation)) {
+    planOf(given)
     return 'its nodes are not Node.js programs that faultline starts'
+  }
   try {
     checkSimulable(planOf({ ...given, isSimulated: true }))
     return undefined
   } catch (error) {
     if (!hasProcesses || !(error instanceof UsageError)) throw error
-    if (error instanceof NotSimulated) return withRemedy(error.refusal)
-    planOf(given) // Reports options that are wrong for real processes too.
-    return `the simulation refuses ${error.usage.given}`
+    planOf(given)
+    return error instanceof NotSimulated ? withRemedy(error.refusal) : `the simulation refuses ${error.usage.given}`
   }
 }

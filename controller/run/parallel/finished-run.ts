@@ -65,7 +65,7 @@ export async function simulate(
     repeats: isTry ? 'never' : repeats,
     isDiscarded: true,
     coversFunctions: !isTry,
-    ...(planned.isLikelyToFail && { repeats: 'never', isDiscarded: false, takesStacks: true, coversFunctions: false }),
+    ...(planned.isLikelyToFail && { repeats: 'never', isDiscarded: false, takesStacks: true }),
   })
   for (const each of isTry ? [] : signaturesOf(run.outcome)) repeated.add(each)
   const coveragePoints = coveragePointsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Clock } from '../../../cluster/base/clock.ts'
-import type { EndlessLoop } from '../../../cluster/interfaces/runtime.ts'
+import type { EndlessLoop, Observers } from '../../../cluster/interfaces/runtime.ts'
 import type { System } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
@@ -67,20 +67,23 @@ export async function onProcesses<Result>(
   }
 }
 
-/**
- * The same in the process that simulates Node.js programs, where the timers of the test use virtual time. Without
- * `onEndlessLoop`, which must end this process, such a loop refuses the simulation.
- */
+interface SimulationOptions extends Pick<Observers, 'coversFunctions'> {
+  /** Must end this process. Default: an endless loop refuses the simulation. */
+  readonly onEndlessLoop?: (loop: EndlessLoop | undefined) => void
+}
+
+/** The same in the process that simulates Node.js programs, where the timers of the test use virtual time. */
 export async function inSimulation<Result>(
   plan: Plan,
   test: Test<Result>,
-  onEndlessLoop?: (loop: EndlessLoop | undefined) => void,
+  { coversFunctions, onEndlessLoop }: SimulationOptions = {},
 ): Promise<Result[]> {
   const { faults, system: kind, workload } = partsOf(plan)
   const simulation = await runtimeOf(plan.system.name, kind, 'sim').create({
     ...setupOf(plan, workload, faults),
     usedControls: [],
     world: {},
+    coversFunctions,
     durationMs: plan.durationMs,
     ...(onEndlessLoop && { ending: { onInterrupt: () => undefined, onAbandoned: ({ loop }) => onEndlessLoop(loop) } }),
   })

@@ -65,8 +65,8 @@ function afterFirstJob(): void {
 
 async function perform(request: Request): Promise<Response> {
   if ('plan' in request) return simulate(request)
-  const { knownLoops = [], responsesOf: plan, samples } = request
-  if (samples === undefined) return { findings: await inSimulation(plan, testResponses) }
+  const { coversFunctions, knownLoops = [], responsesOf: plan, samples } = request
+  if (samples === undefined) return { findings: await inSimulation(plan, testResponses, { coversFunctions }) }
   setKnownLoops(knownLoops)
   let ifBroken = (): TriedSample[] => []
   const tried = await inSimulation(
@@ -75,7 +75,7 @@ async function perform(request: Request): Promise<Response> {
       trySamples(cluster, samples, (result) => {
         ifBroken = result
       }),
-    (loop) => sendAndDie({ tried: ifBroken(), isLast: true, loop }),
+    { onEndlessLoop: (loop) => sendAndDie({ tried: ifBroken(), isLast: true, loop }) },
   )
   return { tried, isLast: false }
 }

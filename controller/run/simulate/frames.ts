@@ -32,7 +32,9 @@ export const [channelFd, watchdogFd] = [3, 4]
 /** A run, or a test of what the responses of a plan's system mean. With `samples`, it is the probe of payloads. */
 export type Request =
   | Job
-  | { readonly responsesOf: Plan; readonly samples?: readonly Sample[]; readonly knownLoops?: readonly EndlessLoop[] }
+  | ({ readonly responsesOf: Plan; readonly samples?: readonly Sample[] } & Partial<
+      Pick<Job, 'coversFunctions' | 'knownLoops'>
+    >)
 
 export type ObserverCall =
   | { readonly trace: readonly [timeUs: number, node: string, what: string] }

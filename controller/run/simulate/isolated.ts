@@ -102,13 +102,16 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
   return run
 }
 
-/** Tests what the responses of the plan's system mean. Rejects like `simulateIsolated`. */
+/**
+ * Tests what the responses of the plan's system mean. With `coversFunctions`, a search can use the same process afterwards.
+ * Rejects like `simulateIsolated`.
+ */
 export async function testResponsesIsolated(
   { plan, flags }: Isolated,
-  signal?: AbortSignal,
+  { coversFunctions = false, signal }: Pick<SimulateOptions, 'coversFunctions' | 'signal'> = {},
 ): Promise<readonly Finding[]> {
-  const simulator = takeSimulator(flags)
-  const response = await simulator.send({ responsesOf: plan }, { signal })
+  const simulator = takeSimulator(flags, { coversFunctions })
+  const response = await simulator.send({ responsesOf: plan, coversFunctions }, { signal })
   simulator.release()
   assert('findings' in response)
   return response.findings

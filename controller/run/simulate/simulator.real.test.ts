@@ -7,6 +7,7 @@ import { runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated } from './simulate.ts'
 import { closeIdleProcesses, takeSimulator } from './simulator.ts'
+import { quickTrialOf } from './trial.ts'
 
 beforeEach(() => closeIdleProcesses())
 afterEach(() => {
@@ -31,6 +32,17 @@ test('a process above its memory limit returns its run, and is then replaced', {
   expect(first.isOpen).toBe(true)
   expect([(await run('leak')).history, first.isOpen]).toEqual([history, false])
   expect((await run('none')).digest).toBe(digest)
+})
+
+test('a store that passes the test of its responses gets no trial, and its process serves the search', {
+  tags: ['long'],
+}, async () => {
+  const system = join(import.meta.dirname, '../../commands/test/fixtures/store.yaml')
+  const { responses } = await quickTrialOf(planOf({ system, seed: 'v6-1', faults: [], isSimulated: true }))
+  expect(responses?.map(({ type }) => type)).toContain('passed')
+  const next = takeSimulator(runtimeOf(system, systemNamed(system), 'sim').isolation!.flags, { coversFunctions: true })
+  next.release()
+  expect(next.hasCoverage).toBe(true)
 })
 
 test.each([

@@ -132,7 +132,7 @@ export class Simulator {
   async send(request: Request, watching: Watching): Promise<Response> {
     const { signal, keepsInterrupted } = watching
     const { seed } = 'plan' in request ? request.plan : request.responsesOf
-    this.hasCoverage ??= 'plan' in request && request.coversFunctions === true
+    this.hasCoverage ??= request.coversFunctions === true
     let timer: NodeJS.Timeout | undefined
     const interrupt = (): void => {
       if (!keepsInterrupted) return this.close()

@@ -1,9 +1,13 @@
 /** Finds out whether the nodes of a definition can be simulated. */
 
-import type { Refusal } from '../../../cluster/interfaces/runtime.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import { type Refusal, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { NotSimulated } from '../../planning/inputs/parts.ts'
+import { NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
+import { inProjectTurn } from '../project-turn.ts'
+import { type Finding, firstMisread } from '../responses/verdicts.ts'
+import { testResponsesIsolated } from './isolated.ts'
 import { Interrupted, runSimulated } from './simulate.ts'
 
 const trialMs = 3000
@@ -12,6 +16,8 @@ const trialMs = 3000
 export interface Trial extends Partial<Refusal> {
   /** How a node has run wild. That is a result of the simulation, and no obstacle. */
   readonly runaway?: string
+  /** Present if the test of the responses has run. */
+  readonly responses?: readonly Finding[]
 }
 
 /** Simulates a few seconds of a plan without faults, in two processes. Finds nothing if the signal ends it. */
@@ -33,6 +39,26 @@ export async function trialOf({ scenarios, sweep, ...plan }: Plan, signal?: Abor
     if (error instanceof Interrupted) return {}
     throw error
   }
+}
+
+/**
+ * Skips the trial if the nodes pass the test of their responses, which is far shorter and warms up the process of a search.
+ * It then remains unknown whether a run repeats.
+ */
+export async function quickTrialOf(plan: Plan): Promise<Trial> {
+  const kind = systemNamed(plan.system.name)
+  const flags = kind.runtimes.sim?.isolation?.flags
+  if (flags === undefined || !('definition' in kind)) return trialOf(plan)
+  try {
+    const responses = await inProjectTurn(plan, {}, () =>
+      testResponsesIsolated({ plan, flags }, { coversFunctions: true }),
+    )
+    if (responses.some(({ type }) => type === 'passed') && !firstMisread(responses)) return { responses }
+  } catch (error) {
+    // The trial meets the same obstacle, and explains it.
+    if (!(error instanceof SimulationRefused || error instanceof UsageError)) throw error
+  }
+  return trialOf(plan)
 }
 
 /** Adds the way to remove an obstacle, if one is known. */
