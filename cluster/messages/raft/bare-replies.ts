@@ -5,30 +5,37 @@
  * 1. If the store opens a connection for each request, it is the request of its own connection.
  * 2. Otherwise it is an append, if the receiver has sent this node nothing else that could get such a reply.
  */
+import type { MessageKind } from '../../interfaces/audit-settings.ts'
 import type { WireMessage } from '../../interfaces/wire.ts'
 import type { Fields } from './fields.ts'
 import { hasFlag, topicOf } from './kinds.ts'
 import type { Label } from './labels.ts'
-import type { RaftMessage } from './reader.ts'
+
+interface Sent {
+  readonly wire: WireMessage
+  readonly kind: MessageKind
+  readonly fields: Readonly<Fields>
+  readonly request: unknown
+}
 
 /** What one node has sent to another, apart from replies. */
-interface Link {
-  readonly kinds: Set<RaftMessage['kind']>
+interface Link<Message> {
+  readonly kinds: Set<MessageKind>
   /** By the opening time of its connection. `undefined` if there were several. */
-  readonly requests: Map<number, RaftMessage | undefined>
+  readonly requests: Map<number, Message | undefined>
 }
 
 const maxConnections = 64
 
-export class BareReplies {
-  readonly #links = new Map<string, Link>()
+export class BareReplies<Message extends Sent> {
+  readonly #links = new Map<string, Link<Message>>()
   /** A reply on a lasting connection may respond to a request of the connection before. */
   #reusesConnections = false
   #hasGranted = false
   #votesHaveSuccess = false
 
   /** Must see each message, in order. */
-  sent(message: RaftMessage): void {
+  sent(message: Message): void {
     const { fields, kind, request, wire } = message
     this.#reusesConnections ||= wire.greeting !== undefined
     if (kind.endsWith('vote-reply')) {
@@ -37,7 +44,7 @@ export class BareReplies {
     }
     if (request || kind.endsWith('-reply') || (kind === 'other' && hasFlag(fields))) return
     const key = `${wire.from} ${wire.to}`
-    const link: Link = this.#links.get(key) ?? { kinds: new Set(), requests: new Map() }
+    const link: Link<Message> = this.#links.get(key) ?? { kinds: new Set(), requests: new Map() }
     this.#links.set(key, link)
     link.kinds.add(kind)
     if (this.#reusesConnections || wire.path !== undefined) return
@@ -48,7 +55,7 @@ export class BareReplies {
   }
 
   /** Case 1. Only the first reply gets the request. */
-  takeRequest(wire: WireMessage, label: Label, fields: Fields): RaftMessage | undefined {
+  takeRequest(wire: WireMessage, label: Label, fields: Fields): Message | undefined {
     if (this.#reusesConnections || !isBareReply(label, fields)) return undefined
     const requests = this.#links.get(`${wire.to} ${wire.from}`)?.requests
     const request = requests?.get(wire.openedUs)

@@ -81,7 +81,7 @@ export class RaftReader {
   readonly #labels: Labels
   readonly #libraries = new LibraryReader()
   readonly #plainRequests = new PlainRequests()
-  readonly #bareReplies = new BareReplies()
+  readonly #bareReplies = new BareReplies<RaftMessage>()
   readonly #read = new MessageMap<RaftMessage>()
   readonly #seen = new Map<MessageKind, Seen>()
   readonly #replies = { vote: noReplies(), append: noReplies(), snapshot: noReplies(), heartbeat: noReplies() }

@@ -2,7 +2,6 @@
 import { plural } from '../../format/figures.ts'
 import type { AuditLimit } from '../../store/outcome.ts'
 import { escapeMarkdown, inlineCode } from '../formats/markdown.ts'
-import type { Gap } from './gaps.ts'
 
 /** Only a blind spot that lasted for whole runs has `why` and `advice`. */
 export interface BlindSpotRow extends Partial<AuditLimit> {
@@ -42,11 +41,6 @@ export function blindSpotMarkdown(line: string): string {
 
 export function blindSpotLines(rows: readonly BlindSpotRow[] = []): string[] {
   return rows.map(lineOf)
-}
-
-/** The note of a blind spot names the unchecked rules, and has its advice already. */
-export function blindSpotGaps(rows: readonly BlindSpotRow[] = []): Gap[] {
-  return rows.map((row) => ({ text: lineOf(row), fix: 'See docs/audit.md' }))
 }
 
 function lineOf({ note, runs }: BlindSpotRow): string {

@@ -1,4 +1,5 @@
 /** What the result of a campaign does not cover, the most important first. Each gap says how to close it. */
+
 import { messageRules } from '../../../cluster/interfaces/audit-settings.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { nameIn, traitsOf } from '../../../nemesis/registry.ts'
@@ -10,6 +11,7 @@ import { quoted } from '../../format/shell.ts'
 import { fatalText } from '../../headline/payloads.ts'
 import { hostGap } from '../host-gap.ts'
 import { payloadGap } from '../payload-gap.ts'
+import { type BlindSpotRow, blindSpotLines } from './blind-spots.ts'
 import { neverRanTexts } from './functions.ts'
 import { type CampaignSummary, systemOf } from './of-campaign.ts'
 
@@ -18,6 +20,11 @@ export interface Gap {
   readonly text: string
   /** One line. Backticks enclose a command, or a line of the definition. */
   readonly fix: string
+}
+
+/** The note of a blind spot names the unchecked rules, and has its advice already. */
+export function blindSpotGaps(rows: readonly BlindSpotRow[] = []): Gap[] {
+  return blindSpotLines(rows).map((text) => ({ text, fix: 'See docs/audit.md' }))
 }
 
 type Finder = (summary: CampaignSummary) => Gap | undefined
