@@ -26,11 +26,12 @@ export function aboutFailures(events: readonly HistoryEvent[]): readonly string[
     : [`${plural(total, 'operation')} left out as failed: ${reasons.slice(0, maxReasons).join(', ')}${more}`]
 }
 
-/** Errors that differ only in their key or in ids are one kind, such as `key * not found`. Numbers of up to three digits may be codes. */
+/** Errors that differ only in their key or in ids are one kind, such as `key * not found`. Numbers of up to three digits may be codes, and so may those after the word `error` or `code`. */
 export function errorPattern(error: string, key: Json | undefined): string {
   const name = String(key ?? '')
-  const pattern = (/\W/.test(name) ? error.replaceAll(name, '*') : error).replace(/\w+/g, (word) =>
-    word === name || (word.length > 3 && /\d/.test(word)) ? '*' : word,
+  const pattern = (/\W/.test(name) ? error.replaceAll(name, '*') : error).replace(
+    /(?:(?:err(?:or|no)?|code|sqlstate)\W+(?=\w{4,5}\b))?\w+/gi,
+    (word) => (word === name || (/^\w{4,}$/.test(word) && /\d/.test(word)) ? '*' : word),
   )
   return /\p{L}/u.test(pattern) ? pattern : error
 }

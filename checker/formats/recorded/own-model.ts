@@ -330,12 +330,10 @@ function outcomeOf(layout: Recording, row: number, parts: Parts): 'ok' | 'fail' 
   if (options.keepsRecords) return 'ok'
   const saidBy = (word: Json | undefined) => {
     const said = outcomeIn(word)
-    if (
-      (said !== 'fail' && said !== 'info') ||
-      !layout.holdsStates ||
-      /^(?:time|deadline|info|indet)/i.test(String(word))
-    )
-      return said
+    // A harness writes no end for an operation that is still pending.
+    const mayBeState =
+      /^pending$/i.test(String(word)) || (layout.holdsStates && !/^(?:time|deadline|info|indet)/i.test(String(word)))
+    if ((said !== 'fail' && said !== 'info') || !mayBeState) return said
     return open.ask('status', String(word), row, {
       [said]: descriptions[said],
       value: 'it is a response, which your model judges',

@@ -45,6 +45,12 @@ test.each<[title: string, text: (isBroken: boolean) => string, marks: string, st
   ['a field for each function', (bug) => lines({ op: 'put', put_val: 1 }, { op: 'cas', expected: 1, value: 2, swapped: true }, get(bug ? 1 : 2)), 'field:put_val', 'field:put_val=value'],
   ['a read with the flag of a write that never ended', (bug) => lines(put(1, { ok: true }), get(1, { ok: true }), put(2, { ok: false, end: null }), bug ? get(1, { ok: true }) : del({ ok: true }), get(null, { ok: false })), 'status:get:ok:false', 'status:get:ok:false=missing'],
   ['a queue with PUSH and POP', (bug) => lines(...['PUSH', 'POP'].flatMap((op) => [1, 2, 3, 4, 5, 6, 7, 8, 9, bug && op === 'POP' ? 9 : 10].map((value) => ({ op, value })))), 'f:PUSH,f:POP', 'f:PUSH=enqueue,f:POP=dequeue'],
+  ['an id that Go leaves out', (bug) => lines(put(1, { id: 1 }), put(2, { id: 1 }), put(1), get(bug ? 1 : 2, { id: 1 })).replaceAll('"key":"k",', ''), 'field:id', 'field:id=key'],
+  ['a failed event with an unknown error', (bug) => jsonLines(...[['ok', get(null)], ['ok', put(1)], ['ok', get(1)], ['ok', bug ? put(2) : del()], ['fail', { op: 'get', error: 'redis: nil' }]].flatMap(([type, record]) => [{ process: 0, type: 'invoke', ...Object(record) }, { process: 0, type, ...Object(record) }])), 'status:redis: nil', 'status:redis: nil=missing'],
+  ['errors that differ in their codes', (bug) => lines(put(1), get(1), put(2, { error: 'Error 1205' }), bug ? put(3) : del(), get(null, { error: 'Error 1032' })), 'status:Error 1032', 'status:Error 1032=missing'],
+  ['an object that a cas has met', (bug) => lines(put({ a: 1 }), put({ a: 2 }), { op: 'cas', expected: { a: 7 }, value: { a: 3 }, result: { swapped: false, value: { a: bug ? 1 : 2 } } }), 'result:cas', 'result:cas=previous'],
+  ['a queue that is full', (bug) => lines({ op: 'enqueue', value: 1 }, { op: 'enqueue', value: 2, result: 'full' }, { op: 'dequeue', result: 1 }, { op: 'dequeue', result: bug ? 2 : null }), 'status:full', 'status:full=fail'],
+  ['codes that begin at 0', (bug) => lines(...(bug ? [] : [get(null, { rc: 5 })]), put(1, { rc: 0 }), get(1, { rc: 0 }), ...(bug ? [get(null, { rc: 5 })] : [])), 'field:rc,status:5,status:0', 'field:rc=outcome,status:0=ok,status:5=missing'],
   ['records of the test', (bug) => `${jsonLines({ fault: 'kill' })}\n${lines(put(1), get(bug ? 2 : 1))}`, 'field:fault', 'field:fault=skip'],
 ])('%s', (_, text, marks, stated) => {
   const firsts = [false, true].map((isBroken) => outcomeOf(text(isBroken)))
@@ -61,7 +67,8 @@ test.each<[title: string, text: (isBroken: boolean) => string, marks: string, st
 test.each([
   ['a read that failed as a write did', lines(put(1, { success: true }), get(null, { success: false }), put(2, { success: false }), get(1, { success: true }))],
   ...[{ error: 'ConditionalRequestConflict' }, {}].map((more) => [`409 with ${JSON.stringify(more)} beside 412`, lines(put('a', { ...http, etag: 'e1' }), put('b', { if_match: 'e1', status: 409, ...more }), put('c', { if_match: 'e0', status: 412 }), get('a', http))]),
-  ['ids that each client counts', lines(put(1, { client: 1, id: 1 }), get(1, { client: 2, id: 1 }), put(2, { client: 2, id: 2 }), get(2, { client: 1, id: 3 })).replaceAll('"key":"k",', '')],
+  ['ids that each client counts', lines(...[1, 2, 3, 4, 5].flatMap((id) => [put(id, { client: 1, id }), get(id, { client: 2, id: id + 1 })])).replaceAll('"key":"k",', '')],
+  ['a refused create that returns the value of a plain write', lines(put('a', http), put('b', http), put('c', { if_none_match: '*', status: 412, result: 'b' }), get('b', http))],
   ['completions with only an id', jsonLines({ type: 'invoke', client: 0, id: 1, ...put(1) }, { type: 'invoke', client: 1, id: 2, op: 'get' }, { type: 'ok', id: 2, value: 1 }, { type: 'ok', id: 1 })],
   ['a response that repeats its key', lines(put(1), { op: 'get', response: { key: 'k', value: 1 } })],
   ['a message beside 404', lines({ op: 'get', response: { status: 404, message: 'no such object' } }, put(1), get(1))],

@@ -41,6 +41,7 @@ export function settled(reread: Reread, options: ReadOptions): History {
   const first = reread({})
   const items = [...first.open.all.values()]
   if (items.length === 0) return historyIn(first)
+  if (items.length > maxReadings) throw refusalOf(first, reread, { deciding: items, others: [] })
   // Another meaning of a function may explain a response that is not understood.
   const mayBeChecked =
     !first.open.needsUser || items.some(({ subject, problem }) => subject.startsWith('f:') && !problem)

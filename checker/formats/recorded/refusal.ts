@@ -43,6 +43,7 @@ export class MappingError extends FormatError {
   }
 }
 
+const maxMarks = 100
 const maxItems = 30
 const maxKinds = 20
 /** A field can hide a function, that function a field of its responses, and that field a kind. */
@@ -54,12 +55,16 @@ export function refusalOf(
   reread: (entries: Entries) => Read,
   items: { deciding: readonly OpenItem[]; others: readonly OpenItem[] },
 ): MappingError {
-  const listed = new Map(items.deciding.map((item) => [item.subject, item]))
+  const listed = new Map(items.deciding.slice(0, maxMarks).map((item) => [item.subject, item]))
   const known = new Set(items.others.map(({ subject }) => subject))
   const tried: Record<string, string> = {}
   let { kinds } = first
   // An open item hides those behind it, such as the words in an unknown field. They are found by trying a choice.
-  for (let round = 0, fresh = items.deciding; round < maxRounds && fresh.length > 0; round++) {
+  for (
+    let round = 0, fresh = [...listed.values()];
+    round < maxRounds && listed.size < maxMarks && fresh.length > 0;
+    round++
+  ) {
     const read = reread(Object.assign(tried, ...fresh.map(trialOf)))
     fresh = [...read.open.all.values()].filter(({ subject }) => !listed.has(subject) && !known.has(subject))
     for (const item of fresh) listed.set(item.subject, item)
@@ -102,6 +107,9 @@ function refusal(cause: string, read: Read, listed: readonly OpenItem[], others:
         ...choices.map(({ entries, text }) => `  ${optionFor(entries)} if ${text}`),
       ]),
     ...(listed.some(({ subject, problem }) => problem && subject.startsWith('field:')) ? legend : []),
+    ...(listed.length < maxMarks
+      ? []
+      : ['there are more open items; in an entry such as status:*=value, * stands for any word']),
     ...knownKinds(read, marked),
   ]
   const facts = { mapping, isOfOneClient: !(history instanceof Error) && isOfOneClient(history) }

@@ -120,7 +120,10 @@ function addUnusedTags(all: readonly Recorded[], tags: Tags, { taken, open, opti
     const subject = `field:${taken.written.get(name) ?? name}`
     const choices = choicesFor(subject, {
       tag: 'it stands for one value of its key, as an ETag does',
-      unused: 'it does not',
+      ...(/\d/.test(String(first && tags.shownBy(first)))
+        ? {}
+        : { status: 'it says whether the operation took effect' }),
+      unused: 'it does neither',
     })
     open.add({ subject, row: first?.completion?.row ?? 0, choices })
   }

@@ -262,6 +262,16 @@ export class Responses {
       if (!isNoted) this.#context.remarks.add(ambiguity ?? 'unexplained')
       return endedAs('fail', exchange, op)
     }
+    // The text of an error has blanks, unlike most values.
+    if (
+      /^\S+$/.test(String(op.value ?? '')) &&
+      op.value !== false &&
+      op.value !== 0 &&
+      op.value !== exchange.invocation.value &&
+      statusIn(op.value) === undefined &&
+      !this.#context.results.has(op.name)
+    )
+      this.#context.unchecked.add(undefined, `a refused ${f}`)
     const isAbsent = said === 'missing' || (!isCreate && exchange.response.existed === false)
     const facts = { applied: false, ...(isAbsent && { existed: false }), ...(f === 'read' && { value: undefined }) }
     return this.#ok(exchange, op, [used, isAbsent ? 'existed' : undefined], facts)

@@ -66,7 +66,7 @@ export function resultsOf(exchanges: readonly Exchange[], context: ConditionCont
       returned.every(isStored) &&
       calls.every(hasNoFlags)
     const isOfMap =
-      f === 'delete' || (returned.length > 0 && returned.every(({ condition }) => condition?.ifExists === false))
+      f === 'delete' || (returned.length > 0 && calls.every(({ condition }) => condition?.ifExists === false))
     const meaning = stated ?? (isOfMap && isPrevious ? 'previous' : undefined)
     if (meaning !== undefined) {
       results.set(name, meaning)

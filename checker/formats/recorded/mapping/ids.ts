@@ -1,10 +1,11 @@
 /** An id is bookkeeping only if it names one operation. In a file without keys, an id that repeats may be the key. */
 
+import { groupBy } from '../../../base/data/group-by.ts'
 import type { ReadOptions } from '../../../base/history/history.ts'
 import { statedAs } from '../names/entries.ts'
 import { choicesFor, type OpenItems } from '../names/open-items.ts'
 import { eventTypeIn } from '../names/statuses.ts'
-import type { Cell, Table } from '../table/table.ts'
+import type { Column, Table } from '../table/table.ts'
 import type { Columns } from './fields.ts'
 
 export function addRepeatedIds(
@@ -15,18 +16,25 @@ export function addRepeatedIds(
   if (key?.some() || table.ids.length === 0) return
   const rows = table.rows((row) => type === undefined || eventTypeIn(type.cell(row)) === 'invoke')
   for (const column of table.ids) {
-    const { length } = column.values
-    if (length === 1 || statedAs('field', column.name, options) || !rows.every((row) => column.has(row))) continue
-    const byClient = new Map<Cell | undefined, number>()
-    // Each client may count its own operations.
-    const isCounted = (row: number) => {
-      const [id, before] = [Number(column.cell(row)), byClient.get(client?.cell(row))]
-      byClient.set(client?.cell(row), id)
-      return before === undefined ? id === Number(column.cell(rows[0] ?? 0)) : id > before
-    }
-    if (length >= rows.length || rows.every(isCounted)) continue
+    const own = rows.filter((row) => column.has(row))
+    const count = new Set(own.map((row) => column.cell(row))).size
+    const isOne = count === 1 && own.length === rows.length
+    if (count === own.length || isOne || statedAs('field', column.name, options) || areCounted(own, column, client))
+      continue
     const subject = `field:${column.written.replace(/^:/, '')}`
     const choices = choicesFor(subject, { unused: 'all operations are on one key', key: 'the field holds the key' })
-    open.add({ subject, row: rows[0] ?? 0, choices })
+    open.add({ subject, row: own[0] ?? 0, choices })
   }
+}
+
+/** So many increasing ids of one client are no keys. */
+const longCount = 5
+
+/** Whether each client counts its own operations. */
+function areCounted(rows: readonly number[], id: Column, client: Column | undefined): boolean {
+  const counts = Array.from(groupBy(rows, (row) => client?.cell(row)).values(), (own) =>
+    own.map((row) => Number(id.cell(row))),
+  )
+  const increases = (ids: readonly number[]) => ids.every((each, place) => each > (ids[place - 1] ?? -1))
+  return counts.every(increases) && counts.some(({ length }) => length >= longCount)
 }

@@ -62,8 +62,8 @@ export function mappingOf(
     table.fail('the mapping is incomplete', 0)
   }
   addOpenFields({ ...found, table, functions }, open)
-  refuseOpen()
   if (readsConditions) addRepeatedIds(table, columns, { open, options })
+  refuseOpen()
   const onlyCompares = [...functions.values()].every(
     ({ f }) => functionIn(f) || /^(?:(?:en|de)queue|push|pop)$/.test(f),
   )

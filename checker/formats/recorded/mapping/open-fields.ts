@@ -91,7 +91,7 @@ export function openResponseField(
   // An entry for the bare name would also apply to a field of the record with that name.
   const parent = table.columns.has(plainName(written)) ? `${(columns.answer ?? columns.value)?.written}.` : ''
   const subject = `field:${parent}${nameIn(written)}`
-  const isText = typeof value === 'string' && !/\d/.test(value)
+  const isText = typeof value === 'string' && !/\d/.test(value) && !columns.value?.some((each) => each === value)
   const meanings =
     typeof value === 'boolean' ? flagMeanings : { ...(isText && asError), answer: asValues.answer, ...unused }
   return { subject, row, choices: choicesFor(subject, meanings), problem: notUnderstood(nameIn(written)) }
@@ -231,7 +231,7 @@ function likelyAdvice(field: Field, layout: Layout, lacks: Lacks): readonly Choi
   if (values.length === 0) return as(unused)
   if (areWords(values) && lacks('f') && values.some((each) => functionIn(nameIn(each)))) return as(asFunction)
   const mayBeType = cells.length === table.length && lacks('type', 'begin') && !hasTimes(layout)
-  if (mayBeType && (areWords(values) || (values.length === 2 && /invo|call|type|kind|event|phase/.test(name))))
+  if (mayBeType && (areWords(values) || (values.length <= 4 && /invo|call|type|kind|event|phase/.test(name))))
     return [asType(field)]
   if (values.every((each) => typeof each === 'boolean')) return as(flagMeanings)
   if (name === 'id' && lacks('key')) return as({ key: 'it holds the key', ...unused })
@@ -241,6 +241,10 @@ function likelyAdvice(field: Field, layout: Layout, lacks: Lacks): readonly Choi
   const isStatus =
     /^(?:outcome|status|rc|(?:status|result|return|http)?code)$/.test(name) ||
     (areWords(values) && values.some(outcomeIn))
+  if (isStatus && lacks('outcome') && values.every((each) => typeof each === 'number' && each < 100)) {
+    const codes = values.map((code) => [`status:${code}`, code === 0 ? 'ok' : 'info'])
+    return [{ entries: { [`field:${path}`]: 'outcome', ...Object.fromEntries(codes) }, text: asOutcome.outcome }]
+  }
   if (isStatus) return as(lacks('outcome') ? asOutcome : { unused: 'another field says the same', ...asError })
   const time = lacks('type', 'begin') ? 'begin' : lacks('type', 'end', 'duration') ? 'end' : undefined
   const mayBeTime = (each: string) => /time|ts$|at$|[num]s$/i.test(each)

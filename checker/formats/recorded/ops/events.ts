@@ -17,8 +17,12 @@ export function eventsIn(reading: Reading): readonly Op[] {
   const typeOf = remembered((cell: Cell | undefined) => statedTypeIn(cell, reading.options))
   const functions = new Map<number, MappedFunction>()
   const arguments_ = new Map<number, Json | undefined>()
+  const aboutType = (row: number) =>
+    columns.type?.has(row)
+      ? `the type ${JSON.stringify(columns.type.value(row))} is unknown; pass --fields status:NAME=invoke, ok, fail, info or skip`
+      : missing('type', columns)
   const typeAt = (row: number) =>
-    columns.type === undefined ? 'ok' : (typeOf(columns.type.value(row)) ?? fail(missing('type', columns), row))
+    columns.type === undefined ? 'ok' : (typeOf(columns.type.value(row)) ?? fail(aboutType(row), row))
   const stepAt = (row: number): Step => ({ row, type: typeAt(row), process: processOf(row) })
   const steps = table.ids.length === 0 ? undefined : pairedByIds(table.rows().map(stepAt), table.ids)
   const ops = table.rows().map((row): Op => {

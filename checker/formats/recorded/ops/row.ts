@@ -92,7 +92,8 @@ function joinedArgument({ columns, fail, unchecked }: Reading, row: number, f: s
   if (from === undefined && to === undefined) return argument
   // Programs in Go also write the fields that a request does not use, with empty values.
   const isUnread = [from, to].some((each) => !isNothing(each) && each !== 0 && each !== argument)
-  const advice = 'pass --ignore-field NAME if one of them does not matter'
+  const advice =
+    'pass --fields field:NAME=answer,result:FUNCTION=previous if it returned one, or --ignore-field NAME if one does not matter'
   return isUnread ? fail(`only a compare-and-set has two values, but this is a ${f}; ${advice}`, row) : argument
 }
 

@@ -38,7 +38,7 @@ export const actionOf = remembered((name: string): Action => {
 export const isOkFlag = remembered((name: string) => /^(?:ok|success)$/.test(plainName(name)))
 
 /** Returns a function that lists the claims beside a response. For a store, it also lists those inside. */
-export function claimReader({ columns, taken, options, fail }: Reading, isStore: boolean): (op: Op) => Claim[] {
+export function claimReader({ columns, taken, options, isLog, fail }: Reading, isStore: boolean): (op: Op) => Claim[] {
   const roleOf = remembered((name: string) =>
     isIgnored(plainName(name), options) ? undefined : (kindOf(knownName(name, options)) ?? answerRoleOf(name)),
   )
@@ -76,7 +76,8 @@ export function claimReader({ columns, taken, options, fail }: Reading, isStore:
     let role: keyof Op['answer']
     for (role in op.answer) add(claims, op, columns[role]?.name ?? role, role, op.answer[role])
     addAll(claims, op, taken?.fieldsAt(op.row))
-    if (isStore) addAll(claims, op, op.value)
+    // The completion of an event may repeat an item, which can have any fields.
+    if (isStore || (taken !== undefined && !isLog && actionOf(op.f) === 'write')) addAll(claims, op, op.value)
     return claims
   }
 }

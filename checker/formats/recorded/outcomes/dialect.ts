@@ -11,6 +11,7 @@ import { type Records, type Schema, schemaOf } from './schema.ts'
 
 export interface Dialect extends Records {
   readonly isLog: boolean
+  readonly isEdn: boolean
   readonly isStore: boolean
   /** Whether the user's reader has made the records, so that `fail` and each returned value mean what they say. */
   readonly isExact: boolean
@@ -55,6 +56,7 @@ export function dialectOf(whole: Ops, reading: Reading): Dialect {
     ...records,
     ...ofWholeFile(reading, responseFieldsOf, () => responseFieldsOf(reading)),
     isLog: reading.isLog,
+    isEdn: reading.table.isEdn,
     isStore,
     isOfHttp: (taken?.names.size ?? 0) > 0,
     hasModel,

@@ -55,7 +55,7 @@ export function meaningsOf(kind: Kind, dialect: Dialect): Meanings {
   if (type !== 'ok' && dialect.isLog) return ofFailedEvent(kind, trouble, dialect)
   if (trouble !== undefined) return ofTrouble(kind, trouble, dialect)
   const unwritten = first(claims, 'unwritten')
-  if (unwritten !== undefined) return ofUnwritten(kind, unwritten.word)
+  if (unwritten !== undefined) return ofUnwritten(kind, unwritten.pattern, dialect)
   const status = claims.some(({ source }) => source !== 'flag') ? 'ok' : undefined
   // A record without an end has a response only if its status says so.
   if (type === 'info' && status === undefined) return known('info')
@@ -133,7 +133,7 @@ function ofError(kind: Kind, { pattern }: Claim, status: Outcome, { schema }: Di
 /** A `fail` or an `info` in a log of events. Its type holds, unless another field says more. */
 function ofFailedEvent(kind: Kind, trouble: Claim | undefined, dialect: Dialect): Meanings {
   const { f, action, claims, isConditional } = kind
-  const { isStore, isOfHttp } = dialect
+  const { isStore, isOfHttp, isEdn } = dialect
   const type = kind.type === 'fail' ? 'fail' : 'info'
   if (type === 'fail') {
     if (first(claims, 'applied')) return contradictory(kind, 'fail', 'ok')
@@ -145,15 +145,23 @@ function ofFailedEvent(kind: Kind, trouble: Claim | undefined, dialect: Dialect)
     // `write.ts` marks a compare-and-set that was executed, but found another value.
     if (action === 'cas' && !trouble && claims.some(({ word }) => word === 'swapped:false')) return known('mismatch')
   }
-  const error = claims.find(({ source, pattern }) => source !== 'flag' && mayMeanAbsent(pattern))
-  if (error && isStore && (action === 'read' || action === 'delete')) return ofError(kind, error, type, dialect)
+  // In Jepsen, `:fail` means only that nothing happened, unless no read shows an absent key in the usual way.
+  const mayBeAny = type === 'fail' && action === 'read' && (!isEdn || (isStore && !dialect.schema().has('read', 'nil')))
+  const error = claims.find(
+    ({ source, pattern, says }) => source !== 'flag' && (mayMeanAbsent(pattern) || (mayBeAny && says === 'error')),
+  )
+  if (error && (isStore || mayBeAny) && (action === 'read' || action === 'delete'))
+    return ofError(kind, error, type, dialect)
   // A drain that failed after some items has removed them.
   return known(f === 'drain' && kind.result === 'list' ? 'info' : type)
 }
 
-/** A read returned a word that nobody wrote, or a compare-and-set a result that is no flag. */
-function ofUnwritten({ action, recorded }: Kind, word: string): Meanings {
+/** A read or an enqueue returned a word that nobody wrote, or a compare-and-set a result that is no flag. */
+function ofUnwritten({ action, recorded }: Kind, word: string, { schema }: Dialect): Meanings {
   if (action === 'cas') return open(`${recorded}:${word}`, 'ok', 'mismatch')
+  // A field that always has the same word reports no refusal.
+  if (action !== 'read')
+    return open(word, 'ok', 'info', ...(schema().has('write', 'several results') ? (['fail'] as const) : []))
   if (mayBeNothing(word)) return open(word, 'missing', 'value')
   if (mayBeFailure(word)) return open(word, 'info', 'value')
   return open(word, 'value', 'missing', ...(/^(?:0|false)$/.test(word) ? [] : (['info'] as const)))
@@ -203,8 +211,8 @@ function ofSwapFlags(kind: Kind, { isLog, schema }: Dialect): Meanings | undefin
     return notOk || unapplied ? contradictory(kind, 'info', 'ok', 'mismatch') : known('applied')
   const { has } = schema()
   // If writes have the flag too, or the swap has its own, then `ok: false` may be about the request.
-  if (notOk && !ok && (unapplied || has('cas', 'says applied') || has('write', 'flag says ok')))
-    return open(name, 'info', 'mismatch')
+  if (notOk && !ok && (unapplied || has('cas', 'says applied'))) return open(name, 'info', 'mismatch')
+  if (notOk && !ok && has('write', 'flag says ok')) return open(name, 'mismatch', 'info')
   if (notOk || unapplied) return known('mismatch')
   // In a log, the type ok says that it swapped.
   const silent = isLog ? known('ok') : undefined

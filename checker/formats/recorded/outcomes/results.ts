@@ -1,6 +1,7 @@
 /** Classifies what an operation returned: nothing, a written value, a known word, or a word that nobody wrote. */
 
 import { isFields, type Json } from '../../../base/data/json.ts'
+import { errorPattern } from '../../events/left-out.ts'
 import { isNothing } from '../names/shapes.ts'
 import { codeIn, isStatus, mayBeFailure, mayBeNothing, outcomeIn, statusIn } from '../names/statuses.ts'
 import type { Op } from '../ops/op.ts'
@@ -40,9 +41,10 @@ export function resultClaim(
   if (isStatus(stated) && !((typeof value === 'number' || file.schema().has('any', word)) && isWritten(value, file)))
     return claimOf('result', word, stated)
   const says = isRead ? saidByRead(value, others, file) : saidByChange(op, value, others, file)
-  return says === 'unwritten' && !isRead
-    ? claimOf('flag', `result:${word}`, says)
-    : says && claimOf('result', word, says)
+  if (says !== 'unwritten') return says && claimOf('result', word, says)
+  return actionOf(op.f) !== 'cas'
+    ? { ...claimOf('result', word, says), pattern: errorPattern(word, undefined) }
+    : claimOf('flag', `result:${word}`, says)
 }
 
 export function classOf(op: Op, claims: readonly Claim[], file: Dialect): Kind['result'] {
@@ -88,10 +90,11 @@ function saidByChange(
   const code = codeIn(value)
   if (known !== undefined && (code === undefined || (code >= 200 && file.isOfHttp)))
     return known === 'ok' || (file.hasModel && !isWritten(value, file)) ? known : undefined
-  if (!file.isStore || file.statedResult(op.name)) return undefined
+  if ((!file.isStore && actionOf(op.f) !== 'write') || file.statedResult(op.name)) return undefined
   const claims = others()
   const isWord = typeof value === 'string' && !/\d|^(?:true|false)$/.test(value)
-  if (claims.length === 0) return file.isBuiltIn && isWord && !isWritten(value, file) ? 'unknown' : undefined
+  const isOpen = claims.length === 0 && file.isBuiltIn && isWord && !isWritten(value, file)
+  if (claims.length === 0) return isOpen ? (file.isStore ? 'unknown' : 'unwritten') : undefined
   // Beside a flag or a status of success, a result such as 0 may still report a refusal.
   const isUnclear = actionOf(op.f) === 'cas' && !file.isLog && !isFields(op.value) && value !== 1
   return isUnclear && claims.every(isPositive) && !hasSwapFlag(file) && !isWritten(value, file)

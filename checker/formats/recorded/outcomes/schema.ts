@@ -13,7 +13,7 @@ export interface Schema {
   isWritten(value: Json): boolean
   /** Whether a string ends with a written value, as the result of appends does. */
   endsWithWritten(text: string): boolean
-  /** Whether a response of this action has a word such as `ok:true`, or `says MEANING`, `a code` or `a word as its result`. */
+  /** Whether a response of this action has a word such as `ok:true`, or `says MEANING`, `nil`, `a code`, `several results` or `a word as its result`. */
   has(action: Action | 'any', trait: string): boolean
   /** Whether a write without a condition has this word, or `whole RESPONSE` (`responseName`). */
   isOfPlainWrite(trait: string): boolean
@@ -28,6 +28,7 @@ export function schemaOf(ops: Ops, { claimsOf, isConditional }: Records): Schema
   const written = new Set<Json>()
   const traits = new Set<string>()
   const requests: Op[] = []
+  let firstResult: Json | undefined
   forEachOp(ops, (op) => {
     const action = actionOf(op.f)
     if (op.type === 'invoke') {
@@ -44,6 +45,11 @@ export function schemaOf(ops: Ops, { claimsOf, isConditional }: Records): Schema
     ])
     if (isClear && claims.some(({ word }) => /^20[014]\b/.test(word))) own.push('a code')
     if (action !== 'read' && outcomeIn(returnedBy(op)) && !written.has(returnedBy(op))) own.push('a word as its result')
+    if (action === 'read' && op.type === 'ok' && op.value === null) own.push('nil')
+    if (action === 'write' && op.type === 'ok') {
+      if (firstResult === undefined) firstResult = op.value
+      if (op.value !== firstResult) own.push('several results')
+    }
     const isPlain = action === 'write' && !isConditional(requests[op.process] ?? op)
     // The flags of a write that never ended are no response.
     if (isPlain && op.type !== 'info') traits.add(`plain whole ${responseName(claims)}`)

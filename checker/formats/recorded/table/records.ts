@@ -28,6 +28,7 @@ interface Skipping {
 export function readRecords(text: Text, notation: Notation, skipping: Skipping): Table {
   const reader = new ValueReader(withLineFeeds(text), notation === 'json' ? 'json' : 'edn')
   const table = new Table(withLineFeeds(text))
+  table.isEdn = notation !== 'json'
   const all = new RecordReader(reader, table, skipping)
   if (notation === 'lines') all.readLines(hasLoggedEvent(text))
   else all.readAll()

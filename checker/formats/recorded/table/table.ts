@@ -123,6 +123,8 @@ export class Table {
   /** The initial state beside the list of records, and the name of its field. */
   initial: Json | undefined
   initialName = ''
+  /** Whether the records are in one of Jepsen's notations. */
+  isEdn = false
   readonly fail: Fail
   /** For each row: its offset in the text, its line, and its position before any row was removed. */
   #offsets: number[] = []

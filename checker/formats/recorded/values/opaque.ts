@@ -46,7 +46,10 @@ export function withOpaqueValues(ops: readonly Op[], { options }: Reading, hasCo
     const [{ type, value }, action] = [op, actionOf(op.f)]
     if (action === 'cas' && Array.isArray(value)) return { ...op, value: value.map(opaque) }
     if (type === 'invoke') return action === 'write' && !isRequest(value) ? { ...op, value: opaque(value) } : op
-    return action === 'read' || typeof value === 'string' || texts.has(textOf(value))
+    return action === 'read' ||
+      (action === 'cas' && isFields(value)) ||
+      typeof value === 'string' ||
+      texts.has(textOf(value))
       ? { ...op, value: ofResponse(value) }
       : op
   })

@@ -2,6 +2,7 @@
 
 import type { Json } from '../../../base/data/json.ts'
 import { statedAs } from '../names/entries.ts'
+import { codeIn } from '../names/statuses.ts'
 import { listOf, type Op, type Ops, type Reading } from '../ops/op.ts'
 import { actionOf } from '../outcomes/claims.ts'
 
@@ -23,10 +24,16 @@ export function refuseWrappedValues(ops: Ops, { columns, open, options, fail }: 
     const [status, inner, ...others] = Array.isArray(value)
       ? value
       : (/^(\w+)[^\w"]+"?(.+?)["')]*$/.exec(String(value))?.slice(1) ?? [])
-    if (typeof status !== 'string' || isWritten(status) || !isWritten(inner) || others.length > 0) continue
+    const hasFlag = typeof inner === 'boolean' && isWritten(status)
+    const hasStatus =
+      (typeof status === 'string' || codeIn(status) !== undefined) && !isWritten(status) && isWritten(inner)
+    if ((!hasFlag && !hasStatus) || others.length > 0) continue
     const field = (columns.answer ?? columns.value)?.written
     if (Array.isArray(value)) {
-      const entries = { [`field:${field}.0`]: 'outcome', [`field:${field}.1`]: 'answer' }
+      const entries = {
+        [`field:${field}.0`]: hasFlag ? 'answer' : 'outcome',
+        [`field:${field}.1`]: hasFlag ? 'exists' : 'answer',
+      }
       open.add({
         subject: `field:${field}.0`,
         row,
