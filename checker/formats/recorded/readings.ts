@@ -41,17 +41,17 @@ export function settled(reread: Reread, options: ReadOptions): History {
   const first = reread({})
   const items = [...first.open.all.values()]
   if (items.length === 0) return historyIn(first)
-  if (items.length > maxReadings) throw refusalOf(first, reread, { deciding: items, others: [] })
+  if (items.length > maxReadings) throw refusalOf(first, reread, items)
   // Another meaning of a function may explain a response that is not understood.
   const mayBeChecked =
     !first.open.needsUser || items.some(({ subject, problem }) => subject.startsWith('f:') && !problem)
   const readings = new Readings(reread, options)
   const checked = mayBeChecked ? readings.check(first, {}, new Set()) : undefined
-  if (checked === undefined && first.open.needsUser) throw refusalOf(first, reread, { deciding: items, others: [] })
+  if (checked === undefined && first.open.needsUser) throw refusalOf(first, reread, items)
   // No reading fits the model, and the check will say why.
   if (checked === undefined) return historyIn(first)
   const asked = [...readings.asked.values()]
-  if (checked.deciding.length > 0) throw refusalOf(first, reread, { deciding: checked.deciding, others: asked })
+  if (checked.deciding.length > 0) throw refusalOf(first, reread, [...checked.deciding, ...asked])
   const history = historyIn(isTaken(checked.entries, first) ? first : reread(checked.entries))
   // A saved mapping must not turn this reading into a statement about other files. `--convert` needs that of a lock.
   const marks = subjectsOf(asked).flatMap((subject) => (subject === 'lock:release' ? [] : [[subject, openMark]]))

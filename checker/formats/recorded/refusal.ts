@@ -49,14 +49,9 @@ const maxKinds = 20
 /** A field can hide a function, that function a field of its responses, and that field a kind. */
 const maxRounds = 5
 
-/** `deciding` are the open items on which the verdict depends. The mapping omits the `others`, so they are checked again. */
-export function refusalOf(
-  first: Read,
-  reread: (entries: Entries) => Read,
-  items: { deciding: readonly OpenItem[]; others: readonly OpenItem[] },
-): MappingError {
-  const listed = new Map(items.deciding.slice(0, maxMarks).map((item) => [item.subject, item]))
-  const known = new Set(items.others.map(({ subject }) => subject))
+/** The items on which the verdict depends come first. */
+export function refusalOf(first: Read, reread: (entries: Entries) => Read, items: readonly OpenItem[]): MappingError {
+  const listed = new Map(items.slice(0, maxMarks).map((item) => [item.subject, item]))
   const tried: Record<string, string> = {}
   let { kinds } = first
   // An open item hides those behind it, such as the words in an unknown field. They are found by trying a choice.
@@ -66,14 +61,14 @@ export function refusalOf(
     round++
   ) {
     const read = reread(Object.assign(tried, ...fresh.map(trialOf)))
-    fresh = [...read.open.all.values()].filter(({ subject }) => !listed.has(subject) && !known.has(subject))
+    fresh = [...read.open.all.values()].filter(({ subject }) => !listed.has(subject))
     for (const item of fresh) listed.set(item.subject, item)
     kinds ??= read.kinds
   }
   const cause = first.open.needsUser
     ? 'the file is not fully understood'
     : 'the verdict depends on how the file is read'
-  return refusal(cause, { ...first, kinds }, [...listed.values()], items.others)
+  return refusal(cause, { ...first, kinds }, [...listed.values()])
 }
 
 /** The advice for a field, or the outcome that lets the reader see most of a response. */
@@ -87,12 +82,11 @@ export function isOfOneClient({ events }: History): boolean {
   return events.every(({ process, client = process }) => client === (events[0]?.client ?? events[0]?.process))
 }
 
-function refusal(cause: string, read: Read, listed: readonly OpenItem[], others: readonly OpenItem[]): MappingError {
+function refusal(cause: string, read: Read, listed: readonly OpenItem[]): MappingError {
   const { table, open, history } = read
   const marked = new Set(subjectsOf(listed))
-  const unsettled = new Set([...marked, ...subjectsOf(others)])
   const isSettled = ([subject, meaning]: readonly [string, string]) =>
-    !unsettled.has(subject) && (subject.includes(':') || !marked.has(`field:${meaning}`))
+    !marked.has(subject) && (subject.includes(':') || !marked.has(`field:${meaning}`))
   const mapping = Object.fromEntries([
     ...Object.entries(open.entries).filter(isSettled),
     ...Array.from(marked, (subject) => [subject, openMark]),
