@@ -9,6 +9,7 @@
  *     outcomes/    the table of the kinds of response, which says whether each operation succeeded, failed or found nothing
  *     conditions/  what conditions, tags and statuses prove
  *     values/      ops -> events in the form that their model expects
+ *     own-model/   the same for the user's own model, which receives every field
  *     jepsen/      the same for Jepsen's Kafka workload, and for those of Maelstrom
  *
  * A step that does not know what something means adds an open item. `readings.ts` checks the readings of such items, and
@@ -33,7 +34,8 @@ import { listOf, readingOf } from './ops/op.ts'
 import { operationsIn } from './ops/operations.ts'
 import { refuseSharedIds } from './ops/split-transactions.ts'
 import { Kinds } from './outcomes/kinds.ts'
-import { addRecordedFields, readAsRecorded } from './own-model.ts'
+import { addRecordedFields } from './own-model/added-fields.ts'
+import { readAsRecorded } from './own-model/as-recorded.ts'
 import { settled } from './readings.ts'
 import { attempt, type Read } from './refusal.ts'
 import { readCsv } from './table/csv.ts'

@@ -1,12 +1,12 @@
 /** A model that the user wrote receives every recorded field. */
 
 import { expect, test } from 'vitest'
-import { customCheckInput } from '../../api/check-input.ts'
-import type { History } from '../../base/history/history.ts'
-import type { Model } from '../../base/model.ts'
-import { checkHistory } from '../../cli/check-history.ts'
-import { readHistory } from '../guess.ts'
-import { verdictOf } from '../verdict.fixture.ts'
+import { customCheckInput } from '../../../api/check-input.ts'
+import type { History } from '../../../base/history/history.ts'
+import type { Model } from '../../../base/model.ts'
+import { checkHistory } from '../../../cli/check-history.ts'
+import { readHistory } from '../../guess.ts'
+import { verdictOf } from '../../verdict.fixture.ts'
 
 const lines = (...records: readonly object[]) => records.map((each) => JSON.stringify(each)).join('\n')
 const options = { keepsAllFields: true }
