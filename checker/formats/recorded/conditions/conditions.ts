@@ -9,6 +9,7 @@ import type { MappedFunction } from '../mapping/functions.ts'
 import { functionIn } from '../names/conditions.ts'
 import { statedAs } from '../names/entries.ts'
 import { choicesFor } from '../names/open-items.ts'
+import { isNothing } from '../names/shapes.ts'
 import { codeIn, isInconclusive, statusIn } from '../names/statuses.ts'
 import { type Op, ofWholeFile } from '../ops/op.ts'
 import type { Survey } from '../ops/survey.ts'
@@ -70,11 +71,13 @@ function ofStore(ops: readonly Op[], context: ConditionContext, remarks: Remarks
   addUnusedTags(all, tags, context)
   addAmbiguousOptions(all, tags, context)
   const exchanges = all.map((each): Exchange => {
-    const { invocation, request, response, completion, variant } = each
+    const { request, response, completion, variant } = each
     const { condition, ambiguity } = tags.conditionOf(each, remarks)
+    const isCreate = condition?.ifExists === false
+    const invocation = isCreate ? withoutExpected(each.invocation) : each.invocation
     for (const name of unusedConditions(each, condition))
       context.unchecked.add(context.taken.written.get(name) ?? name, invocation.f)
-    const isByTag = invocation.f === 'cas' && tags.areExpected && !Array.isArray(invocation.value)
+    const isWrite = invocation.f === 'cas' && (tags.areExpected || isCreate) && !Array.isArray(invocation.value)
     const cached = invocation.f === 'read' ? request.ifnonematch : undefined
     return {
       invocation,
@@ -84,7 +87,7 @@ function ofStore(ops: readonly Op[], context: ConditionContext, remarks: Remarks
       variant,
       condition,
       ambiguity,
-      f: isByTag ? 'write' : invocation.f,
+      f: isWrite ? 'write' : invocation.f,
       tagField: tags.fieldOf(invocation.f),
       tag: tags.shownBy(each),
       cached:
@@ -107,6 +110,12 @@ function ofStore(ops: readonly Op[], context: ConditionContext, remarks: Remarks
     if (swap !== undefined) changed[place] = swap.invocation
   })
   return changed
+}
+
+/** A compare-and-set may have a flag for an absent key, in the place of an expected value. */
+function withoutExpected(op: Op): Op {
+  const [from, to = null] = op.f === 'cas' && Array.isArray(op.value) ? op.value : []
+  return from !== undefined && isNothing(from) ? { ...op, value: to } : op
 }
 
 /** Without a condition in any request, only an ETag is surely a tag. A field such as `tag` may name the variant of a response. */

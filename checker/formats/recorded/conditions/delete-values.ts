@@ -52,9 +52,10 @@ export function withDeleteResponses(ops: readonly Op[], reading: Reading): reado
   return changed
 }
 
-export function askAboutDelete({ name, row }: Op, { open, entries }: Reading): string {
+/** `subject` names the part of the response that may say it. */
+export function askAboutDelete({ name, row }: Op, { open, entries }: Reading, subject = 'the result'): string {
   const meaning = open.ask('result', name, row, {
-    done: 'the response of a delete does not say whether it found a value',
+    done: `${subject} of a delete does not say whether it found a value`,
     found: 'it does',
   })
   entries[`result:${name}`] = meaning

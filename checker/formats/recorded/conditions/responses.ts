@@ -179,9 +179,9 @@ export class Responses {
           (this.#usage.has(group, name, true) ? this.#usage.has('write', result, true) : op.value === false)
         : this.#usage.isUnused(group, name)
     const given = flagsOf(exchange)
+    const ambiguous = given.filter(isAboutDelete).find(isAmbiguous)
     const stated =
-      this.#context.results.get(op.name) ??
-      (given.filter(isAboutDelete).some(isAmbiguous) ? askAboutDelete(op, this.#context) : undefined)
+      this.#context.results.get(op.name) ?? (ambiguous && askAboutDelete(op, this.#context, this.#text(ambiguous[0])))
     const isStated = stated === 'found'
     const flags = given.filter((each) => !this.#usage.isUnused(group, each[0]) || (isStated && isAboutDelete(each)))
     const done =

@@ -3,7 +3,7 @@
  * field that seems to carry meaning is not offered as unused.
  */
 
-import type { Json } from '../../../base/data/json.ts'
+import { isFields, type Json } from '../../../base/data/json.ts'
 import { plainName } from '../../events/functions.ts'
 import { functionIn } from '../names/conditions.ts'
 import { type Choice, choicesFor } from '../names/open-items.ts'
@@ -51,15 +51,23 @@ export function likelyInResponse(value: Json, columns: Layout['columns']): Reado
   return { ...(isText && asError), answer: asValues.answer, ...unused }
 }
 
-/** A write always has an argument, and most of its values appear in no earlier record. */
+/** A write always has an argument, and most of its values appear in no earlier record. A delete has no value at all. */
 export function likelyFunction(
-  { table, columns: { f, type, value, from } }: Omit<Layout, 'unknown'>,
+  { table, columns: { f, type, begin, value, from, answer } }: Omit<Layout, 'unknown'>,
   first: number,
 ): string {
-  if (from?.cell(first) || Array.isArray(value?.cell(first))) return 'cas'
   const isOwn = (row: number) => f?.cell(row) === f?.cell(first)
+  if (from?.some((cell, row) => Boolean(cell) && isOwn(row)) || Array.isArray(value?.cell(first))) return 'cas'
+  const holdsValue = (cell: Json): boolean =>
+    isFields(cell) ? Object.values(cell).some(holdsValue) : typeof cell !== 'boolean' && !isNothing(cell)
+  const hasValues = [value, answer].some((each) =>
+    each?.some((cell, row) => isOwn(row) && holdsValue(comparable(cell))),
+  )
+  // Only in whole operations does each response have its function.
+  if (begin !== undefined && value !== undefined && !hasValues) return 'delete'
   const requests = table.rows((row) => isOwn(row) && (eventTypeIn(type?.cell(row)) ?? 'invoke') === 'invoke')
-  const textAt = (row: number) => JSON.stringify(comparable(value?.cell(row)))
+  const textAt = (row: number) =>
+    JSON.stringify(isNothing(comparable(value?.cell(row))) ? null : comparable(value?.cell(row)))
   const firstRows = new Map(
     table
       .rows()
@@ -106,7 +114,8 @@ function likelyAdvice(field: Field, layout: Layout, lacks: Lacks): readonly Choi
   const mayBeType = cells.length === table.length && lacks('type', 'begin') && !hasTimes(layout)
   if (mayBeType && (areWords(values) || (values.length <= 4 && /invo|call|type|kind|event|phase/.test(name))))
     return [asType(field)]
-  if (values.every((each) => typeof each === 'boolean')) return as(flagMeanings)
+  if (values.every((each) => typeof each === 'boolean'))
+    return as({ ...(/^(?:expect|if|must|only)/.test(name) && { 'if-absent': '' }), ...flagMeanings })
   if (name === 'id' && lacks('key')) return as({ key: 'it holds the key', ...unused })
   if (name === 'version') return as({ version: 'a write creates this version', replaces: 'a write expects it' })
   if (/^(?:reason|cause|failure|err(?:or)?(?:msg|message|text))$/.test(name)) return as(asError)

@@ -5,8 +5,9 @@ import { plural } from '../../../base/text/plural.ts'
 import { isTxnFunction, modelsKnowing, plainName, storeFunction, takesNothing } from '../../events/functions.ts'
 import { functionIn } from '../names/conditions.ts'
 import { type Entries, statedAs } from '../names/entries.ts'
+import { isNothing } from '../names/shapes.ts'
 import { eventTypeIn } from '../names/statuses.ts'
-import type { Cell, Table } from '../table/table.ts'
+import { type Cell, type Column, comparable, type Table } from '../table/table.ts'
 import type { Columns } from './fields.ts'
 
 export interface MappedFunction {
@@ -27,15 +28,26 @@ export function mappedFunction(name: string, f: string): MappedFunction {
 }
 
 /** The function for each cell that has a name. */
-export function functionsOf({ f, to }: Columns, options: ReadOptions): ReadonlyMap<Cell | undefined, MappedFunction> {
+export function functionsOf(columns: Columns, options: ReadOptions): ReadonlyMap<Cell | undefined, MappedFunction> {
+  const cells = columns.f?.values ?? []
+  const numbers = cells.filter((cell) => typeof cell === 'number' && statedAs('f', nameIn(cell), options) === undefined)
+  const areUsual = numbers.every((number) => isUsualNumber(number, columns))
   const functions = new Map<Cell | undefined, MappedFunction>()
-  for (const cell of f?.values ?? []) {
+  for (const cell of cells) {
     const name = nameIn(cell)
-    const usual = typeof cell === 'string' ? name : cell === 2 && to !== undefined ? 'cas' : numbered[name]
-    const meaning = statedAs('f', name, options) ?? usual
+    const usual = typeof cell === 'string' ? name : cell === 2 && columns.to !== undefined ? 'cas' : numbered[name]
+    const meaning = statedAs('f', name, options) ?? (areUsual || !numbers.includes(cell) ? usual : undefined)
     if (meaning) functions.set(cell, mappedFunction(name, storeFunction(meaning)))
   }
   return functions
+}
+
+/** Another number, or a change that never has a value, shows that the program has its own numbering. */
+function isUsualNumber(number: Cell, { f, value, to = value }: Columns): boolean {
+  if (number !== 1 && number !== 2) return number === 0
+  const hasValue = (column: Column | undefined) =>
+    column?.some((cell, row) => f?.cell(row) === number && !isNothing(comparable(cell)))
+  return value === undefined || Boolean(hasValue(value) || hasValue(to))
 }
 
 /**

@@ -65,6 +65,10 @@ const rows: readonly Row[] = [
   ['unknown functions', lines(call('store', 1), call('ping', null), call('load', 2)), /^refused.*f:store=/, { 'f:store=write,f:load=read,f:ping=skip': 'illegal' }],
   ['a function named like a field of all objects', lines(call('constructor', null), put(1), get(1)), /^refused/, { 'f:constructor=skip': 'valid' }],
   ['numbered functions', lines({ op: 7, value: 1 }, { op: 1, value: 1 }), /^refused/, { 'f:7=write,f:1=read': 'valid' }],
+  ['the numbers of Porcupine', lines({ op: 1, value: 'a' }, { op: 2, value: 'b' }, { op: 0, value: '', result: 'ab' }), /^valid/],
+  ['a function 2 without a value', lines({ op: 1, value: 'a' }, { op: 2, value: '' }, { op: 0, value: '', result: 'a' }), /^refused.*f:1=\?,f:2=\?,f:0=\?.*f:1=write.*f:2=delete.*f:0=read/s, { 'f:0=read,f:1=write,f:2=delete': 'illegal', 'f:2=delete': 'illegal' }],
+  ['numbers that begin with 1', lines({ op: 2, value: 'a' }, { op: 1, value: '', result: 'a' }), /^refused.*f:2=write.*f:1=read/s, { 'f:1=read,f:2=write': 'valid' }],
+  ...[true, false].map((swapped): Row => [`a cas that expects no key, and reports ${swapped}`, lines(put('a'), { op: 'cas', from: '', value: 'b', expect_missing: true, swapped }), /^refused.*expect_missing=if-absent/s, { 'field:expect_missing=if-absent': swapped ? 'illegal' : 'valid' }]),
 
   ['an unknown status', lines(put('a', { status: 'busy' }), get('a', { status: 'ok' })), /^refused.*status:busy=/, { 'status:busy=info': 'valid', 'outcome=status,status:busy=fail': 'illegal' }],
   ['statuses that are numbers', lines(put('a', { rc: 0 }), get(null, { rc: 5 }), get('a', { rc: 0 })), /^refused/, { 'outcome=rc,status:0=ok,status:5=missing': 'illegal', 'outcome=rc,status:0=ok,status:5=info': 'valid' }],

@@ -95,7 +95,10 @@ export function addOpenFunctions(
     const [subject, row] = [`f:${nameIn(cell)}`, f?.find((each) => each === cell) ?? 0]
     const likely = likelyFunction(layout, row)
     const choices = choicesFor(subject, { [likely]: `it is a ${likely}`, skip: 'it is no operation' })
-    const problem = `no included model has the function ${JSON.stringify(nameIn(cell))} beside the others; if it is no other name for one of theirs, pass your own model as --model ./my-model.ts`
+    const problem =
+      typeof cell === 'number'
+        ? `the function ${cell} needs a name, such as read, write, cas, append or delete`
+        : `no included model has the function ${JSON.stringify(nameIn(cell))} beside the others; if it is no other name for one of theirs, pass your own model as --model ./my-model.ts`
     open.add({ subject, row, choices, problem })
   }
 }

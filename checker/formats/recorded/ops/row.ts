@@ -83,12 +83,7 @@ function joinedArgument({ columns, fail, unchecked }: Reading, row: number, f: s
   }
   const argument = f === 'write' || isPoll(f) ? (value ?? from) : value
   if (argument === undefined && (f === 'write' || f === 'cas')) return fail(`the ${f} has no value`, row)
-  if (f === 'append' && isNothing(value)) {
-    return fail(
-      'an append has no value; if its op 2 is a delete, write "delete" instead of 2, or pass --fields f:2=delete',
-      row,
-    )
-  }
+  if (f === 'append' && isNothing(value)) return fail('the append has no value', row)
   if (from === undefined && to === undefined) return argument
   // Programs in Go also write the fields that a request does not use, with empty values.
   const isUnread = [from, to].some((each) => !isNothing(each) && each !== 0 && each !== argument)
