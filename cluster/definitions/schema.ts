@@ -56,18 +56,18 @@ export const vary = object({
 } satisfies FieldsOf<Variations>)
 
 export const option = object({
-  summary: v.optional(v.string()),
-  default: scalar,
-  min: v.optional(v.number()),
-  max: v.optional(v.number()),
-  whole: v.optional(v.boolean()),
+  summary: described('One line for faultline list.', v.optional(v.string())),
+  default: described('The default, which also sets the type.', scalar),
+  min: described('The lowest value. Default: 0.', v.optional(v.number())),
+  max: described('The highest value. Default: one billion.', v.optional(v.number())),
+  whole: described('false allows fractions.', v.optional(v.boolean())),
 } satisfies FieldsOf<OptionSpec>)
 
 const defaults = object({
-  workload: v.optional(v.string()),
+  workload: described('The default of --workload.', v.optional(v.string())),
   faults: v.optional(names),
-  nodes: v.optional(v.number()),
-  options: v.optional(record(v.unknown())),
+  nodes: described('The default of --nodes.', v.optional(v.number())),
+  options: described('The defaults of --set.', v.optional(record(v.unknown()))),
   workloadOptions: v.optional(record(v.unknown())),
   timeLimitS: v.optional(v.number()),
   faultLengthMs: v.optional(v.number()),
@@ -99,10 +99,16 @@ const ready = v.lazy((given) =>
     : readyCheck,
 )
 
-const step = object({ once: v.optional(v.boolean()), run: v.function() } satisfies FieldsOf<StartStep<unknown>>)
+const step = object({
+  once: v.optional(v.boolean()),
+  run: described(
+    'Performs the step, as run(client, node). It is repeated until it returns without an exception. Its result appears in node.steps.',
+    v.function(),
+  ),
+} satisfies FieldsOf<StartStep<unknown>>)
 
 const members = object({
-  list: v.function(),
+  list: described('In TypeScript, it returns [{ id, node, isLearner }].', v.function()),
   add: v.optional(v.function()),
   remove: v.function(),
   promote: v.optional(v.function()),
@@ -132,7 +138,7 @@ const generalFields = {
   install: v.nullish(v.string()),
   vary: v.optional(vary),
   isolation: v.optional(v.function()),
-  isolationLevels: v.optional(names),
+  isolationLevels: described('All possible isolation levels, which check-system verifies.', v.optional(names)),
 }
 
 const aProtocol = "'raft', 'maelstrom', or no protocol"
@@ -159,19 +165,25 @@ export const promises = object({
     ),
   ),
   catchesUpIdle: described(
-    'All members apply every committed entry without any further request.',
+    'All members apply every committed entry without any further request. Needs applied.',
     v.optional(v.boolean()),
   ),
   rejoinsEmpty: described(
-    'A member that has lost all its data catches up again under its old name, also without any request.',
+    'A member that has lost all its data catches up again under its old name, also without any request. Needs applied.',
     v.optional(v.boolean()),
   ),
-  exactlyOnce: described('A write that is repeated with its ids takes effect only once.', v.optional(v.boolean())),
+  exactlyOnce: described(
+    'A write that is repeated with its ids takes effect only once. TypeScript allows only false.',
+    v.optional(v.boolean()),
+  ),
   syncsDirectories: described(
     'A node syncs a directory before it relies on a changed name in it.',
     v.optional(v.boolean()),
   ),
-  stableLeader: described('A leader stays while it reaches a majority, as with pre-votes.', v.optional(v.boolean())),
+  stableLeader: described(
+    'A leader stays while it reaches a majority, as with pre-votes. Needs the terms of the leaders.',
+    v.optional(v.boolean()),
+  ),
 })
 
 const keyAmong = (known: readonly string[]) =>
@@ -200,7 +212,10 @@ const auditSettings = object({
     'The rules that the store does not promise.',
     v.optional(v.array(oneOf(messageRules), 'a list of rules')),
   ),
-  durable: described('false if the nodes keep their state only in memory. Default: true.', v.optional(v.boolean())),
+  durable: described(
+    'false if the nodes keep their state only in memory. The audit then ends at the first kill. Default: true.',
+    v.optional(v.boolean()),
+  ),
 } satisfies FieldsOf<AuditSettings>)
 export const anyAudit = v.union(
   [v.literal(false), auditSettings],
@@ -211,7 +226,10 @@ export const audit = v.lazy((given) => (isObject(given) ? auditSettings : anyAud
 /** The fields that do not depend on who starts the nodes. */
 const clientFields = {
   ...generalFields,
-  connect: v.function(),
+  connect: described(
+    'Opens a client of one node. leads and applied share a client and may overlap, so it must match responses to requests.',
+    v.function(),
+  ),
   operations: v.pipe(
     record(v.optional(v.function())),
     v.check((operations) => Object.values(operations).some(Boolean), 'at least one operation'),
@@ -222,13 +240,16 @@ const clientFields = {
   ),
   retries: v.nullish(v.boolean()),
   clientErrors: v.optional(clientErrors),
-  close: v.nullish(v.function()),
-  prepare: v.nullish(v.function()),
+  close: described('Closes a client. It must work during a request.', v.nullish(v.function())),
+  prepare: described(
+    'Runs once before the first operation, also for a running cluster. Otherwise prefer steps.',
+    v.nullish(v.function()),
+  ),
   servesClients: v.optional(v.function()),
   protocol: v.optional(raftProtocol),
   promises: v.optional(promises),
   audit: v.optional(audit),
-  leads: v.optional(v.function()),
+  leads: described('A function may return { term } for true.', v.optional(v.function())),
   group: v.optional(v.function()),
   applied: v.optional(v.function()),
   defaults: v.optional(defaults),
@@ -297,7 +318,7 @@ export function upgradeField<Start extends v.GenericSchema, Version extends v.Ge
   return v.pipe(
     object({
       start: described('The command that runs an upgraded node.', v.optional(start)),
-      options: described('New values of options.', v.optional(record(scalar))),
+      options: described('New values of options. The files that use them are rewritten.', v.optional(record(scalar))),
       version: described('A command that prints the second version.', v.optional(version)),
     }),
     v.check((given) => 'start' in given || 'options' in given, 'an object with start or options'),
@@ -308,7 +329,7 @@ export const systemSchema = object({
   start: v.function(),
   ports,
   nodes: v.optional(wholeAbove0),
-  minNodes: v.optional(v.number()),
+  minNodes: described('The fewest nodes that work. Default: 1.', v.optional(v.number())),
   hostname: v.optional(v.function()),
   files: v.nullish(v.function()),
   ready: v.optional(ready),
@@ -322,8 +343,8 @@ export const systemSchema = object({
   allowOutside,
   ...stopFields,
   upgrade: v.optional(upgradeField(v.function(), clientFields.version)),
-  needs: v.nullish(names),
-  packages: v.optional(names),
+  needs: described('The programs to look for before a run.', v.nullish(names)),
+  packages: described('The npm packages to look for before a run.', v.optional(names)),
   ...clientFields,
 } satisfies FieldsOf<SystemDefinition>)
 
@@ -331,9 +352,9 @@ export const maelstromSchema = object({
   protocol: maelstromProtocol,
   start: v.function(),
   nodes: v.optional(wholeAbove0),
-  workload: v.optional(v.string()),
-  directory: v.optional(v.string()),
-  amnesia: v.optional(v.boolean()),
+  workload: described('It is the one that the program serves. Default: register.', v.optional(v.string())),
+  directory: described("The working directory of the nodes. Default: the definition's.", v.optional(v.string())),
+  amnesia: described('false if the nodes keep their data in dir, and may be killed.', v.optional(v.boolean())),
   ...generalFields,
 } satisfies FieldsOf<MaelstromDefinition>)
 
@@ -362,7 +383,7 @@ export const commandFields = {
 
 export const clusterSchema = object({
   nodes: addresses(/^[^\s/@{]+:\d+$/),
-  directory: v.optional(v.string()),
+  directory: described("The working directory of the commands. Default: the definition's.", v.optional(v.string())),
   ...commandFields,
   ...clientFields,
 })

@@ -5,6 +5,7 @@
 
 export { Audit, auditOf, auditTraces } from './audit/audit.ts'
 export type { TermRuns, TracedEvent } from './audit/events.ts'
+export { violations } from './audit/invariants.ts'
 export { type LineReader, logEvent } from './audit/log-lines.ts'
 export { TraceError } from './audit/trace.ts'
 export { type AuditedFiles, readTraceFiles, readTraces } from './audit/trace-files.ts'

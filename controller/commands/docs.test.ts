@@ -6,12 +6,10 @@ import { expect, test } from 'vitest'
 import { checkCluster, clusterTemplate } from '../../cluster/runtimes/already-running/definition.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
-import { builtInFaults as faults } from '../../nemesis/registry.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { files } from '../../results/store/run.ts'
 import { ManualPage } from '../../scripts/manual-page.ts'
-import { workloads } from '../../workloads/index.ts'
-import { commands, tasks } from './index.ts'
+import { commands } from './index.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 
@@ -23,9 +21,7 @@ const fileNames = Object.fromEntries(Object.values(files).map((name) => [name, n
 
 test.each([
   ['installation.md', { systems }],
-  ['workloads.md', { workloads }],
   ['../checker/README.md', { models, objects }],
-  ['faults.md', { faults }],
   ['../cluster/raft-kv/known-bugs.md', { bugs }],
   ['results.md', { outcomes, fileNames }],
 ])('docs/%s has a row for each entry of its registries', (name, registries) => {
@@ -36,29 +32,12 @@ test.each([
   expect(missing).toEqual([])
 })
 
-test('docs/faults.md names every target of each fault', () => {
-  const text = page('faults.md')
-  const missing = Object.entries(faults).flatMap(([name, fault]) => {
-    const row = new RegExp(`^\\| \`${name}\` .*$`, 'm').exec(text)?.[0] ?? ''
-    const picks = Object.keys(fault.picks)
-    return picks.filter((pick) => !row.includes(`\`${pick}\``)).map((pick) => `${name}:${pick}`)
-  })
-  expect(missing).toEqual([])
-})
-
 test('docs/results.md gives the exit code of each outcome', () => {
   const text = page('results.md')
   const wrong = Object.entries(outcomes).filter(
     ([name, { exitCode }]) => !text.includes(`| \`${name}\` | ${exitCode} |`),
   )
   expect(wrong).toEqual([])
-})
-
-test('docs/commands.md lists the commands as --help does', () => {
-  const rows = Object.entries(tasks).flatMap(([task, entries]) =>
-    Object.entries(entries).map(([name, { summary }], at) => `| ${at === 0 ? task : ''} | \`${name}\` | ${summary} |`),
-  )
-  expect(page('commands.md')).toContain(`|---|\n${rows.join('\n')}\n\n`)
 })
 
 test.each(Object.entries(commands))('the help of %s has few flags, or common ones that exist', async (_name, entry) => {

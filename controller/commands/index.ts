@@ -22,7 +22,7 @@ export interface Entry {
 }
 
 export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = {
-  'Run tests': {
+  'Find and fix bugs': {
     test: {
       summary: 'find a failure, and run again after each edit',
       common: '--for --watch --json --set',
@@ -31,6 +31,26 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       hasJsonErrors: true,
       load: async () => (await import('./test/command.ts')).testCommand(),
     },
+    nightly: {
+      summary: 'run a nightly campaign from cron or CI',
+      common: '--system --for --set --limit --jobs',
+      examples: ['--system etcd --for 6h'],
+      load: async () => (await import('./run/nightly.ts')).nightlyCommand(),
+    },
+    report: {
+      summary: 'regenerate the report of a run',
+      printsData: true,
+      hasJsonErrors: true,
+      load: async () => (await import('./results/report.ts')).reportCommand(),
+    },
+    verify: {
+      summary: 'check whether a bug is fixed',
+      examples: ['raft-kv/illegal/stale-read', 'latest --set sync=true --for 10m'],
+      hasJsonErrors: true,
+      load: async () => (await import('./investigate/verify.ts')).verifyCommand(),
+    },
+  },
+  'Choose your own runs': {
     run: {
       summary: 'test a system once, on real processes',
       common: '--system --workload --faults --time --nodes --set --seed',
@@ -49,12 +69,6 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       common: '--system --for --workloads --faults --set --jobs',
       examples: ['--system etcd --for 1h', '--workloads register,append --faults kill,partition+pause'],
       load: async () => (await import('./run/campaign.ts')).campaignCommand(),
-    },
-    nightly: {
-      summary: 'run a nightly campaign from cron or CI',
-      common: '--system --for --set --limit --jobs',
-      examples: ['--system etcd --for 6h'],
-      load: async () => (await import('./run/nightly.ts')).nightlyCommand(),
     },
     worker: {
       summary: 'execute runs for a campaign on another machine',
@@ -94,12 +108,6 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     shrink: {
       summary: 'reduce a failed run to a small reproducer',
       load: async () => (await import('./investigate/shrink.ts')).shrinkCommand(),
-    },
-    verify: {
-      summary: 'check whether a bug is fixed',
-      examples: ['raft-kv/illegal/stale-read', 'latest --set sync=true --for 10m'],
-      hasJsonErrors: true,
-      load: async () => (await import('./investigate/verify.ts')).verifyCommand(),
     },
     save: {
       summary: 'keep a reproducer as a regression test',
@@ -144,12 +152,6 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       summary: 'browse runs and campaigns in a web browser',
       isServer: true,
       load: async () => (await import('./results/serve.ts')).serveCommand(),
-    },
-    report: {
-      summary: 'regenerate the report of a run',
-      printsData: true,
-      hasJsonErrors: true,
-      load: async () => (await import('./results/report.ts')).reportCommand(),
     },
     prune: {
       summary: 'delete old runs to free disk space',

@@ -12,7 +12,10 @@ const element = v.union([v.string(), v.array(scalar)], 'a string, or a list of w
 
 const byPosition = object({
   first: described('The words for the first node, unless it was wiped. Default: no word.', v.optional(element)),
-  others: described('The words for all other nodes. Default: no word.', v.optional(element)),
+  others: described(
+    'The words for all other nodes, which may need startsInOrder. Default: no word.',
+    v.optional(element),
+  ),
 })
 
 export const lists = record(

@@ -93,7 +93,7 @@ const senderFields = {
   request: text('The method and path of an HTTP request to the node: GET /kv/{key}.'),
   grpc: text('The service and method of a gRPC request to the node: Kv/Get. It needs proto.'),
   body: described(
-    "The body of the request, sent as JSON or as the message of gRPC: { value: '{value}' }.",
+    "The body of the request, sent as JSON or as the message of gRPC: { value: '{value}' }. A placeholder alone keeps its type.",
     v.optional(v.unknown()),
   ),
   text: text('The body of the request, sent as plain text: SET {key} {value}.'),
@@ -102,16 +102,18 @@ const senderFields = {
     v.optional(record(scalar)),
   ),
   line: described(
-    "A line to send over TCP instead of a request. An object is sent as JSON: { op: get, key: '{key}' }.",
+    "A line to send on a new TCP connection instead of a request. The response is one line. An object is sent as JSON: { op: get, key: '{key}' }.",
     v.optional(v.union([v.string(), v.array(v.unknown()), record(v.unknown())], 'a string, a list or an object')),
   ),
   port: text('The name of the port that gets the request or line. Operations always go to the first one for clients.'),
-  command: text('A command to run instead of a request. It runs without a shell, and its output is the response.'),
+  command: text(
+    'A command to run instead of a request. It runs without a shell, and its output is the response. It can name files next to this one.',
+  ),
   value: text(
     'The path to the result in the response, with filters: item.content|unjson. Default: the whole response.',
   ),
   ok: conditional(
-    'The condition for a success: { success: true }. Default: a status from 200 to 299, OK for gRPC, or the exit code 0.',
+    'The condition for a success: { success: true }. Default: a status from 200 to 299, OK for gRPC, the exit code 0, or any line.',
   ),
 }
 const senderForms: Form<keyof typeof senderFields>[] = [
@@ -129,9 +131,11 @@ const operation = combined(
     ...senderFields,
     surelyFailed: described('Replaces the surelyFailed of the definition for this operation.', v.optional(failures)),
     absent: conditional(
-      "The condition for an absent key: { value: '' }. Default: no value, or the status 404 for GET, or NOT_FOUND for a read with gRPC.",
+      "The condition for an absent key: { value: '' }. Default: no value, null, no output, the status 404 for GET, or NOT_FOUND for a read with gRPC.",
     ),
-    mismatch: conditional('For cas: the condition that the key did not hold {from}, as in { error: mismatch }.'),
+    mismatch: conditional(
+      'For cas: the condition that the key did not hold {from}, as in { error: mismatch }. Needs ok or value.',
+    ),
     fromAbsent: described(
       'For cas: false if the system cannot expect an absent key, for which {from} is null. Or the request for that case.',
       v.optional(v.union([v.boolean(), sender], 'true, false, or a request')),
@@ -140,7 +144,7 @@ const operation = combined(
       'For read: the path to the version of the key, or $headers.NAME. A cas with {version} reads it before its request.',
     ),
     stream: described(
-      'Whether each line or gRPC message of the response is one batch of a stream. Lines without value are skipped. Default: false.',
+      'Whether each line or gRPC message of the response is one batch of a stream. Lines without value are skipped. Excludes conditions, text, headers and line. Default: false.',
       v.optional(v.boolean()),
     ),
   },
@@ -172,7 +176,7 @@ const memberList = combined(
     ...senderFields,
     node: text("The path to the name or an address of a member's node, within its entry. Default: the whole entry."),
     id: text('The path to the id of a member, within its entry. Default: the same as node.'),
-    isLearner: text('The path to a value that is true while a member does not vote, within its entry.'),
+    isLearner: text('The path to a value that is true while a member does not vote, within its entry: Voter|not.'),
   },
   senderForms,
 )
@@ -180,16 +184,16 @@ const memberList = combined(
 const members = object({
   list: described('Asks a node for the committed members. value is the path to their list.', memberList),
   beforeList: described(
-    'A linearizable read that must succeed on that node first, if its list could be stale otherwise.',
+    'A linearizable read that must succeed on that node first, if its list could be stale otherwise. Use a write if it could be uncommitted.',
     v.optional(sender),
   ),
   add: described(
-    'Asks a node to add the node {other.id}, which has the address {other.shown.NAME}. Default: a node joins by itself.',
+    'Asks a node to add the node {other.id}, which has the address {other.shown.NAME}, and starts once it is listed. Default: a node joins by itself.',
     v.optional(sender),
   ),
   remove: described('Asks a node to remove the member with the id {member}, whose node is {other.id}.', sender),
   promote: described(
-    'Asks a node to make the learner with the id {member} a voter. Needs list.isLearner.',
+    'Asks a node to make the learner with the id {member} a voter, if the system does not. Needs list.isLearner.',
     v.optional(sender),
   ),
   start: text('The command that runs a node that joins. {members.id} lists the members. Default: start.'),
@@ -261,18 +265,18 @@ function milliseconds(description: string) {
 }
 
 const defaults = object({
-  faults: described('The faults of a run, as NAME or NAME:TARGET.', v.optional(names)),
-  workloadOptions: described('Values for options of the workload.', v.optional(record(scalar))),
+  faults: described('The faults of a run, as NAME or NAME:TARGET (--faults).', v.optional(names)),
+  workloadOptions: described('Values for options of the workload (--with).', v.optional(record(scalar))),
   timeLimitS: described(
-    'The duration of a run, in seconds.',
+    'The duration of a run, in seconds (--time).',
     v.optional(v.pipe(wholeAbove0, v.maxValue(604_800, 'at most 604800'))),
   ),
-  faultLengthMs: milliseconds('The duration of each fault.'),
-  calmMs: milliseconds('The time without faults after each one.'),
-  opTimeoutMs: milliseconds('The timeout of each operation.'),
-  recoveryMs: milliseconds('The time that the system may take to recover after the last fault.'),
+  faultLengthMs: milliseconds('The duration of each fault (--fault-length).'),
+  calmMs: milliseconds('The time without faults after each one (--calm).'),
+  opTimeoutMs: milliseconds('The timeout of each operation (--op-timeout).'),
+  recoveryMs: milliseconds('The time that the system may take to recover after the last fault (--recovery).'),
   prefersLeader: described(
-    'Whether clients send most requests to the leader instead of a node that has refused their last one.',
+    'Whether clients send most requests to the leader instead of a node that has refused their last one (--prefer-leader).',
     v.optional(v.boolean()),
   ),
 })
@@ -306,7 +310,7 @@ const clientFields = {
     'A program that executes the operations. It gets the address of a node, and exchanges JSON lines on standard input and output.',
   ),
   workloads: described(
-    'The files of your own workloads, relative to this one. --workload finds them by name.',
+    'The files of your own workloads, relative to this one. --workload finds them by name. The first is the default.',
     v.optional(v.array(v.string(), 'a list of paths')),
   ),
   faults: faultsField,
@@ -330,10 +334,19 @@ const clientFields = {
     v.optional(raftProtocol),
   ),
   promises: described('What the system promises while faults last.', v.optional(promises)),
-  audit: described('Corrects how protocol: raft reads the messages. false leaves them out.', v.optional(audit)),
+  audit: described(
+    'Corrects how protocol: raft reads the messages. false leaves them out, unless a run has --audit.',
+    v.optional(audit),
+  ),
   leads: described('Asks a node whether it is the leader, so that faults can target the leader.', v.optional(leads)),
-  group: described('Asks a node for its shard, if each shard has its own leader.', v.optional(sender)),
-  applied: described('Asks a node how many changes it has applied, such as an index in its log.', v.optional(sender)),
+  group: described(
+    'Asks a node for its shard, if each shard has its own leader. Leaders and applied are compared within each shard.',
+    v.optional(sender),
+  ),
+  applied: described(
+    'Asks a node how many changes it has applied, such as an index in its log. After the faults, all nodes must catch up.',
+    v.optional(sender),
+  ),
   url: text("The scheme and user of requests: 'https://USER:PASSWORD@{address}'. Default: 'http://{address}'."),
   ca: text('A file with the certificates that clients trust, in PEM format, relative to this one.'),
   servername: text('The name that the certificate of a node must have.'),
@@ -349,7 +362,10 @@ const startFields = {
     'The command that runs one node. It runs without a shell, and must stay in the foreground.',
     v.string(),
   ),
-  nodes: described('The number of nodes. Default: 3.', v.optional(wholeAbove0)),
+  nodes: described(
+    'The number of nodes. Default: 3. Campaigns vary it, unless commands or files list the members.',
+    v.optional(wholeAbove0),
+  ),
 }
 
 const hostnames = v.pipe(names, v.minLength(1, 'at least one name'), v.maxLength(9, 'at most 9 names'))
@@ -357,7 +373,7 @@ const hostnames = v.pipe(names, v.minLength(1, 'at least one name'), v.maxLength
 /** A system whose nodes the tester starts. */
 export const systemFile = object({
   startTimeoutMs: described(
-    'Milliseconds within which the system must start. Default: 30000, or twice defaults.recoveryMs if that is more.',
+    'Milliseconds within which the system must become ready and serve its first requests. Default: 30000, or twice defaults.recoveryMs if that is more.',
     v.optional(wholeAbove0),
   ),
   projectFiles,
@@ -367,7 +383,7 @@ export const systemFile = object({
     ports,
   ),
   hostname: described(
-    "The host name of each node, as in a compose file: 'raft-{number}', or a list with one name for each node. n1, n2 and so on always resolve.",
+    "The host name of each node, as in a compose file: 'raft-{number}', or a list with one name for each node. n1, n2 and so on always resolve. Default: {id}.",
     v.optional(
       v.union([v.string(), hostnames], "a name such as 'raft-{number}', or a list with one name for each node"),
     ),
@@ -418,7 +434,7 @@ export const systemFile = object({
 /** A cluster that already runs. */
 export const clusterFile = object({
   nodes: described(
-    "The address of each node of a running cluster: { a: '10.0.0.1:2379' }.",
+    "The address of each node of a running cluster: { a: '10.0.0.1:2379' }. In YAML, it may begin with https://.",
     addresses(/^(https?:\/\/)?[^\s/@{]+:\d+\/?$/),
   ),
   ...commandFields,

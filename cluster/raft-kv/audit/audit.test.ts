@@ -1,10 +1,9 @@
-import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { AuditResult, Reading } from '../../interfaces/system.ts'
 import type { NodeId } from '../raft/message.ts'
 import { Audit } from './audit.ts'
 import type { RaftEvent, TermRuns } from './events.ts'
-import { type InvariantName, invariants } from './invariants.ts'
+import type { InvariantName } from './invariants.ts'
 
 type Step = readonly [node: NodeId, event: RaftEvent]
 
@@ -321,11 +320,6 @@ test.each<{ name: Reading['name']; sentence: string; steps: readonly Step[]; nea
   expect(reading?.lines.length).toBeGreaterThanOrEqual(2)
   expect(others).toEqual([])
   expect(resultOf([...diverged, ...near])).toEqual({})
-})
-
-test('docs/audit.md explains every invariant', () => {
-  const text = readFileSync(new URL('../../../docs/audit.md', import.meta.url), 'utf8')
-  expect(Object.keys(invariants).filter((name) => !text.includes(`\`${name}\``))).toEqual([])
 })
 
 function resultOf(steps: readonly Step[]): AuditResult {

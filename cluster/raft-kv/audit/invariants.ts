@@ -153,6 +153,22 @@ export const invariants = {
 
 export type InvariantName = keyof typeof invariants
 
+/** What breaks each invariant, for the manual. */
+export const violations: Readonly<Record<InvariantName, string>> = {
+  'election-safety': 'a term has two leaders, a node voted twice, or a leader has no majority of votes',
+  'leader-append-only': 'a leader replaced entries of its own log',
+  'log-matching': 'two logs have the same entry, but differ before it',
+  'leader-completeness': 'a leader lacks an entry that was committed earlier',
+  'state-machine-safety': 'two nodes applied different entries at one index',
+  'term-went-back': 'a term decreased',
+  'commit-went-back': 'a commit index decreased',
+  'revealed-before-durable': 'a message promised a term, vote or entry that was not on disk',
+  'configuration-in-force':
+    'a node used or stored a configuration that differs from its log, or committed without a majority of that configuration',
+  'one-change-at-a-time':
+    'a leader changed the members before the previous change and an entry of its own term were committed',
+}
+
 /** A leader needs the votes of a majority: the second half of Election Safety, known only when all votes are. Raft 5.2. */
 export function electedWithoutMajority(cluster: AuditedCluster, election: Election): Break | undefined {
   const { node, term, configuration, voters = cluster.nodes.size < cluster.voters ? 0 : cluster.voters } = election
