@@ -28,8 +28,8 @@ export function takePictures(dir: string): Promise<void> {
 /** The pages of the README's first campaign. It runs on real processes, so they differ each time. */
 export function takeReadmePictures(dir: string): Promise<void> {
   const commands = new ManualPage(readFileSync(join(root, 'README.md'), 'utf8')).commands()
-  const first = commands.find(({ command }) => command.startsWith('npx faultline'))
-  assert(first, 'the README has no command')
+  const first = commands.find(({ command }) => command.startsWith('npx faultline campaign'))
+  assert(first, 'the README has no campaign')
   return afterCommands([{ ...first, exitCode: 1 }], async (page) => {
     await openNewestCampaign(page)
     await page.screenshot({ path: join(dir, 'campaign.png') })

@@ -23,7 +23,8 @@ test.each([
   ['installation.md', { systems }],
   ['../checker/README.md', { models, objects }],
   ['../cluster/raft-kv/known-bugs.md', { bugs }],
-  ['results.md', { outcomes, fileNames }],
+  ['results.md', { outcomes }],
+  ['formats.md', { fileNames }],
 ])('docs/%s has a row for each entry of its registries', (name, registries) => {
   const text = page(name)
   const missing = Object.values(registries)

@@ -1,6 +1,6 @@
 /**
  * Assigns the failures of a campaign to findings. Failures with one cause are one finding. The evidence of a bug differs
- * from run to run, so a cause is joined to a finding that can explain it. `joins` has the rules, and docs/findings.md
+ * from run to run, so a cause is joined to a finding that can explain it. `joins` has the rules, and README.md
  * their limits.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The rules that let `verify` answer `fixed` beside another failure. `docs/verify.md` has them for users.
+ * The rules that let `verify` answer `fixed` beside another failure. `../README.md` has them for users.
  *
  * | question                                           | function                   |
  * | Is another failure new since the edit?             | `newerIn`, `failsAsBefore` |

@@ -1,4 +1,4 @@
-/** The first two sections of the README, which work in a clone. An ordinary user also repeats the tests that make namespaces. */
+/** The sections of the README that work in a clone. An ordinary user also repeats the tests that make namespaces. */
 import { cpSync, globSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, type TestContext, test } from 'vitest'
@@ -20,14 +20,15 @@ test('the commands find the planted bug, repeat it, and pass the correct store',
   const user = await inClone(context)
   const readme = new ManualPage(user.read('README.md'))
   const commandsOf = (heading: string) => Array.from(readme.section(heading).commands(), ({ command }) => command)
-  const [install, campaign, ...tests] = commandsOf('# faultline')
-  const [nightly, start, serve, replay, simulate, ...others] = commandsOf('## Search, read, reproduce')
-  // The next test runs `npm test`, and the journey of the workflow runs `nightly`.
-  expect([install, ...tests, nightly, ...others]).toEqual(['npm ci', 'npm test', 'npx faultline nightly --for 8h'])
+  const [install, first, ...tests] = commandsOf('# faultline')
+  const [campaign, simulate, replay, start, ...others] = commandsOf('## Try the built-in store')
+  // The next test runs `npm test`.
+  expect([install, ...tests, ...others]).toEqual(['npm ci', 'npm test'])
 
   const lines = (await user.type('npx --foreground-scripts faultline --version 2>/dev/null')).split('\n')
   const printed = lines.filter((line) => line !== '' && !line.startsWith('> '))
   expect(printed, 'the first npx builds nothing').toEqual([version])
+  expect(await user.type(first!, 1)).toMatch(/^new +raft\/illegal\/stale-read-from-deposed-leader /m)
   // The first run of a campaign always finishes. This one deposes leaders until one of them serves a stale read.
   const oneAimedRun = '--scenario sleeper --first-seed v5-1 --for 1s'
   expect(await user.type(`${campaign} ${oneAimedRun}`, 1)).toMatch(/^new +raft-kv\/illegal\//m)
@@ -36,7 +37,7 @@ test('the commands find the planted bug, repeat it, and pass the correct store',
   // Only a simulated finding is certain to repeat.
   await user.type('rm -r results/runs results/campaigns')
   expect(await user.type(simulate!, 1)).toMatch(/^new +raft-kv\/illegal\/stale-read-from-deposed-leader /m)
-  expect(await servedPage(user, serve!)).toContain('Stale read')
+  expect(await servedPage(user, readme.command('serve'))).toContain('Stale read')
   expect(await user.type(replay!, 1)).toMatch(/^identical: .*\nillegal: Stale read/m)
 
   // `.ci/run --all` draws a new seed, whose fault may have no effect.

@@ -9,8 +9,8 @@ import { Terminal } from './fixtures/terminal.ts'
 
 test.for(simulatingMajors)('on Node.js %i, a debugger stops just before the stale read', async (major, context) => {
   const user = await Terminal.inNewProject(context, major)
-  const loop = await describeStore(user)
-  const found = await user.type(`${loop.command('simulate')} --runs 1`, 1)
+  await describeStore(user)
+  const found = await user.type('npx faultline simulate --system ./my-store.yaml --runs 1', 1)
   const [, key, node] = /Stale read on key (\w+)\..*? Afterwards .*? on (n\d) /.exec(found)!
   const inspect = user.page('docs/node-simulation.md').command('--inspect')
   const plainTicks = await cpuTicksUntil(user.type(inspect.replace(' --inspect', ''), 1), user)

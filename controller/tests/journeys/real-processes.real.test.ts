@@ -1,4 +1,4 @@
-/** README, "Find a bug in your own store", for a user whose Node.js is too old for the simulation. */
+/** The store of the README, with the steps of docs/reproducing.md, for a user whose Node.js is too old for the simulation. */
 import { expect, test } from 'vitest'
 import { oldestMajor } from '../../../scripts/node-versions.ts'
 import { describeStore, fixStore, shrink, verified } from './fixtures/readme-store.ts'
@@ -9,15 +9,15 @@ const mostTries = 50
 
 test(`on Node.js ${oldestMajor}, real processes find the bug and prove the fix`, async (context) => {
   const user = await Terminal.inNewProject(context, oldestMajor)
-  const loop = await describeStore(user)
-  expect(await user.type(loop.command('check-system'))).toContain('✔ a failover took')
-  expect(await user.type(loop.command('simulate'), 254)).toMatch(/Node\.js 22\.15/)
+  await describeStore(user)
+  expect(await user.type('npx faultline check-system ./my-store.yaml')).toContain('✔ a failover took')
+  expect(await user.type('npx faultline simulate ./my-store.yaml', 254)).toMatch(/Node\.js 22\.15/)
   // The guide's campaign takes six minutes. This scenario reads from the deposed leader, which shows the bug at once.
   const sleeper = '--scenario sleeper --time 10 --with rate=10 --clients 3'
   expect(await user.type(`npx faultline run --system ./my-store.yaml ${sleeper}`, 1)).toMatch(/^ILLEGAL: /m)
   await shrink(user, 'npx faultline shrink --for 90s --jobs 2')
   await fixStore(user)
-  expect(await verified(user, `${loop.command('verify')} --for 3m --jobs 2`, mostTries)).toMatch(
+  expect(await verified(user, 'npx faultline verify my-store/illegal/stale-read --for 3m --jobs 2', mostTries)).toMatch(
     /^fixed: my-store\/illegal\/stale-read/m,
   )
 })
