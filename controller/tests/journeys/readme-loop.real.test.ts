@@ -1,7 +1,7 @@
 /** README, "Find a bug in your own store": from `init` to `fixed`. */
 import { expect, test } from 'vitest'
 import { simulatingMajors } from '../../../scripts/node-versions.ts'
-import { describeStore, fixStore, servedPage, verified } from './fixtures/readme-store.ts'
+import { describeStore, fixStore, passedTest, servedPage, verified } from './fixtures/readme-store.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
 const finding = 'my-store/illegal/stale-read-from-deposed-leader'
@@ -20,7 +20,7 @@ test.concurrent.for(simulatingMajors)('on Node.js %i, the bug is found, repeated
   expect(await servedPage(user, serve!)).toContain('Stale read')
   expect(await user.type(`npx faultline replay ${finding}`, 1)).toMatch(/^identical: .*\nillegal: Stale read/m)
   await fixStore(user)
-  const passed = await user.type(`${again} --for 10s`)
+  const passed = await passedTest(user, again!)
   expect(passed).toContain('✔ it can be simulated, and a run repeats exactly')
   expect(passed).toContain(`${finding} passes now`)
   expect(await verified(user, verify!, mostTries)).toMatch(new RegExp(`^fixed:? +${finding}`, 'm'))
