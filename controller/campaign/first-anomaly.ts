@@ -6,8 +6,7 @@
 import { dirname } from 'node:path'
 import pc from 'picocolors'
 import { masked } from '../../cluster/base/secrets.ts'
-import { UsageError } from '../../cluster/base/usage.ts'
-import { type Mode, SimulationRefused } from '../../cluster/interfaces/runtime.ts'
+import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { writeReport } from '../../results/html/write-report.ts'
@@ -16,10 +15,10 @@ import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { DamagedRunError, StoreError, writeOutcome } from '../../results/store/store.ts'
 import { systemNamed } from '../planning/inputs/parts.ts'
 import { misreadNotes } from '../run/judge/notes.ts'
-import { inProjectTurn, WaitInterrupted } from '../run/project-turn.ts'
-import { onProcesses, testResponses } from '../run/responses/own-cluster.ts'
+import { inProjectTurn } from '../run/project-turn.ts'
+import { isObstacle } from '../run/responses/own-cluster.ts'
 import { type Finding, firstMisread } from '../run/responses/verdicts.ts'
-import { Interrupted, testResponsesIsolated } from '../run/simulate/isolated.ts'
+import { probers } from '../run/simulate/probers.ts'
 
 interface Judged {
   readonly plan: Plan
@@ -75,17 +74,13 @@ export class ResponseTests {
   }
 
   async #test(plan: Plan, mode: Mode, root: string | undefined): Promise<readonly Finding[]> {
-    if (this.#signal?.aborted) return []
-    const flags = systemNamed(plan.system.name).runtimes.sim?.isolation?.flags ?? []
+    const signal = this.#signal
+    if (signal?.aborted) return []
     try {
-      return await inProjectTurn<readonly Finding[]>(plan, { signal: this.#signal }, () =>
-        mode === 'real'
-          ? onProcesses(plan, testResponses, { root, signal: this.#signal })
-          : testResponsesIsolated({ plan, flags }, { signal: this.#signal }),
-      )
+      return (await inProjectTurn(plan, { signal }, () => probers[mode].run({ plan }, { root, signal }))).findings
     } catch (error) {
       // A test that cannot run must not cost the finding.
-      if ([Interrupted, WaitInterrupted, SimulationRefused, UsageError].some((kind) => error instanceof kind)) return []
+      if (isObstacle(error)) return []
       throw error
     }
   }

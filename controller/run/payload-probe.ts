@@ -3,7 +3,6 @@
  * replication for good, so the probe starts its own clusters, without faults. A refused value is a limit.
  * A value that breaks the cluster is *fatal*: the runs write it too, and so give the failure a report and a reproducer.
  */
-import { UsageError } from '../../cluster/base/usage.ts'
 import {
   type AcceptedPayloads,
   type FatalSample,
@@ -13,27 +12,15 @@ import {
   payloadNouns,
   smallSampleBytes,
 } from '../../cluster/interfaces/payloads.ts'
-import { type Mode, SimulationRefused } from '../../cluster/interfaces/runtime.ts'
 import { type Plan, payloadsOf } from '../../nemesis/plan/plan.ts'
 import { askedKinds } from '../../workloads/payloads/payload.ts'
 import { shareOfAccepted } from '../../workloads/payloads/wrapper.ts'
 import { partsOf } from '../planning/inputs/parts.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
 import { codeFingerprintOf } from './code-fingerprint.ts'
-import { inProjectTurn, WaitInterrupted } from './project-turn.ts'
-import { type OwnClusterOptions, onProcesses } from './responses/own-cluster.ts'
-import { endsProbe, type Sample, type TriedSample, trySamples } from './responses/payload-samples.ts'
-
-export interface Prober {
-  readonly mode: Mode
-  /** Tries the samples on one new cluster. */
-  trySamples(plan: Plan, samples: readonly Sample[], options: ProbeOptions): Promise<readonly TriedSample[]>
-}
-
-export const realProber: Prober = {
-  mode: 'real',
-  trySamples: (plan, samples, options) => onProcesses(plan, (cluster) => trySamples(cluster, samples), options),
-}
+import { inProjectTurn } from './project-turn.ts'
+import { isObstacle, type OwnClusterOptions, type Prober } from './responses/own-cluster.ts'
+import { endsProbe, type Sample, type TriedSample } from './responses/payload-samples.ts'
 
 export interface ProbeOptions extends OwnClusterOptions {
   readonly prober: Prober
@@ -104,8 +91,7 @@ export async function probe(plan: Plan, options: ProbeOptions): Promise<readonly
       return [...tried, ...unsent]
     })
   } catch (error) {
-    // The run itself reports these.
-    if (![WaitInterrupted, SimulationRefused, UsageError].some((kind) => error instanceof kind)) throw error
+    if (!isObstacle(error)) throw error
     return untried(samples)
   } finally {
     stopIgnoring()
@@ -135,7 +121,7 @@ export function fatalOf({ breakdown, bytes, kind }: TriedSample): FatalSample {
 
 /** Starts a new cluster after each sample that has broken one. */
 async function tryAll(plan: Plan, samples: readonly Sample[], options: ProbeOptions): Promise<TriedSample[]> {
-  const first = await options.prober.trySamples(plan, samples, options)
+  const { tried: first } = await options.prober.run({ plan, samples }, options)
   if (first.length === 0) return untried(samples)
   const tried = await withCulprit(plan, first, options)
   const left = tried.some(endsProbe) ? [] : samples.slice(tried.length)
@@ -155,11 +141,12 @@ async function withCulprit(
   if (breakdown === undefined || tried.length === 1) return tried
   const watchMs = Math.min(longestWatchMs, breakdown.afterMs * 1.5)
   const samples = tried.map(({ bytes, kind }) => ({ kind, bytes, watchMs }))
-  const again = await options.prober.trySamples(plan, samples, options)
+  const { tried: again } = await options.prober.run({ plan, samples }, options)
   const found = again.at(-1)?.breakdown ? again : tried
   const last = found.at(-1)
   if (last?.breakdown === undefined || found.length === 1) return found
-  const [alone] = await options.prober.trySamples(plan, [{ kind: last.kind, bytes: last.bytes, watchMs }], options)
+  const only = [{ kind: last.kind, bytes: last.bytes, watchMs }]
+  const [alone] = (await options.prober.run({ plan, samples: only }, options)).tried
   return alone?.breakdown ? found : found.with(-1, { ...last, breakdown: { ...last.breakdown, isUnconfirmed: true } })
 }
 

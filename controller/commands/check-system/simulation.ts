@@ -9,7 +9,7 @@ import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { asSimulationUsage, asUsage, partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { loopCommand } from '../../planning/inputs/repeat.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import { testResponsesIsolated } from '../../run/simulate/isolated.ts'
+import { probers } from '../../run/simulate/probers.ts'
 import { type Trial, trialOf, withRemedy } from '../../run/simulate/trial.ts'
 import type { Checklist } from './checklist.ts'
 import { adviseExclusions } from './faults.ts'
@@ -80,7 +80,7 @@ export async function checkServing(
   checklist.pass(`${plural(nodes, 'simulated node')} started and served requests`)
   // Only a definition can misread a response.
   if (isolation === undefined || !('definition' in kind)) return
-  checklist.addFindings(responses ?? (await testResponsesIsolated({ plan, flags: isolation.flags })))
+  checklist.addFindings(responses ?? (await probers.sim.run({ plan })).findings)
 }
 
 function simulateCommand({ system }: Pick<Plan, 'system'>): string {

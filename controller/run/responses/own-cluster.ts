@@ -3,9 +3,9 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Clock } from '../../../cluster/base/clock.ts'
-import type { EndlessLoop, Observers } from '../../../cluster/interfaces/runtime.ts'
-import type { System } from '../../../cluster/interfaces/system.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import { WaitInterrupted } from '../../../cluster/definitions/project/turns/wait-limit.ts'
+import { type EndlessLoop, type Mode, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
@@ -16,17 +16,25 @@ import { type Parts, partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { checkHealthy } from './healthy.ts'
 import { callIsolated } from './isolated.ts'
 import { createNodeDirectory } from './node-directory.ts'
+import { type OwnCluster, type Sample, type TriedSample, trySamples } from './payload-samples.ts'
 import { type Finding, judgeIsolated } from './verdicts.ts'
 
-/** A cluster that has started, and gets no fault. */
-export interface OwnCluster {
+/** With `samples`, it tries these payloads. Otherwise it tests what the responses mean. */
+export interface Experiment {
+  /** Gives the system, its options and the workload. */
   readonly plan: Plan
-  readonly system: System
-  readonly clock: Clock
-  /** The events of the system since its start. The list grows. */
-  readonly events: readonly SystemEvent[]
-  readonly signal?: AbortSignal | undefined
+  readonly samples?: readonly Sample[]
+  /** Lets a search use the same simulating process afterwards. */
+  readonly coversFunctions?: boolean
 }
+
+/** An experiment fills one of the lists. Both are empty if its cluster has not started. */
+export interface ExperimentResult {
+  readonly findings: readonly Finding[]
+  readonly tried: readonly TriedSample[]
+}
+
+export const noResult: ExperimentResult = { findings: [], tried: [] }
 
 export interface OwnClusterOptions {
   /** Default: those that the plan names. */
@@ -36,19 +44,28 @@ export interface OwnClusterOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-type Test<Result> = (cluster: OwnCluster) => Promise<Result[]>
+export interface Prober {
+  readonly mode: Mode
+  /** Runs the experiment on one new cluster. Finds nothing if the signal is aborted. */
+  run(experiment: Experiment, options?: OwnClusterOptions): Promise<ExperimentResult>
+}
 
-/** Uses the system, options and workload of the plan. Finds nothing if the signal is aborted. */
-export async function onProcesses<Result>(
-  plan: Plan,
-  test: Test<Result>,
-  { parts = partsOf(plan), root, signal }: OwnClusterOptions,
-): Promise<Result[]> {
+export const realProber: Prober = { mode: 'real', run: onProcesses }
+
+/** Whether the error has only kept an experiment from running. A run meets the same obstacle, and reports it. */
+export function isObstacle(error: unknown): boolean {
+  return [WaitInterrupted, SimulationRefused, UsageError].some((kind) => error instanceof kind)
+}
+
+async function onProcesses(
+  { plan, samples }: Experiment,
+  { parts = partsOf(plan), root, signal }: OwnClusterOptions = {},
+): Promise<ExperimentResult> {
   const { faults, system: kind, workload } = parts
   const logDirectory = mkdtempSync(join(tmpdir(), 'faultline-check-'))
   const { directory, remove } = createNodeDirectory(root)
   const clock = realClock()
-  const aborted = new Promise<Result[]>((done) => signal?.addEventListener('abort', () => done([])))
+  const aborted = new Promise<ExperimentResult>((done) => signal?.addEventListener('abort', () => done(noResult)))
   try {
     const system = await runtimeOf(plan.system.name, kind, 'real').create({
       ...setupOf(plan, withGuardedResults(workload), faults),
@@ -60,24 +77,25 @@ export async function onProcesses<Result>(
       onRefusal: () => undefined,
     })
     const stop = (): Promise<void> => new Promise((done) => system.stop(done))
-    return await Promise.race([startAndTest({ plan, system, clock, signal }, test), aborted]).finally(stop)
+    return await Promise.race([startAndTest({ plan, system, clock, signal }, samples), aborted]).finally(stop)
   } finally {
     remove()
     rmSync(logDirectory, { recursive: true, force: true })
   }
 }
 
-interface SimulationOptions extends Pick<Observers, 'coversFunctions'> {
-  /** Must end this process. Default: an endless loop refuses the simulation. */
-  readonly onEndlessLoop?: (loop: EndlessLoop | undefined) => void
-}
-
-/** The same in the process that simulates Node.js programs, where the timers of the test use virtual time. */
-export async function inSimulation<Result>(
-  plan: Plan,
-  test: Test<Result>,
-  { coversFunctions, onEndlessLoop }: SimulationOptions = {},
-): Promise<Result[]> {
+/**
+ * The same in the process that simulates Node.js programs, where the timers of the test use virtual time. An endless loop
+ * after a sample calls `onEndlessLoop`, which must end this process. In a test of responses, it refuses the simulation.
+ */
+export async function inSimulation(
+  { coversFunctions, plan, samples }: Experiment,
+  onEndlessLoop: (result: ExperimentResult, loop: EndlessLoop | undefined) => void,
+): Promise<ExperimentResult> {
+  let ifBroken = (): TriedSample[] => []
+  const onSample = (tried: () => TriedSample[]): void => {
+    ifBroken = tried
+  }
   const { faults, system: kind, workload } = partsOf(plan)
   const simulation = await runtimeOf(plan.system.name, kind, 'sim').create({
     ...setupOf(plan, workload, faults),
@@ -85,12 +103,17 @@ export async function inSimulation<Result>(
     world: {},
     coversFunctions,
     durationMs: plan.durationMs,
-    ...(onEndlessLoop && { ending: { onInterrupt: () => undefined, onAbandoned: ({ loop }) => onEndlessLoop(loop) } }),
+    ...(samples && {
+      ending: {
+        onInterrupt: () => undefined,
+        onAbandoned: ({ loop }) => onEndlessLoop({ ...noResult, tried: ifBroken() }, loop),
+      },
+    }),
   })
   const { clock, system } = simulation
-  let ended: PromiseSettledResult<Result[]> | undefined
+  let ended: PromiseSettledResult<ExperimentResult> | undefined
   clock.after(0, async () => {
-    ended = (await Promise.allSettled([startAndTest({ plan, system, clock }, test)]))[0]
+    ended = (await Promise.allSettled([startAndTest({ plan, system, clock }, samples, onSample)]))[0]
   })
   try {
     await simulation.runUntil(() => ended !== undefined)
@@ -102,7 +125,7 @@ export async function inSimulation<Result>(
 }
 
 /** Tests what the responses mean. */
-export async function testResponses({ clock, plan, signal, system }: OwnCluster): Promise<Finding[]> {
+async function testResponses({ clock, plan, signal, system }: OwnCluster): Promise<Finding[]> {
   const { system: kind, workload } = partsOf(plan)
   const probes = probesOf(plan, workload, kind.operations)
   await new Promise((done) => measureBaseline({ ...probes, system, clock, done }))
@@ -113,9 +136,16 @@ export async function testResponses({ clock, plan, signal, system }: OwnCluster)
   return isolated ? [...findings, isolated] : findings
 }
 
-async function startAndTest<Result>(cluster: Omit<OwnCluster, 'events'>, test: Test<Result>): Promise<Result[]> {
+async function startAndTest(
+  created: Omit<OwnCluster, 'events'>,
+  samples: Experiment['samples'],
+  onSample?: (ifBroken: () => TriedSample[]) => void,
+): Promise<ExperimentResult> {
   const events: SystemEvent[] = []
+  const cluster = { ...created, events }
   cluster.system.subscribe((event) => events.push(event))
   const error = await new Promise<Error | undefined>((done) => cluster.system.start(done))
-  return error || cluster.signal?.aborted ? [] : test({ ...cluster, events })
+  if (error || cluster.signal?.aborted) return noResult
+  if (samples) return { ...noResult, tried: await trySamples(cluster, samples, onSample) }
+  return { ...noResult, findings: await testResponses(cluster) }
 }

@@ -2,8 +2,7 @@
 import { expect, test } from 'vitest'
 import type { Json, Reply, Request } from '../../../cluster/interfaces/operation.ts'
 import type { Connection } from '../../../cluster/interfaces/system.ts'
-import type { OwnCluster } from './own-cluster.ts'
-import { trySamples } from './payload-samples.ts'
+import { type OwnCluster, trySamples } from './payload-samples.ts'
 
 type Create = ((value: string) => string) | undefined
 

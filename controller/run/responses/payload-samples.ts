@@ -1,12 +1,24 @@
 /** Tries sample payloads on a healthy cluster, which may not survive them. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Clock } from '../../../cluster/base/clock.ts'
 import { crashesIn, type Death } from '../../../cluster/interfaces/crashes.ts'
 import { type Json, type Reply, type Request, resultOf } from '../../../cluster/interfaces/operation.ts'
 import type { PayloadSample } from '../../../cluster/interfaces/payloads.ts'
-import { type NodeId, servingNodesOf } from '../../../cluster/interfaces/system.ts'
+import { type NodeId, type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { payloadOf } from '../../../workloads/payloads/payload.ts'
-import type { OwnCluster } from './own-cluster.ts'
+
+/** A cluster that has started, and gets no fault. */
+export interface OwnCluster {
+  readonly plan: Plan
+  readonly system: System
+  readonly clock: Clock
+  /** The events of the system since its start. The list grows. */
+  readonly events: readonly SystemEvent[]
+  readonly signal?: AbortSignal | undefined
+}
 
 export interface Sample extends PayloadSample {
   /** How long to wait for a late crash after this sample. Default: the next one follows at once. */

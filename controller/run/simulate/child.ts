@@ -7,7 +7,6 @@ import { masked } from '../../../cluster/base/secrets.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import { setKnownLoops, startWatchdog } from '../../../cluster/runtimes/nodejs/budget/watchdog.ts'
-import type { TriedSample } from '../responses/payload-samples.ts'
 import {
   channelFd,
   frameOf,
@@ -42,8 +41,7 @@ const laterFlags = [
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
 
 const { simulateHere } = await import('./simulate-here.ts')
-const { trySamples } = await import('../responses/payload-samples.ts')
-const { inSimulation, testResponses } = await import('../responses/own-cluster.ts')
+const { inSimulation } = await import('../responses/own-cluster.ts')
 startWatchdog({
   limitS: Number(process.env.FAULTLINE_LOOP_LIMIT ?? defaultLoopLimitS),
   fd: watchdogFd,
@@ -65,19 +63,10 @@ function afterFirstJob(): void {
 
 async function perform(request: Request): Promise<Response> {
   if ('plan' in request) return simulate(request)
-  const { coversFunctions, knownLoops = [], responsesOf: plan, samples } = request
-  if (samples === undefined) return { findings: await inSimulation(plan, testResponses, { coversFunctions }) }
-  setKnownLoops(knownLoops)
-  let ifBroken = (): TriedSample[] => []
-  const tried = await inSimulation(
-    plan,
-    (cluster) =>
-      trySamples(cluster, samples, (result) => {
-        ifBroken = result
-      }),
-    { onEndlessLoop: (loop) => sendAndDie({ tried: ifBroken(), isLast: true, loop }) },
-  )
-  return { tried, isLast: false }
+  const { experiment, knownLoops } = request
+  if (experiment.samples) setKnownLoops(knownLoops)
+  const result = await inSimulation(experiment, (result, loop) => sendAndDie({ result, isLast: true, loop }))
+  return { result, isLast: false }
 }
 
 async function simulate({ plan, announcesFailure, isObserved, knownLoops, ...options }: Job): Promise<Response> {

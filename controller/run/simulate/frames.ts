@@ -4,8 +4,7 @@ import type { UsageFacts } from '../../../cluster/base/usage.ts'
 import type { Cutoff, EndlessLoop, Inspection, Refusal } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import type { Sample, TriedSample } from '../responses/payload-samples.ts'
-import type { Finding } from '../responses/verdicts.ts'
+import type { Experiment, ExperimentResult } from '../responses/own-cluster.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 
 export interface Job {
@@ -29,12 +28,7 @@ export interface Job {
 /** The descriptors of the simulating process for these messages, and for the thread of its watchdog. */
 export const [channelFd, watchdogFd] = [3, 4]
 
-/** A run, or a test of what the responses of a plan's system mean. With `samples`, it is the probe of payloads. */
-export type Request =
-  | Job
-  | ({ readonly responsesOf: Plan; readonly samples?: readonly Sample[] } & Partial<
-      Pick<Job, 'coversFunctions' | 'knownLoops'>
-    >)
+export type Request = Job | ({ readonly experiment: Experiment } & Pick<Job, 'knownLoops'>)
 
 export type ObserverCall =
   | { readonly trace: readonly [timeUs: number, node: string, what: string] }
@@ -48,8 +42,7 @@ export type Response =
       readonly isLast: boolean
       readonly loop?: EndlessLoop | undefined
     }
-  | { readonly findings: readonly Finding[] }
-  | { readonly tried: readonly TriedSample[]; readonly isLast: boolean; readonly loop?: EndlessLoop | undefined }
+  | { readonly result: ExperimentResult; readonly isLast: boolean; readonly loop?: EndlessLoop | undefined }
   | { readonly refusal: string; readonly facts?: Omit<Refusal, 'why'> }
   | { readonly usage: UsageFacts }
 

@@ -3,14 +3,11 @@
  * not control. So a failure is repeated in a new process before it is returned, unless it is a costly storm that is not
  * stored. That repetition also takes the stacks and the tape for the report.
  */
-import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { isFailure, type Outcome, outcomes } from '../../../results/store/outcome.ts'
-import type { Sample, TriedSample } from '../responses/payload-samples.ts'
-import type { Finding } from '../responses/verdicts.ts'
 import { judgedFailureText } from './early-failure.ts'
 import type { Job, ObserverCall } from './frames.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
@@ -100,33 +97,6 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
     else onSystem?.(each.event)
   }
   return run
-}
-
-/**
- * Tests what the responses of the plan's system mean. With `coversFunctions`, a search can use the same process afterwards.
- * Rejects like `simulateIsolated`.
- */
-export async function testResponsesIsolated(
-  { plan, flags }: Isolated,
-  { coversFunctions = false, signal }: Pick<SimulateOptions, 'coversFunctions' | 'signal'> = {},
-): Promise<readonly Finding[]> {
-  const simulator = takeSimulator(flags, { coversFunctions })
-  const response = await simulator.send({ responsesOf: plan, coversFunctions }, { signal })
-  simulator.release()
-  assert('findings' in response)
-  return response.findings
-}
-
-/** Tries these payloads on a new cluster of the plan's system. Rejects like `simulateIsolated`. */
-export async function trySamplesIsolated(
-  { plan, flags }: Isolated,
-  samples: readonly Sample[],
-  signal?: AbortSignal,
-): Promise<readonly TriedSample[]> {
-  const simulator = takeSimulator(flags)
-  const tried = await simulator.trySamples(plan, samples, { signal })
-  simulator.release()
-  return tried
 }
 
 /** Endless loops and leaks are measured, and a tape would change their measurements. Their reports have their lines already. */

@@ -1,17 +1,21 @@
-/** Where the probe of payloads starts its clusters, for each mode. */
+/** Where experiments start their clusters, for each mode. */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import { type Prober, realProber } from '../payload-probe.ts'
-import { Interrupted, trySamplesIsolated } from './isolated.ts'
+import { systemNamed } from '../../planning/inputs/parts.ts'
+import { noResult, type Prober, realProber } from '../responses/own-cluster.ts'
+import { Interrupted, takeSimulator } from './simulator.ts'
 
 const simulatedProber: Prober = {
   mode: 'sim',
-  async trySamples(plan, samples, { parts, signal }) {
-    const flags = parts?.system.runtimes.sim?.isolation?.flags ?? []
+  async run(experiment, { parts, signal } = {}) {
+    const kind = parts?.system ?? systemNamed(experiment.plan.system.name)
+    const simulator = takeSimulator(kind.runtimes.sim?.isolation?.flags ?? [], experiment)
     try {
-      return await trySamplesIsolated({ plan, flags }, samples, signal)
+      const result = await simulator.runExperiment(experiment, { signal })
+      simulator.release()
+      return result
     } catch (error) {
       // The run itself reports an interrupt.
-      if (error instanceof Interrupted) return []
+      if (error instanceof Interrupted) return noResult
       throw error
     }
   },

@@ -9,8 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { scratchVariables } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { type EndlessLoop, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
-import type { Sample, TriedSample } from '../responses/payload-samples.ts'
+import type { Experiment, ExperimentResult } from '../responses/own-cluster.ts'
 import {
   channelFd,
   frameOf,
@@ -113,15 +112,15 @@ export class Simulator {
 
   async simulate(job: Omit<Job, 'knownLoops'>, watching: Watching): Promise<Simulated> {
     this.#showsErrors = job.inspect !== undefined // Node.js prints the address for the debugger there.
-    const response = await this.send({ ...job, knownLoops: [...knownLoops.values()] }, watching)
+    const response = await this.#send({ ...job, knownLoops: [...knownLoops.values()] }, watching)
     assert('run' in response)
     return response
   }
 
-  async trySamples(plan: Plan, samples: readonly Sample[], watching: Watching): Promise<readonly TriedSample[]> {
-    const response = await this.send({ responsesOf: plan, samples, knownLoops: [...knownLoops.values()] }, watching)
-    assert('tried' in response)
-    return response.tried
+  async runExperiment(experiment: Experiment, watching: Watching): Promise<ExperimentResult> {
+    const response = await this.#send({ experiment, knownLoops: [...knownLoops.values()] }, watching)
+    assert('result' in response)
+    return response.result
   }
 
   /** Lets this process wait for another plan. */
@@ -129,10 +128,10 @@ export class Simulator {
     idle.push(this)
   }
 
-  async send(request: Request, watching: Watching): Promise<Response> {
+  async #send(request: Request, watching: Watching): Promise<Response> {
     const { signal, keepsInterrupted } = watching
-    const { seed } = 'plan' in request ? request.plan : request.responsesOf
-    this.hasCoverage ??= request.coversFunctions === true
+    const { coversFunctions, plan } = 'plan' in request ? request : request.experiment
+    this.hasCoverage ??= coversFunctions === true
     let timer: NodeJS.Timeout | undefined
     const interrupt = (): void => {
       if (!keepsInterrupted) return this.close()
@@ -154,10 +153,10 @@ export class Simulator {
     if (isLast(response) || timer !== undefined) this.close()
     if ('loop' in response && response.loop)
       knownLoops.set(`${response.loop.file} ${response.loop.line}`, response.loop)
-    if ('run' in response || 'findings' in response || 'tried' in response) return response
+    if ('run' in response || 'result' in response) return response
     if (signal?.aborted) throw new Interrupted()
     if ('usage' in response) throw new UsageError(response.usage)
-    throw new SimulationRefused(`with seed ${seed}, ${response.refusal}`, response.facts)
+    throw new SimulationRefused(`with seed ${plan.seed}, ${response.refusal}`, response.facts)
   }
 
   close(): void {

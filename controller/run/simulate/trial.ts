@@ -7,7 +7,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
 import { inProjectTurn } from '../project-turn.ts'
 import { type Finding, firstMisread } from '../responses/verdicts.ts'
-import { testResponsesIsolated } from './isolated.ts'
+import { probers } from './probers.ts'
 import { Interrupted, runSimulated } from './simulate.ts'
 
 const trialMs = 3000
@@ -47,11 +47,10 @@ export async function trialOf({ scenarios, sweep, ...plan }: Plan, signal?: Abor
  */
 export async function quickTrialOf(plan: Plan): Promise<Trial> {
   const kind = systemNamed(plan.system.name)
-  const flags = kind.runtimes.sim?.isolation?.flags
-  if (flags === undefined || !('definition' in kind)) return trialOf(plan)
+  if (kind.runtimes.sim?.isolation?.flags === undefined || !('definition' in kind)) return trialOf(plan)
   try {
-    const responses = await inProjectTurn(plan, {}, () =>
-      testResponsesIsolated({ plan, flags }, { coversFunctions: true }),
+    const { findings: responses } = await inProjectTurn(plan, {}, () =>
+      probers.sim.run({ plan, coversFunctions: true }),
     )
     if (responses.some(({ type }) => type === 'passed') && !firstMisread(responses)) return { responses }
   } catch (error) {
