@@ -3,6 +3,7 @@
  * other problem is a failure that can become a finding. `grouping.ts` joins the failures of many runs.
  */
 
+import { type Rule, ruleNamed } from '../../cluster/messages/audit/rules/rules.ts'
 import { type StoredHeadline, storedHeadlineOf } from '../headline/headline.ts'
 import { explain } from '../headline/why.ts'
 import { isFailure, type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
@@ -157,11 +158,12 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
   return hasOwnFailure ? [{ failure: own, focused: judged }, ...groups] : groups
 }
 
-/** The rules that were added after 0.7.0. A new rule belongs here, so that it does not outdate the user's known issues. */
-const newerRules = ['accepted-older-term']
+function isOfNewerRule({ problem }: Caused): boolean {
+  return ruleOf(problem)?.isNewer === true
+}
 
-function isOfNewerRule({ problem: { name, type } }: Caused): boolean {
-  return type === 'rule' && newerRules.includes(name)
+function ruleOf({ name, rule = name, type }: Problem): Rule | undefined {
+  return type === 'rule' ? ruleNamed(rule) : undefined
 }
 
 function rootsOf(all: readonly Caused[]): Pick<RunFailure, 'signature' | 'layer'>[] {
@@ -183,7 +185,7 @@ function keyOf({ cause, problem }: Caused): string {
 function rootOf(own: Caused, all: readonly Caused[]): Caused {
   // Problems with one cause stay together, so the first of them decides.
   const same = all.filter((each) => keyOf(each) === keyOf(own))
-  if (same.some(({ cause, problem }) => cause.isTransient || isOwnMistake(problem))) return own
+  if (same.some(({ cause, problem }) => cause.isTransient || ruleOf(problem)?.isOwnMistake)) return own
   const firstUs = Math.min(...same.map(({ problem }) => shownUs(problem)))
   const mayBeRoot = ({ failure, problem }: Caused): boolean => {
     if (isSame(signatureOf(failure), signatureOf(own.failure))) return false
@@ -194,20 +196,6 @@ function rootOf(own: Caused, all: readonly Caused[]): Caused {
     .filter(mayBeRoot)
     .sort((a, b) => deepestFirst(a.failure, b.failure) || beganUs(a.problem) - beganUs(b.problem))
   return root === undefined ? own : rootOf(root, all)
-}
-
-/** A node breaks these rules by itself. No mistake of another node, and no other broken rule, can make it do so. */
-const ownMistakes = [
-  'term-went-back',
-  'accepted-older-term',
-  'leader-without-majority',
-  'commit-without-majority',
-  'commit-of-old-term',
-  'acknowledged-too-much',
-]
-
-function isOwnMistake({ name, rule = name, type }: Problem): boolean {
-  return type === 'rule' && ownMistakes.includes(rule)
 }
 
 /** A failed recovery has no time, and comes last. */

@@ -11,7 +11,7 @@ import type { NodeId } from '../../interfaces/system.ts'
 import { MessageMap } from '../../messages/message-map.ts'
 import { none } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { type Assumption, Assumptions } from './assumptions/assumptions.ts'
+import { Assumptions } from './assumptions/assumptions.ts'
 import { Hints } from './hints.ts'
 import { LeaderLog, type Position } from './leader-log.ts'
 import { Members } from './members/members.ts'
@@ -19,7 +19,7 @@ import { Ranges } from './ranges.ts'
 import { Reach } from './reach.ts'
 import { CatchUp } from './replication.ts'
 import { Election } from './rules/elections.ts'
-import { type Break, factsOf } from './rules/rules.ts'
+import { type Assumption, type Break, factsOf } from './rules/rules.ts'
 
 /** Messages of older terms are not audited. */
 const maxTerms = 200

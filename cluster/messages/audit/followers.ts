@@ -4,7 +4,6 @@ import type { NodeId } from '../../interfaces/system.ts'
 import { realEntries } from '../../messages/raft/facts.ts'
 import { endOf, none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { needing, ofTerms } from './assumptions/assumptions.ts'
 import { type Cluster, isPromise, pushRecent, type Term } from './cluster.ts'
 import { checkCompaction } from './compaction.ts'
 import { isUnprocessed } from './hints.ts'
@@ -14,11 +13,11 @@ import { revealAppend } from './leaders.ts'
 import type { Asked } from './open-requests.ts'
 import { Prefixes } from './prefixes.ts'
 import type { Reached } from './reached.ts'
+import { needing, reading } from './rules/rules.ts'
 import type { Snapshots } from './snapshots.ts'
 import { checkReplyTerm } from './terms.ts'
 
 const maxAppends = 64
-const ofHoldings = ['accepted-without-previous-entry', 'invented-entry'] as const
 
 /** The latest appends that one node received from another, for replies that the transport does not pair. */
 class Inbox {
@@ -75,13 +74,7 @@ export class Followers {
       if (fields.snapshotIndex !== undefined) return node.anyEntries.add(none, end)
       node.anyEntriesUpToTerm = Math.max(node.anyEntriesUpToTerm, term.election.term)
       const fix = { roles: ['snapshotIndex', 'snapshotTerm'] } as const
-      const rules = [
-        ...ofHoldings,
-        'acknowledged-too-much',
-        ...needing('commits'),
-        'acknowledged-snapshot-refused',
-      ] as const
-      return cluster.assumptions.weaken('snapshots', rules, {
+      return cluster.assumptions.weaken('snapshots', reading('snapshot-ends'), {
         why: 'the last index of a snapshot was not recognized',
         fromUs: timeUs,
         fix,
@@ -112,7 +105,11 @@ export class Followers {
     this.#cluster.habits.refusesWithOwnTerm ||= (reply.fields.term ?? none) > (reply.request?.fields.term ?? Number.NaN)
     if (reply.isYes && termOf(reply) === undefined) {
       const failedAssumption = { why: 'some replies to appends named neither their term nor their request' }
-      this.#cluster.assumptions.weaken('undated', [...ofTerms, ...needing('acknowledgements')], failedAssumption)
+      this.#cluster.assumptions.weaken(
+        'undated',
+        [...reading('reply-terms'), ...needing('acknowledgements')],
+        failedAssumption,
+      )
     }
     if (term === undefined) return
     if (reply.isYes === undefined && (reply.fields.success ?? reply.fields.match) !== undefined) {
@@ -121,7 +118,11 @@ export class Followers {
         fix: { roles: ['success'] },
       } as const
       const cause = reply.request && (reply.fields.term ?? reply.fields.match) === undefined ? 'receipts' : 'answers'
-      this.#cluster.assumptions.weaken(cause, [...ofTerms, ...needing('acknowledgements')], failedAssumption)
+      this.#cluster.assumptions.weaken(
+        cause,
+        [...reading('reply-terms'), ...needing('acknowledgements')],
+        failedAssumption,
+      )
     }
     // A separate reply shows that the bare responses before it were only receipts.
     if (reply.isYes && reply.wire.status === undefined && reply.request === undefined)
@@ -256,11 +257,7 @@ export class Followers {
         why: 'some refusals did not say which request they mean',
         fix: { roles: [reply.fields.refusedIndex === undefined ? 'refusedIndex' : 'round'] },
       } as const
-      cluster.assumptions.weaken(
-        'refusals',
-        ['acknowledged-entry-forgotten', 'leader-contradicts-itself', 'acknowledged-snapshot-refused'],
-        failedAssumption,
-      )
+      cluster.assumptions.weaken('refusals', reading('refusals'), failedAssumption)
     }
     const likely = request ?? inbox.appends.at(-1)
     if (likely?.fields.term === leader.term) cluster.hints.appendRefused(likely, reply)

@@ -3,9 +3,9 @@
 import type { NodeId } from '../../interfaces/system.ts'
 import { none } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import type { Assumption } from './assumptions/assumptions.ts'
 import type { Cluster } from './cluster.ts'
 import { entryText, type Position } from './leader-log.ts'
+import type { Assumption } from './rules/rules.ts'
 
 /** An entry that a node must hold. */
 export interface Held extends Position {

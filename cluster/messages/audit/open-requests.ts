@@ -7,8 +7,8 @@
  */
 import { none } from '../raft/positions.ts'
 import type { RaftMessage } from '../raft/reader.ts'
-import type { Assumption } from './assumptions/assumptions.ts'
 import type { Cluster } from './cluster.ts'
+import type { Assumption } from './rules/rules.ts'
 
 /** The requests to which one reply may respond. */
 export interface Asked {

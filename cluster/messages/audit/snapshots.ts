@@ -3,10 +3,10 @@
 import type { NodeId } from '../../interfaces/system.ts'
 import { endOf, none } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import type { Assumption } from './assumptions/assumptions.ts'
 import { type Cluster, pushRecent } from './cluster.ts'
 import { isBehind, surelyHeld } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
+import type { Assumption } from './rules/rules.ts'
 import { lastOf } from './votes.ts'
 
 /** Fewer refusals may respond to requests that were already on their way. */

@@ -2,10 +2,10 @@
 
 import { none, termOf } from '../raft/positions.ts'
 import type { RaftMessage } from '../raft/reader.ts'
-import type { Assumption } from './assumptions/assumptions.ts'
 import { type Cluster, pushRecent } from './cluster.ts'
 import type { Asked } from './open-requests.ts'
 import { termWentBack } from './rules/elections.ts'
+import type { Assumption } from './rules/rules.ts'
 
 /** The request of a reply cannot have arrived before `timeUs`. */
 interface Arrival {

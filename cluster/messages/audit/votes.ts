@@ -4,12 +4,12 @@ import type { NodeId } from '../../interfaces/system.ts'
 import { datedUs } from '../../interfaces/wire.ts'
 import { none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { needing, ofTerms } from './assumptions/assumptions.ts'
 import { type Cluster, isPromise, type Part, type Term } from './cluster.ts'
 import { heldText, isBehind, mayHold, surelyHeld } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
 import type { Asked } from './open-requests.ts'
 import { withoutMajority } from './rules/elections.ts'
+import { needing, reading } from './rules/rules.ts'
 import { checkReplyTerm, checkTerm } from './terms.ts'
 
 export function voteRequested(cluster: Cluster, request: RaftMessage, term: Term): void {
@@ -99,13 +99,13 @@ export function voteReplied(cluster: Cluster, reply: RaftMessage, asked: Asked |
       why: 'the first replies to votes had no clear answer',
       fix: { roles: ['success'] },
     } as const
-    cluster.assumptions.weaken('votes', [...ofTerms, ...needing('grants')], failedAssumption)
+    cluster.assumptions.weaken('votes', [...reading('reply-terms'), ...needing('grants')], failedAssumption)
   }
   if (reply.isYes !== false && (mayBePre || reply.isYes === undefined) && reply.fields.term !== undefined) {
     const failedAssumption = mayBePre
       ? ({ why: 'the replies to votes and to pre-votes look alike', fix: { roles: ['isPre'] } } as const)
       : ({ why: 'some replies to votes had no clear answer', fix: { roles: ['granted'] } } as const)
-    cluster.assumptions.weaken('votes', [...ofTerms, ...needing('grants')], failedAssumption)
+    cluster.assumptions.weaken('votes', [...reading('reply-terms'), ...needing('grants')], failedAssumption)
   }
   if (reply.isYes && !mayBePre && request === undefined && cluster.node(to).campaigned === none) {
     const why =

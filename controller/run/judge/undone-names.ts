@@ -1,32 +1,12 @@
 /** Says when a failure may depend on a power cut that has undone the creation, renaming or removal of a file. */
-import type { MessageRule } from '../../../cluster/interfaces/audit-settings.ts'
+
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { ruleNamed } from '../../../cluster/messages/audit/rules/rules.ts'
 import type { OriginKind } from '../../../results/store/origin.ts'
 import type { Problem } from '../../../results/store/outcome.ts'
 
 /** These causes explain an anomaly without any loss of data. */
 const otherCauses: readonly OriginKind[] = ['outdated-node', 'follower', 'isolation-level', 'other-key', 'no-fault']
-
-/** A node breaks these rules by forgetting what it had stored. */
-const forgetting: readonly string[] = [
-  'two-votes',
-  'term-went-back',
-  'vote-for-stale-log',
-  'acknowledged-entry-forgotten',
-  'acknowledged-snapshot-refused',
-] satisfies MessageRule[]
-
-/** No loss of data makes a correct node break these rules. */
-const withoutDisk: readonly string[] = [
-  'accepted-older-term',
-  'leader-without-majority',
-  'commit-without-majority',
-  'commit-of-old-term',
-  'acknowledged-too-much',
-  'accepted-without-previous-entry',
-  'leader-contradicts-itself',
-  'invented-entry',
-] satisfies MessageRule[]
 
 export function undoneNameNotes(problems: readonly Problem[], events: readonly SystemEvent[]): string[] {
   const cuts = events.filter((event) => event.type === 'node-dead')
@@ -40,11 +20,12 @@ export function undoneNameNotes(problems: readonly Problem[], events: readonly S
 }
 
 function mayFollowFrom(problem: Problem, cut: { readonly node: string; readonly timeUs: number }): boolean {
-  const { origin, rule = '', timesUs, type } = problem
+  const { origin, rule, timesUs, type } = problem
+  const lossAt = ruleNamed(rule)?.brokenByLossAt
   // A problem that occurred before the cut does not need it.
-  if (cut.timeUs > (timesUs[0] ?? Infinity) || withoutDisk.includes(rule)) return false
+  if (cut.timeUs > (timesUs[0] ?? Infinity) || lossAt === 'no-node') return false
   if (type === 'anomaly') return origin === undefined || !otherCauses.includes(origin.kind)
   // A crash or a lapse of memory points to the node's own files.
   const nodes = origin?.stories?.map(({ node }) => node) ?? [cut.node]
-  return type === 'crash' || forgetting.includes(rule) ? nodes.includes(cut.node) : true
+  return type === 'crash' || lossAt === 'same-node' ? nodes.includes(cut.node) : true
 }

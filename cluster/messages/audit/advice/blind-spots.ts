@@ -3,14 +3,8 @@
 import type { MessageRule } from '../../../interfaces/audit-settings.ts'
 import type { Gap } from '../../../interfaces/wire.ts'
 import type { RaftReader } from '../../../messages/raft/reader.ts'
-import {
-  type Assumptions,
-  assumptionsOf,
-  type FailedAssumption,
-  type Habits,
-  helpful,
-  needing,
-} from '../assumptions/assumptions.ts'
+import type { Assumptions, FailedAssumption, Habits } from '../assumptions/assumptions.ts'
+import { assumptionsOf, needing, rules } from '../rules/rules.ts'
 import type { Advice, Adviser } from './adviser.ts'
 
 export interface BlindSpot extends Advice, Pick<Gap, 'lacksProto'> {
@@ -40,8 +34,8 @@ export function blindSpots(
     const off = failedAssumption ? [{ rule, isOff: true, failedAssumption }] : []
     if (failedAssumption && failedAssumption.fromUs === undefined) return off
     const others = [
-      assumptions.failedAt(end, helpful[rule] ?? []) ?? [],
-      weakened.flatMap(({ rules, failedAssumption }) => (rules.includes(rule) ? failedAssumption : [])),
+      assumptions.failedAt(end, rules[rule].helpful ?? []) ?? [],
+      weakened.flatMap((each) => (each.rules.includes(rule) ? each.failedAssumption : [])),
     ]
     return [...off, ...others.flat().map((failedAssumption) => ({ rule, isOff: false, failedAssumption }))]
   })

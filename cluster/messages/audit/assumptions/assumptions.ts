@@ -2,70 +2,8 @@
  * What the rules assume. A violation is proof only while all its assumptions hold. Some end at a moment of the run. The
  * others are about the meaning of the messages: the store's own traffic must confirm them, at any time of the run.
  */
-import { type FieldRole, type MessageKind, type MessageRule, messageRules } from '../../../interfaces/audit-settings.ts'
-
-export type Assumption =
-  /** No node has lost data that it had synced. A wiped node counts as a new one. */
-  | 'storage'
-  /** All messages belong to one Raft group. */
-  | 'one-group'
-  /** The terms are understood, and replies are told from receipts. */
-  | 'terms'
-  /** The messages of leaders are understood. */
-  | 'appends'
-  /** The voters have changed only on request. */
-  | 'members'
-  /** Every message that reached a node was seen. */
-  | 'capture'
-  /** No disk has returned errors, which are a reason to refuse entries. */
-  | 'disks'
-  /** The messages that look like votes are no pre-votes. */
-  | 'real-votes'
-  /** Granted votes are understood. */
-  | 'grants'
-  /** The previous position and the entries of appends are understood. */
-  | 'positions'
-  /** Vote requests count indexes as appends do. */
-  | 'last-position'
-  /** Acknowledgements are understood, and count indexes as appends do. */
-  | 'acknowledgements'
-  /** The commit index is understood. */
-  | 'commits'
-  /** Followers install a snapshot before they acknowledge it. */
-  | 'installs'
-  /** No request gets more than one reply. */
-  | 'single-replies'
-
-const held = ['capture', 'positions', 'acknowledgements'] as const
-
-/** Besides `storage`, `one-group` and `terms`, which all rules need. A single violation may need more. */
-const needed: Readonly<Record<MessageRule, readonly Assumption[]>> = {
-  'two-leaders': ['appends'],
-  'two-votes': ['real-votes', 'grants'],
-  'leader-without-majority': ['members', 'capture', 'grants', 'appends'],
-  'term-went-back': [],
-  'accepted-older-term': [],
-  'vote-for-stale-log': [...held, 'real-votes', 'grants', 'last-position'],
-  'acknowledged-entry-forgotten': held,
-  'leader-contradicts-itself': ['positions'],
-  'accepted-without-previous-entry': held,
-  'invented-entry': ['capture', 'positions', 'last-position'],
-  'acknowledged-too-much': held,
-  'commit-without-majority': [...held, 'members', 'commits'],
-  'commit-of-old-term': [...held, 'members', 'commits'],
-  'committed-entry-replaced': ['positions', 'commits'],
-  'acknowledged-snapshot-refused': held,
-}
-
-/** Without these, a rule misses some of its violations. */
-export const helpful: Readonly<Partial<Record<MessageRule, readonly Assumption[]>>> = {
-  'two-votes': ['appends'],
-  'term-went-back': ['appends', 'real-votes', 'grants', 'acknowledgements'],
-  'accepted-older-term': ['appends', 'real-votes', 'grants', 'acknowledgements'],
-  'acknowledged-entry-forgotten': ['last-position', 'real-votes'],
-  'leader-contradicts-itself': ['acknowledgements', 'last-position'],
-  'committed-entry-replaced': ['last-position'],
-}
+import type { FieldRole, MessageKind, MessageRule } from '../../../interfaces/audit-settings.ts'
+import type { Assumption } from '../rules/rules.ts'
 
 /** The fields that each assumption is about. */
 export const rolesOf: Readonly<Partial<Record<Assumption, readonly FieldRole[]>>> = {
@@ -77,17 +15,6 @@ export const rolesOf: Readonly<Partial<Record<Assumption, readonly FieldRole[]>>
   acknowledgements: ['success', 'match', 'refusedIndex'],
   commits: ['commit'],
 }
-
-export function assumptionsOf(rule: MessageRule): readonly Assumption[] {
-  return ['storage', 'one-group', 'terms', ...needed[rule]]
-}
-
-export function needing(assumption: Assumption): MessageRule[] {
-  return messageRules.filter((rule) => needed[rule].includes(assumption))
-}
-
-/** The rules that read the term of each reply that says yes. */
-export const ofTerms = ['term-went-back', 'accepted-older-term'] as const
 
 /** What a definition can add to restore an assumption. */
 export type Fix =
