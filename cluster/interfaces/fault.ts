@@ -113,6 +113,8 @@ export interface FaultTraits {
   readonly isRestart?: boolean
   /** The name of a fault that does only a part of what this one does. `shrink` tries it instead. */
   readonly milder?: string
+  /** The name of a fault without which plans do not draw this one, unless `vary.faults` lists it. */
+  readonly drawnWith?: string
 }
 
 /** How a fault is named and drawn, and which nodes and links it hits. */
@@ -157,6 +159,10 @@ export function needOf(fault: Fault, pick?: string): Need | undefined {
   const picks = pick !== undefined && Object.hasOwn(fault.picks, pick) ? [pick] : Object.keys(fault.picks)
   const [first, ...others] = picks.map((each) => needOfAction(fault.action({ pick: each, draw: 0 })))
   return first === undefined || others.every((need) => need === first) ? first : controlIn(first)
+}
+
+export function killsNodes({ harm }: FaultTraits): boolean {
+  return harm === 'death' || harm === 'power loss'
 }
 
 export function controlIn(need: Need): Control {

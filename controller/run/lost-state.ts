@@ -3,7 +3,7 @@
  * `vary.exclude` leaves out only those that it names. The planner cannot leave out the others, as seeds keep their plans.
  */
 import { exclusionLine } from '../../cluster/definitions/clients/advice.ts'
-import type { FaultTraits } from '../../cluster/interfaces/fault.ts'
+import { killsNodes } from '../../cluster/interfaces/fault.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { nameIn } from '../../nemesis/registry.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
@@ -23,7 +23,7 @@ export function lostStateAdvice({ faults, system }: Subject, used: readonly stri
   const open = Object.values(faults).filter(({ name }) => !isExcluded(vary, name))
   const isUsed = ({ name }: { readonly name: string }): boolean => used.map(nameIn).includes(name)
   // Plans have orderly restarts only beside `kill`, or on request.
-  const ending = open.filter((fault) => kills(fault) || (fault.isRestart && isUsed(fault)))
+  const ending = open.filter((fault) => killsNodes(fault) || (fault.isRestart && isUsed(fault)))
   if (!ending.some(isUsed)) return []
   const names = ending.map(({ name }) => name)
   const list = new Intl.ListFormat('en-GB').format(names.map((name) => `\`${name}\``))
@@ -46,8 +46,4 @@ export function lostStateWarnings(
   if (!isFailure(outcome)) return []
   const isKillExcluded = isExcluded(subject.system.vary ?? {}, 'kill')
   return [...(isKillExcluded && used.includes('kill') ? [plainRunText] : []), ...lostStateAdvice(subject, used)]
-}
-
-function kills({ harm }: FaultTraits): boolean {
-  return harm === 'death' || harm === 'power loss'
 }

@@ -19,6 +19,7 @@ export const diskStep = defineFault({
   harm: 'death',
   followsDiskWork: true,
   killsRepeatedly: true,
+  drawnWith: 'crash-point',
   picks,
   places: ['all'],
   takesNodes: true,

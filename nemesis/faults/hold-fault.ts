@@ -29,6 +29,7 @@ export const hold = defineFault({
   summary: 'hold messages of Raft, such as a reply or a snapshot, then deliver them late',
   title: 'delayed messages',
   harm: 'separation',
+  drawnWith: 'weather',
   picks,
   places,
   takesNodes: true,

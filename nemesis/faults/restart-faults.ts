@@ -49,6 +49,7 @@ export const restart: Fault = {
   noun: 'a restart',
   title: 'graceful restarts',
   isRestart: true,
+  drawnWith: 'kill',
 }
 
 export const upgrade: Fault = {
@@ -57,6 +58,7 @@ export const upgrade: Fault = {
   noun: 'an upgrade',
   title: 'rolling upgrades',
   isRestart: true,
+  drawnWith: 'kill',
 }
 
 /** The node stays down until the fault ends. If another fault cuts the shutdown short, it is repeated. */

@@ -9,7 +9,7 @@ import { nodePicks } from '../../../cluster/interfaces/fault.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { historyTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { type FaultEvidence, faultsOf, type Plan, type PlannedFault, tasksOf } from '../../../nemesis/plan/plan.ts'
-import { builtInFaults, nameIn } from '../../../nemesis/registry.ts'
+import { builtInFaults, nameIn, traitsOf } from '../../../nemesis/registry.ts'
 import { withProblemNamed } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { isSame } from '../../../results/findings/relation.ts'
@@ -90,19 +90,11 @@ function faultOn(fault: string, pick = 'these'): Fault {
   return { fault, target: { pick, draw: 0 } }
 }
 
-/** Unless `vary.faults` lists these faults, the planner draws them only together with another one. */
-const drawnWith = new Map([
-  ['restart', 'kill'],
-  ['upgrade', 'kill'],
-  ['hold', 'weather'],
-  ['disk-step', 'crash-point'],
-])
-
 function excludedAmong(faults: readonly Fault[], plan: Plan): string[] {
   const vary = varyOf(plan)
   const excluded = faults.flatMap(({ fault, target: { pick } }) => {
     if (isExcluded(vary, fault)) return fault
-    if (vary.faults === undefined) return isExcluded(vary, drawnWith.get(fault) ?? fault) ? fault : []
+    if (vary.faults === undefined) return isExcluded(vary, traitsOf(fault).drawnWith ?? fault) ? fault : []
     const listed = vary.faults.filter((choice) => nameIn(choice) === fault)
     if (listed.length === 0) return fault
     return listed.some((choice) => mayDraw(choice, pick, plan)) ? [] : `${fault}:${pick}`

@@ -1,5 +1,6 @@
 /** What is known about a node at the time of one response. */
 
+import { killsNodes } from '../../../cluster/interfaces/fault.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import { traitsOf } from '../../../nemesis/registry.ts'
 import type { Cut, Election, Fact, LastReport, Loss, NamedFault, NearEvent, Response } from '../../store/origin.ts'
@@ -193,8 +194,7 @@ export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, recor
 
 /** The deaths say all about these faults. */
 function isKiller({ isOwn, planned }: FaultEvidence): boolean {
-  const { harm } = traitsOf(planned.fault, isOwn)
-  return harm === 'death' || harm === 'power loss'
+  return killsNodes(traitsOf(planned.fault, isOwn))
 }
 
 /** No event shows what a fault of the user did to the nodes, so the one nearest to the response is named. */

@@ -2,8 +2,10 @@
  * New plans from the planner, for the system and the workload of a reproducer. They have only faults that a campaign of
  * this definition may draw. If the user chose the faults of the failed run, they also have none that is worse than those.
  */
+
 import type { Random } from '../../../../cluster/base/random.ts'
 import { UsageError } from '../../../../cluster/base/usage.ts'
+import { killsNodes } from '../../../../cluster/interfaces/fault.ts'
 import type { Mode } from '../../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan, payloadsOf, withPayloads } from '../../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
@@ -210,8 +212,7 @@ function kindsIn(plans: readonly Plan[]): string[] {
 }
 
 function isDeath(kind: string): boolean {
-  const { harm } = traitsOf(kind)
-  return harm === 'death' || harm === 'power loss'
+  return killsNodes(traitsOf(kind))
 }
 
 /** Many correct systems need an operator after a disk error. Only the variations repeat such a fault. */
