@@ -12,13 +12,14 @@ import { planOf } from '../../controller/planning/planner/planner.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 
 const repository = join(import.meta.dirname, '../..')
-const example = (name: string) => readFileSync(join(repository, 'docs/example/host', name), 'utf8')
-const withMembers = example('my-raft.yaml').replace(/^# (members:| {2})/gm, '$1')
+const core = readFileSync(join(repository, 'docs/example/host/core.mts'), 'utf8')
+const template = (name: string) => readFileSync(join(repository, 'cluster/runtimes/raft-host', name), 'utf8')
+const withMembers = template('my-raft.yaml').replace(/^# (members:| {2})/gm, '$1')
 
 function project(create: string, definition = withMembers): string {
   return projectWith({
-    'core.mts': example('core.mts'),
-    'raft-host.mts': example('raft-host.mts'),
+    'core.mts': core,
+    'raft-host.mts': template('raft-host.mts'),
     'my-raft.yaml': definition,
     'my-raft.mts': `
       import assert from 'node:assert/strict'
@@ -68,7 +69,7 @@ test('a change that the library ignores is not confirmed', async () => {
 test.for([
   ['read', 'read: undefined', withMembers, 'own reads'],
   ['members', 'members: undefined', withMembers, 'membership changes'],
-  ['members', '', example('my-raft.yaml'), 'membership changes'],
+  ['members', '', template('my-raft.yaml'), 'membership changes'],
 ] as const)('a pass names the absent %s', async ([name, fields, definition, title]) => {
   const directory = project(`return { ...hostedRaft(host), ${fields} }`, definition)
   const outcome = await simulate(directory, { faults: [], durationMs: 2000 })
@@ -84,7 +85,7 @@ const exampleCore = (storage: string) => `
 test.for(['kill:all', 'power:all', 'disk-step:power', 'disk:full'])('a compacted log survives %s', async (fault) => {
   const storage = `saved: stored && { ...stored.state, log: stored.entries },
     save: ({ log, ...state }) => host.saveLog(log, state)`
-  const directory = project(`const stored = host.loadLog(); ${exampleCore(storage)}`, example('my-raft.yaml'))
+  const directory = project(`const stored = host.loadLog(); ${exampleCore(storage)}`, template('my-raft.yaml'))
   const outcome = await simulate(directory, {
     faults: [fault],
     workload: 'append',

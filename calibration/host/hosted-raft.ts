@@ -5,7 +5,7 @@ import type { Entry, HardState, Message } from '../../cluster/raft-kv/raft/messa
 import { Raft } from '../../cluster/raft-kv/raft/raft.ts'
 import type { ReadyRead } from '../../cluster/raft-kv/raft/ready.ts'
 import { type Rules, rules } from '../../cluster/raft-kv/raft/rules.ts'
-import type { Host, HostedNode } from '../../docs/example/host/raft-host.mts'
+import type { Host, HostedNode } from '../../cluster/runtimes/raft-host/raft-host.mts'
 
 interface Variant {
   readonly broken?: Partial<Rules>

@@ -29,7 +29,8 @@ export type StoreName = keyof typeof stores
 
 /** Follows `docs/raft-library.md`: connects the core, and allows the faults that end a node. */
 function writeHost(directory: string): void {
-  cpSync(join(docs, 'example/host'), directory, { recursive: true })
+  cpSync(join(import.meta.dirname, '../../cluster/runtimes/raft-host'), directory, { recursive: true })
+  cpSync(join(docs, 'example/host/core.mts'), join(directory, 'core.mts'))
   const [adapter] = /^import \{ createRaft.*?(?=^```)/ms.exec(readFileSync(join(docs, 'raft-library.md'), 'utf8')) ?? []
   assert(adapter, 'the guide must connect the core')
   writeFileSync(join(directory, 'my-raft.mts'), adapter)

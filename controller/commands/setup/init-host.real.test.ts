@@ -8,10 +8,16 @@ import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
 
-const example = (name: string) => readFileSync(join(import.meta.dirname, '../../../docs/example/host', name), 'utf8')
+const repository = join(import.meta.dirname, '../../..')
+const core = readFileSync(join(repository, 'docs/example/host/core.mts'), 'utf8')
+const template = (name: string) => readFileSync(join(repository, 'cluster/runtimes/raft-host', name), 'utf8')
 
 async function simulate(program: string, options: Partial<PlanOptions> = {}, takesStacks = false) {
-  const files = Object.fromEntries(['core.mts', 'raft-host.mts', 'my-raft.yaml'].map((name) => [name, example(name)]))
+  const files = {
+    'core.mts': core,
+    'raft-host.mts': template('raft-host.mts'),
+    'my-raft.yaml': template('my-raft.yaml'),
+  }
   const system = join(projectWith({ ...files, 'my-raft.mts': program }), 'my-raft.yaml')
   const short = { seed: 'v5-plain-1', clients: 3, durationMs: 8000, faultLengthMs: 1500, calmMs: 1500 }
   const plan = planOf({ ...short, system, isSimulated: true, workloadOptions: { rate: 15 }, ...options })
@@ -78,7 +84,7 @@ test.for([
   ['only defines a library', "import './core.mts'", true],
   ['runs without a port', 'setInterval(() => {}, 1000)', true],
   ['listens on another port', "import { createServer } from 'node:net'; createServer().listen(9)", false],
-  ['is not filled in', example('my-raft.mts'), false],
+  ['is not filled in', template('my-raft.mts'), false],
 ] as const)('the advice for a program that %s follows from its ports', { tags: ['slow'] }, async (row) => {
   const [, program, isAdvised] = row
   const { cause = '', outcome } = await simulate(program)

@@ -1,4 +1,4 @@
-/** The files of `faultline init --host`. Their templates are ordinary programs, in docs/example/host. */
+/** The files of `faultline init --host`. Their templates are ordinary programs, in cluster/runtimes/raft-host. */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, parse, resolve } from 'node:path'
 import { packageRoot } from '../../../cluster/base/package-root.ts'
@@ -26,7 +26,7 @@ export function hostFiles(definitionFile: string): HostFiles {
     })
   }
   const template = (file: string): string =>
-    readFileSync(new URL(`docs/example/host/${file}`, packageRoot), 'utf8').replaceAll('my-raft', name)
+    readFileSync(new URL(`cluster/runtimes/raft-host/${file}`, packageRoot), 'utf8').replaceAll('my-raft', name)
   const adapter = join(dir, `${name}.mts`)
   const host = join(dir, hostFile)
   const hostText = template(hostFile)

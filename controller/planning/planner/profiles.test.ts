@@ -42,7 +42,7 @@ test('the first simulated run has three nodes, unless another size is given', ()
 test.for([
   ['sim', system, [2]],
   ['sim', 'raft-kv', [2]],
-  ['sim', 'docs/example/host/my-raft.yaml', [2]],
+  ['sim', 'cluster/runtimes/raft-host/my-raft.yaml', [2]],
   ['real', system, [1]],
   ['real', 'calibration/systems/store.ts', []],
 ] as const)('one of the first five runs has payloads, unless the client is code: %s %s', ([mode, system, places]) => {
