@@ -149,8 +149,8 @@ test('passes do not add up while the time limit ends each try that stalls', { ta
 test('the count goes on if the time limit ends a try that does not stall', { tags: ['slow'] }, async () => {
   const [[signature]] = stalls
   await verified(signature, () => failingOverIn(Infinity))
-  const { passes, seconds, tries } = await verified(signature, () => failingOverIn(6000), { forMs: 12_500 })
-  expect([passes, seconds.length, tries.some(isUnfinished)]).toEqual([0, 1, false])
+  const { events, passes, seconds } = await verified(signature, () => failingOverIn(6000), { forMs: 12_500 })
+  expect([passes, seconds.length, events.some(isUnfinished)]).toEqual([0, 1, false])
 })
 
 test('a hurried try reports no other stall', async () => {

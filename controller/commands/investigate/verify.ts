@@ -13,6 +13,7 @@ import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { commandOn } from '../../../results/format/shell.ts'
 import { defaultRoot, olderCodeFile } from '../../../results/store/run.ts'
+import { triesIn } from '../../investigate/ledger/counting.ts'
 import { idOf } from '../../investigate/ledger/rated-plan.ts'
 import { progressText } from '../../investigate/shrink/shrink.ts'
 import { nowOf, type Runner } from '../../investigate/try-plans.ts'
@@ -208,7 +209,7 @@ async function verifyOne(given: string, call: Call): Promise<Answered & Proof> {
     onExperiment: (experiment) => print(experimentText(experiment)),
     onTry(made, evidence) {
       const standing = stateOf(evidence)
-      const nearby = nearbyPlansIn(standing.count)
+      const nearby = nearbyPlansIn(triesIn(standing.count))
       state = `${plural(++tries, 'try', 'tries')}, ${passesText(standing)}${nearby > 0 ? `, ${plural(nearby, 'nearby plan')}` : ''}`
       if (mode === 'real') print(tryText(made, standing))
       const isFirst =

@@ -20,9 +20,10 @@ import { outcomes } from '../../../results/store/outcome.ts'
 import { fewOks } from '../../run/judge/reasons.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { isBeyondChance } from './chance.ts'
-import { drawnFrom, hadBug, hasKind, isFailed, isRarer, kindsIn, rateOf } from './counting.ts'
+import { drawnFrom, failuresOf, hadBug, hasKind, isFailed, isRarer, kindsIn, rateOf, triesIn } from './counting.ts'
+import type { LedgerEvent } from './events.ts'
 import type { RatedPlan } from './rated-plan.ts'
-import type { Judgement, TriedKind, Try } from './try.ts'
+import type { Judgement, TriedKind } from './try.ts'
 
 /** A reproducer, as far as these rules need it. */
 interface Subject extends RatedPlan {
@@ -33,8 +34,8 @@ interface Subject extends RatedPlan {
 
 /** The failures of these tries that are neither old nor a symptom. Old tries count only if their call saw the bug. */
 export function newerIn(
-  tries: readonly Try[],
-  before: readonly Try[],
+  tries: readonly LedgerEvent[],
+  before: readonly LedgerEvent[],
   { layer, named }: Pick<Subject, 'layer'> & { readonly named: string },
 ): string[] {
   // The old code had the other forms of its bug too, so it cannot exempt them.
@@ -46,7 +47,7 @@ export function newerIn(
   const older = kindsIn(known).map(({ signature }) => signature)
   const isOld = ({ alias = named, signature }: Kind): boolean =>
     isSame(signature, ...older) || (!isSame(alias, named) && isSame(alias, ...older))
-  const all = tries.flatMap(({ failures }) => failures)
+  const all = tries.flatMap(failuresOf)
   const remaining = others.filter(({ signature }) => all.every((each) => each.signature !== signature || isOld(each)))
   // An old stale read stands for a rare one with another role, unless it may have been a form of the named failure.
   const mayBeRead = layer === undefined || isVague(failureNamed({ signature: named, layer }))
@@ -57,12 +58,12 @@ export function newerIn(
       .some(isStaleRead)
   const rules = remaining.filter((kind) => kind.layer === 'rule')
   // A broken rule corrupts the state, which can crash a node. An assertion of the named bug would be about as frequent as that.
-  const followsRule = (showing: readonly Try[]): boolean =>
+  const followsRule = (showing: readonly LedgerEvent[]): boolean =>
     showing.every((each) => rules.some(({ signature }) => hasKind(each, signature))) &&
     isRarerThanNamed(showing.length, { known, tries })
   const isNew = (kind: Kind): boolean => {
     const showing = tries.filter((each) =>
-      each.failures.some((own) => !own.isAside && isSame(own.signature, kind.signature)),
+      failuresOf(each).some((own) => !own.isAside && isSame(own.signature, kind.signature)),
     )
     const isRare = showing.length <= rareShare * tries.length
     if (remaining.includes(kind)) return hasNewRole(kind, { known, tries }) && !(isRare && hadReads)
@@ -80,8 +81,8 @@ function standsFor(remaining: Kind, other: Kind): boolean {
 }
 
 /** Whether the named failure had clearly more than so many hits, with the reproducers of these tries. */
-function isRarerThanNamed(hits: number, { known, tries }: Record<'known' | 'tries', readonly Try[]>): boolean {
-  const drawn = tries.filter(({ isExact }) => !isExact)
+function isRarerThanNamed(hits: number, { known, tries }: Record<'known' | 'tries', readonly LedgerEvent[]>): boolean {
+  const drawn = triesIn(tries).filter(({ isExact }) => !isExact)
   const earlier = [...new Set(drawn.map(({ reproducer }) => reproducer))].flatMap((id) => drawnFrom(known, id))
   return isRarer({ hits, tries: drawn.length }, rateOf(earlier, isFailed))
 }
@@ -90,19 +91,22 @@ function isRarerThanNamed(hits: number, { known, tries }: Record<'known' | 'trie
 const rareShare = 0.1
 
 /** Whether stale reads now occur only under names that the old code did not have. The edit may cause them. */
-function hasNewRole(kind: Kind, { known, tries }: Record<'known' | 'tries', readonly Try[]>): boolean {
+function hasNewRole(kind: Kind, { known, tries }: Record<'known' | 'tries', readonly LedgerEvent[]>): boolean {
   const { signature } = kind
   if (!isStaleRead(failureNamed(kind))) return false
-  const namesIn = (some: readonly Try[]): string[] =>
-    some.flatMap(({ failures }) => failures.map((each) => each.signature)).filter((name) => isSame(name, signature))
+  const namesIn = (some: readonly LedgerEvent[]): string[] =>
+    some
+      .flatMap(failuresOf)
+      .map((each) => each.signature)
+      .filter((name) => isSame(name, signature))
   const old = new Set(namesIn(known).map(causeOf))
   return old.size > 0 && !namesIn(tries).some((name) => old.has(causeOf(name)))
 }
 
 /** Whether these tries have another form of the bug, and the earlier rates consist of such forms. */
-export function failsAsBefore(tries: readonly Try[], before: readonly Try[]): boolean {
-  if (!tries.some(({ isRelated }) => isRelated)) return false
-  const drawn = before.filter(({ isExact }) => !isExact)
+export function failsAsBefore(tries: readonly LedgerEvent[], before: readonly LedgerEvent[]): boolean {
+  if (!triesIn(tries).some(({ isRelated }) => isRelated)) return false
+  const drawn = triesIn(before).filter(({ isExact }) => !isExact)
   return drawn.some(({ isRelated }) => isRelated) && !drawn.some(isFailed)
 }
 
@@ -155,8 +159,8 @@ export interface Beside {
 }
 
 /** Takes the tries of the reproducer before and after the edit. */
-export function besideIn({ before, now }: Record<'before' | 'now', readonly Try[]>): Beside {
-  const unfixed = before.filter((each) => each.seed !== '' && (isFailed(each) || each.isRelated))
+export function besideIn({ before, now }: Record<'before' | 'now', readonly LedgerEvent[]>): Beside {
+  const unfixed = triesIn(before).filter((each) => each.seed !== '' && (isFailed(each) || each.isRelated))
   // A rare failure can be absent by chance. A try that has ended early says nothing about the failures that it lacks.
   const isRemoved = (signature: string): boolean => {
     const hits = unfixed.filter((each) => hasKind(each, signature)).length
@@ -164,7 +168,7 @@ export function besideIn({ before, now }: Record<'before' | 'now', readonly Try[
     return misses === 0 || isBeyondChance(now.length, { hits, tries: hits + misses })
   }
   const signatures = kindsIn(unfixed).map(({ signature }) => signature)
-  return { before: signatures.filter(isRemoved), now: now.flatMap(({ failures }) => failures) }
+  return { before: signatures.filter(isRemoved), now: now.flatMap(failuresOf) }
 }
 
 /**
@@ -211,12 +215,12 @@ export function sortedNearby(
 }
 
 /** Whether a nearby plan had a failure that may be the named one. See `sortedNearby`. */
-export function mayRefute({ failures }: Try): boolean {
-  return failures.some(({ isOtherForm }) => isOtherForm)
+export function mayRefute(event: LedgerEvent): boolean {
+  return failuresOf(event).some(({ isOtherForm }) => isOtherForm)
 }
 
 /** Whether only nearby plans had this failure, and it does not affect the answer. */
-export function isOnlyAside(tries: readonly Try[], signature: string): boolean {
-  const occurrences = tries.flatMap(({ failures }) => failures.filter((each) => isSame(each.signature, signature)))
+export function isOnlyAside(events: readonly LedgerEvent[], signature: string): boolean {
+  const occurrences = events.flatMap(failuresOf).filter((each) => isSame(each.signature, signature))
   return occurrences.length > 0 && occurrences.every(({ isAside }) => isAside)
 }

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { type Evidence, next, type Runs, stateOf } from '../verify/next.ts'
 import { tableOf } from '../verify/table.ts'
 import { passesNeeded } from './chance.ts'
+import type { LedgerEvent } from './events.ts'
 import type { Try } from './try.ts'
 
 const named = 'kv/illegal/missing-write'
@@ -18,7 +19,7 @@ const letters: Readonly<Record<string, Pick<Try, 'result' | 'failures'> & Partia
 
 /** One letter for each try of the current call: `F` failed, `p` passed, `r` had another form of the bug, `-` neither. */
 function now(text: string, more: Partial<Try> = {}): Try[] {
-  const common = { code: 'current', reproducer: 'given', seed: '', call: 'now', purpose: 'test' } as const
+  const common = { type: 'try', code: 'current', reproducer: 'given', seed: '', call: 'now', purpose: 'test' } as const
   return [...text].map((letter) => ({ ...common, ...letters[letter]!, ...more }))
 }
 
@@ -28,8 +29,8 @@ function old(text: string, more: Partial<Try> = {}): Try[] {
 
 const given = { id: 'given', passMs: 1_000 }
 
-function evidenceOf(tries: readonly Try[][], more: Partial<Evidence> = {}): Evidence {
-  return { named, mode: 'sim', runsPerFailure: 1, call: 'now', candidates: [given], tries: tries.flat(), ...more }
+function evidenceOf(events: readonly LedgerEvent[][], more: Partial<Evidence> = {}): Evidence {
+  return { named, mode: 'sim', runsPerFailure: 1, call: 'now', candidates: [given], events: events.flat(), ...more }
 }
 
 const rarely = `FF${'p'.repeat(58)}`
@@ -174,7 +175,11 @@ test.for([
   ['a nearby plan has failed after its passes', [now('pp'), now('F', { isExact: true }), now('FFFF')], 2],
   [
     'a try was unfinished',
-    [now('-', { isExact: true, isUnfinished: true }), now('F', { isExact: true }), now('FFFF')],
+    [
+      [{ type: 'unfinished', code: 'current', reproducer: 'given', call: 'now' }],
+      now('F', { isExact: true }),
+      now('FFFF'),
+    ],
     2,
   ],
 ] as const)('the number of the next count after a call in which %s', ([, tries, attempt]) => {

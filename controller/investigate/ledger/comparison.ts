@@ -46,7 +46,8 @@ import type { Rate } from '../../../results/findings/finding.ts'
 import type { Layer } from '../../../results/findings/relation.ts'
 import { failsAsBefore, newerIn } from './beside.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from './chance.ts'
-import { drawnFrom, hadBug, isFailed, isRarer, isUnfinished, rateOf } from './counting.ts'
+import { drawnFrom, hadBug, isDrawn, isFailed, isOfTest, isRarer, isUnfinished, rateOf, triesIn } from './counting.ts'
+import type { LedgerEvent } from './events.ts'
 import type { Try } from './try.ts'
 
 export interface Question {
@@ -58,22 +59,24 @@ export interface Question {
   readonly isFromFile?: boolean | undefined
   /** Campaigns have seen the failure once in so many runs. */
   readonly runsPerFailure: number
-  readonly tries: readonly Try[]
-  /** The name of this call among the tries. */
+  readonly events: readonly LedgerEvent[]
+  /** The name of this call among the events. */
   readonly call: string
   /** The fingerprint of the current code. Absent if that code is unknown. */
   readonly codeFingerprint?: string | undefined
 }
 
 export interface Comparison extends Question {
-  /** The tries of the old code, and of each earlier call up to the last one that saw the failure. */
-  readonly before: readonly Try[]
-  /** The tries of this call with the current code. Those before an edit are left out, unless the call has had a failure. */
-  readonly now: readonly Try[]
-  /** The open count: the tries since the last edit, also those of earlier calls. */
-  readonly count: readonly Try[]
-  /** The tries of that count before the edit. Their passes say nothing about the current code. */
-  readonly outdated: readonly Try[]
+  /** The tries among all events. */
+  readonly tries: readonly Try[]
+  /** The events of the old code, and of each earlier call up to the last one that saw the failure. */
+  readonly before: readonly LedgerEvent[]
+  /** The events of this call with the current code. Those before an edit are left out, unless the call has had a failure. */
+  readonly now: readonly LedgerEvent[]
+  /** The open count: the events since the last edit, also those of earlier calls. */
+  readonly count: readonly LedgerEvent[]
+  /** The events of that count before the edit. Their passes say nothing about the current code. */
+  readonly outdated: readonly LedgerEvent[]
   /** The number of that count, from 1. */
   readonly attempt: number
   /** The failures of this call that the unfixed code is not known to have had. */
@@ -105,56 +108,72 @@ export const measured: Rate = { hits: 4, tries: 10 }
 const mostAfterFewTries = 30
 
 export function compare(question: Question): Comparison {
-  const { tries, call } = question
-  const before = tries.filter(({ code }) => code === 'old')
-  const current = tries.filter(({ code }) => code === 'current')
-  // Calls may overlap, so they are ordered by their last try.
+  const { events, call } = question
+  const before = events.filter(({ code }) => code === 'old')
+  const current = events.filter(({ code }) => code === 'current')
+  // Calls may overlap, so they are ordered by their last event.
   const calls = [...Map.groupBy(current.toReversed(), (each) => each.call).values()].reverse()
-  let [count, attempt]: [Try[], number] = [[], 1]
+  let [count, attempt]: [LedgerEvent[], number] = [[], 1]
   for (const own of calls.filter(([first]) => first?.call !== call).map((each) => each.reverse())) {
-    const [hasFailed, isCounted] = [
-      own.some(hadBug),
-      count.length > 0 || (own[0]?.purpose === 'test' && !onlyMeasures(own)),
-    ]
+    const isCounted = count.length > 0 || beginsCount(own)
+    const end = endOfCount(own, before, question)
     count.push(...own)
-    if (
-      hasFailed ||
-      own.some(isUnfinished) ||
-      failsAsBefore(own, before) ||
-      newerIn(own, before, question).length > 0
-    ) {
-      attempt += isCounted ? 1 + Number(count.some(({ isRelated }) => isRelated)) : 0
-      if (hasFailed) before.push(...count)
-      count = []
-    } else if (own.some(({ isProof }) => isProof)) count = []
+    if (end === undefined) continue
+    if (end !== 'proved' && isCounted) attempt += 1 + Number(hasRelated(count))
+    if (end === 'failed') before.push(...count)
+    count = []
   }
   const own = current.filter((each) => each.call === call)
   const newer = newerIn(own, before, question)
   const all = [...count, ...own]
   const start = all.findLastIndex((each) => !hasSameCode(each, question)) + 1
-  const now =
-    own.some(isFailed) || own.some(isUnfinished) || newer.length > 0 ? own : all.slice(Math.max(start, count.length))
-  return { ...question, before, now, count: all.slice(start), outdated: all.slice(0, start), attempt, newer }
+  const now = own.some(voidsPasses) || newer.length > 0 ? own : all.slice(Math.max(start, count.length))
+  const tries = triesIn(events)
+  return { ...question, tries, before, now, count: all.slice(start), outdated: all.slice(0, start), attempt, newer }
 }
 
-/** Whether a call has failed before its first draw, and has then measured its rate, see 12. */
-function onlyMeasures(tries: readonly Try[]): boolean {
-  const first = tries.find((each) => isFailed(each) || !each.isExact || isUnfinished(each))
-  const rate = rateOf(tries, isFailed, ({ isExact, result }) => !isExact && result !== 'neither')
-  return first?.isExact === true && isFailed(first) && isMeasured(rate)
+/** How the events of an earlier call end the open count, see 4, 5, 6 and 8. Returns `undefined` if the count goes on. */
+function endOfCount(
+  own: readonly LedgerEvent[],
+  before: readonly LedgerEvent[],
+  question: Question,
+): 'failed' | 'undecided' | 'proved' | undefined {
+  if (own.some(hadBug)) return 'failed'
+  // A failure is rare if few of the call's stored lines have it.
+  const lines = own.filter((each) => each.type !== 'proof' || !each.sharesLine)
+  if (own.some(isUnfinished) || failsAsBefore(own, before) || newerIn(lines, before, question).length > 0)
+    return 'undecided'
+  return own.some(({ type }) => type === 'proof') ? 'proved' : undefined
+}
+
+/** A call that tests a fix begins a count, unless it has failed before its first draw and then measured its rate, see 12. */
+function beginsCount(own: readonly LedgerEvent[]): boolean {
+  const first = own.find((each) => voidsPasses(each) || isDrawn(each))
+  const rate = rateOf(triesIn(own), isFailed, ({ isExact, result }) => !isExact && result !== 'neither')
+  const onlyMeasures = first !== undefined && isFailed(first) && !isDrawn(first) && isMeasured(rate)
+  return own[0] !== undefined && isOfTest(own[0]) && !onlyMeasures
+}
+
+function voidsPasses(event: LedgerEvent): boolean {
+  return isFailed(event) || isUnfinished(event)
+}
+
+function hasRelated(events: readonly LedgerEvent[]): boolean {
+  return triesIn(events).some(({ isRelated }) => isRelated)
 }
 
 function isMeasured({ hits, tries }: Rate): boolean {
   return hits >= measured.hits || tries >= measured.tries
 }
 
-function hasSameCode(tried: Try, { call, codeFingerprint }: Question): boolean {
-  return tried.codeFingerprint === codeFingerprint && (codeFingerprint !== undefined || tried.call === call)
+function hasSameCode(event: LedgerEvent, { call, codeFingerprint }: Question): boolean {
+  if (event.type === 'sighting') return false
+  return event.codeFingerprint === codeFingerprint && (codeFingerprint !== undefined || event.call === call)
 }
 
 /** Whether another form of the bug has occurred in the open count. An edit does not undo that, see 5. */
 export function hasOtherForm({ count, outdated }: Comparison): boolean {
-  return [...outdated, ...count].some(({ isRelated }) => isRelated)
+  return hasRelated([...outdated, ...count])
 }
 
 export function standingOf(comparison: Comparison, reproducer: string): Standing {
@@ -173,7 +192,7 @@ export function standingOf(comparison: Comparison, reproducer: string): Standing
   )
   const rated = isLowered && isMeasured(latest) ? drawn.filter(isLatest) : drawn
   const rate = rateOf(rated, isHit)
-  const isSecondTest = isNarrowed && drawn.some(({ isRelated }) => isRelated)
+  const isSecondTest = isNarrowed && hasRelated(drawn)
   const earlier = rate.hits > 0 ? rate : assumedRate(comparison.runsPerFailure, rate.tries)
   const passesFor = (known: Rate): number =>
     Math.max(
@@ -186,12 +205,9 @@ export function standingOf(comparison: Comparison, reproducer: string): Standing
     rated,
     hits: rated.filter(isHit),
     partialFix: isLowered ? latest : undefined,
-    passes:
-      now.some(isFailed) || now.some(isUnfinished)
-        ? 0
-        : drawnFrom(count, reproducer).filter(({ result }) => result === 'passed').length,
+    passes: now.some(voidsPasses) ? 0 : drawnFrom(count, reproducer).filter(({ result }) => result === 'passed').length,
     needed: isFromFile ? savedPassesNeeded(earlier, mode) : inCount,
-    hasOnlyOtherForms: rate.hits === 0 && count.some(({ isRelated }) => isRelated),
+    hasOnlyOtherForms: rate.hits === 0 && hasRelated(count),
   }
 }
 
@@ -199,7 +215,7 @@ export function standingOf(comparison: Comparison, reproducer: string): Standing
  * The tries that make up the earlier rate. One that was cut short counts as a miss, because leaving it out would overstate
  * the rate. So would a simulated seed that fails a second time.
  */
-export function ratedTries(before: readonly Try[], reproducer: string, mode: Mode): Try[] {
+export function ratedTries(before: readonly LedgerEvent[], reproducer: string, mode: Mode): Try[] {
   const seeds = new Set<string>()
   return drawnFrom(before, reproducer).filter(({ failures, isCutShort, result, seed }) => {
     const isRepeated = mode === 'sim' && seed !== '' && seeds.has(seed) && failures.length > 0

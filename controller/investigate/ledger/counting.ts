@@ -1,42 +1,65 @@
-/** Selects and counts tries. */
+/** Selects and counts events. */
 import type { Kind } from '../../../results/findings/failures.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
 import { wilson } from '../../../results/findings/findings.ts'
 import { isSame } from '../../../results/findings/relation.ts'
+import type { LedgerEvent } from './events.ts'
 import type { TriedKind, Try } from './try.ts'
 
-/** Each cause once, in the order of their first tries. */
-export function kindsIn(tries: readonly Try[], isWanted: (kind: TriedKind) => boolean = () => true): Kind[] {
-  const all = tries.flatMap(({ failures }) => failures.filter(isWanted))
+export function triesIn(events: readonly LedgerEvent[]): Try[] {
+  return events.filter((each) => each.type === 'try')
+}
+
+export function failuresOf(event: LedgerEvent): readonly TriedKind[] {
+  return event.type === 'try' || event.type === 'sighting' ? event.failures : []
+}
+
+/** Each cause once, in the order of their first events. */
+export function kindsIn(events: readonly LedgerEvent[], isWanted: (kind: TriedKind) => boolean = () => true): Kind[] {
+  const all = events.flatMap(failuresOf).filter(isWanted)
   const distinct = [...Map.groupBy(all, ({ signature }) => signature).values()].flatMap((same) => same.slice(0, 1))
   const names = distinct.map(({ signature }) => signature)
   return distinct.filter(({ signature }, at) => !isSame(signature, ...names.slice(0, at)))
 }
 
-export function drawnFrom(tries: readonly Try[], reproducer: string): Try[] {
-  return tries.filter((each) => each.reproducer === reproducer && !each.isExact)
+export function drawnFrom(events: readonly LedgerEvent[], reproducer: string): Try[] {
+  return triesIn(events).filter((each) => each.reproducer === reproducer && !each.isExact)
 }
 
-export function rateOf(tries: readonly Try[], isHit: (each: Try) => boolean, counts = (_each: Try) => true): Rate {
-  const counted = tries.filter(counts)
+export function rateOf<Each>(
+  all: readonly Each[],
+  isHit: (each: Each) => boolean,
+  counts = (_each: Each) => true,
+): Rate {
+  const counted = all.filter(counts)
   return { hits: counted.filter(isHit).length, tries: counted.length }
 }
 
-export function isFailed({ result }: Try): boolean {
-  return result === 'failed'
+export function isFailed(event: LedgerEvent): boolean {
+  return event.type === 'sighting' || (event.type === 'try' && event.result === 'failed')
 }
 
-/** Whether the code of a try is known to have had the bug. */
-export function hadBug(tried: Try): boolean {
-  return isFailed(tried) || tried.purpose === 'rate'
+/** Whether the code of an event is known to have had the bug. */
+export function hadBug(event: LedgerEvent): boolean {
+  return isFailed(event) || (event.type === 'try' && event.purpose === 'rate')
 }
 
-export function isUnfinished(tried: Try): boolean {
-  return tried.isUnfinished === true
+/** Whether an event belongs to an attempt to prove a fix. */
+export function isOfTest(event: LedgerEvent): boolean {
+  return event.type === 'try' ? event.purpose === 'test' : event.type !== 'sighting'
 }
 
-export function hasKind({ failures }: Try, signature: string): boolean {
-  return failures.some((each) => each.signature === signature || isSame(each.signature, signature))
+/** Whether an event is a random draw from its reproducer. */
+export function isDrawn(event: LedgerEvent): boolean {
+  return event.type === 'try' && !event.isExact
+}
+
+export function isUnfinished({ type }: LedgerEvent): boolean {
+  return type === 'unfinished'
+}
+
+export function hasKind(event: LedgerEvent, signature: string): boolean {
+  return failuresOf(event).some((each) => each.signature === signature || isSame(each.signature, signature))
 }
 
 export function isRarer(rate: Rate, other: Rate): boolean {

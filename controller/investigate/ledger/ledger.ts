@@ -1,6 +1,6 @@
 /**
  * The file of the ledger, `tries.jsonl`. Its lines are only appended, and no other module reads or writes it.
- * `tries.ts` selects the tries of one finding from it, and `rates.ts` derives the rates that findings and runs store.
+ * `tries.ts` selects the events of one finding from it, and `rates.ts` derives the rates that findings and runs store.
  */
 
 import { appendFileSync, statSync } from 'node:fs'
@@ -15,7 +15,7 @@ import { endsWithinLine, wrapStoreError } from '../../../results/store/disk.ts'
 import type { FailedTry } from '../../../results/store/experiments.ts'
 import { type Fields, isFields } from '../../../results/store/fields.ts'
 import { createRoot } from '../../../results/store/store.ts'
-import { kindSchema, type Try, trySchema } from './try.ts'
+import { kindSchema, type StoredTry, type Try, trySchema } from './try.ts'
 
 export const triesFile = 'tries.jsonl'
 const marker = 'faultline-tries'
@@ -34,8 +34,7 @@ export interface ReproducerEntry {
   readonly failedTries?: readonly FailedTry[]
 }
 
-export interface TryEntry extends Try {
-  readonly type: 'try'
+export interface TryEntry extends StoredTry {
   /** The signature of the named failure. */
   readonly finding: string
   /** The options that differ from those of the reproducer. */
@@ -66,7 +65,6 @@ const entrySchema: v.GenericSchema<unknown, Entry> = v.variant('type', [
   }),
   v.object({
     ...trySchema.entries,
-    type: v.literal('try'),
     finding: v.string(),
     set: v.exactOptional(v.record(v.string(), v.union([v.string(), v.number(), v.boolean()]))),
     lastSeenIn: v.exactOptional(v.string()),

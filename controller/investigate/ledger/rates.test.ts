@@ -13,7 +13,7 @@ import { readLedger, triesFile } from './ledger.ts'
 import { idOf } from './rated-plan.ts'
 import { newSeedPrefix, shownForm, standingIn, storeMeasurement } from './rates.ts'
 import { hitsOf } from './totals.ts'
-import { storeTries } from './tries.ts'
+import { storeEvents } from './tries.ts'
 
 let root = ''
 beforeEach(() => {
@@ -53,9 +53,9 @@ function measure(letters: string) {
 function verified(letters: string, name = signature): void {
   const tries = triesOf(letters, name).map((each) => {
     const result = each.failures[0]?.signature === signature ? 'failed' : 'passed'
-    return { ...each, call: letters, code: 'current', purpose: 'test', result } as const
+    return { ...each, type: 'try', reproducer: '', call: letters, code: 'current', purpose: 'test', result } as const
   })
-  storeTries(root, tries, reproducer(), {})
+  storeEvents(root, tries, reproducer(), {})
   storeRates(root)
 }
 

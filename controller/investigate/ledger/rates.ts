@@ -15,7 +15,8 @@ import { compare, type Standing, standingOf } from './comparison.ts'
 import { append, readLedger, type SharingEntry } from './ledger.ts'
 import { branchOf, idOf, type RatedPlan, ratedPlanOf } from './rated-plan.ts'
 import { judgedForRate } from './totals.ts'
-import { enter, readTries, storeTries } from './tries.ts'
+import { enter, readEvents, storeEvents } from './tries.ts'
+import type { Try } from './try.ts'
 
 /** The tries of one plan with code that is known to have the bug. None of them has chosen that plan. */
 export interface Measurement {
@@ -44,8 +45,8 @@ export function standingIn(
   changes: Options = {},
 ): Pick<Standing, 'hits' | 'rate' | 'rated'> {
   const { finding, mode } = given
-  const tries = readTries(root, { given, reproducers: [given], changes })
-  const question = { named: finding.signature, layer: finding.layer, mode, runsPerFailure: 1, tries, call: '' }
+  const events = readEvents(root, { given, reproducers: [given], changes })
+  const question = { named: finding.signature, layer: finding.layer, mode, runsPerFailure: 1, events, call: '' }
   return standingOf(compare(question), idOf(given))
 }
 
@@ -59,9 +60,16 @@ export function storeMeasurement(root: string, measured: MeasuredPlan, measureme
   for (const each of known ? [known, ...branchOf(known)] : []) enter(root, each)
   const common = { call: newCall(), purpose: 'rate', code: measured.isOldCode ? 'old' : 'current' } as const
   const store = (reproducer: RatedPlan, all: readonly MeasuredTry[]): void => {
-    const judged = all.map((each) => ({ ...judgedForRate(each, own.finding.signature), ...common }))
+    const judged = all.map(
+      (each): Try => ({
+        type: 'try',
+        ...judgedForRate(each, own.finding.signature),
+        ...common,
+        reproducer: idOf(reproducer),
+      }),
+    )
     enter(root, reproducer)
-    storeTries(root, judged, reproducer, {})
+    storeEvents(root, judged, reproducer, {})
   }
   store(own, tries)
   if (branch) store({ ...own, keptFingerprint: branch.fingerprint }, branch.tries)

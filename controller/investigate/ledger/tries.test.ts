@@ -1,4 +1,4 @@
-import { appendFileSync, rmSync } from 'node:fs'
+import { appendFileSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { seededRandom } from '../../../cluster/base/random.ts'
@@ -7,20 +7,20 @@ import { planOf } from '../../planning/planner/planner.ts'
 import type { Reproducer } from '../verify/reproducer.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from './chance.ts'
 import { compare, standingOf } from './comparison.ts'
+import type { LedgerEvent } from './events.ts'
 import { triesFile } from './ledger.ts'
 import { idOf } from './rated-plan.ts'
-import { readTries, storeTries } from './tries.ts'
+import { readEvents, storeEvents } from './tries.ts'
 import type { Try } from './try.ts'
 
 const named = 'raft-kv/stuck'
 
-/** One letter for each try: `F` failed, `p` passed, `P` passed and completed a count, `-` neither. Spaces separate calls. */
+/** One letter for each try: `F` failed, `p` passed, `-` neither. Spaces separate calls. */
 function triesOf(calls: string, more: Partial<Try> = {}): Try[] {
   return calls.split(' ').flatMap((call, at) =>
     [...call].map((letter) => ({
-      ...({ code: 'current', reproducer: 'abc', seed: '', call: String(at), purpose: 'test' } as const),
+      ...({ type: 'try', code: 'current', reproducer: 'abc', seed: '', call: String(at), purpose: 'test' } as const),
       codeFingerprint: 'a',
-      ...(letter === 'P' && { isProof: true }),
       ...more,
       result: letter === 'F' ? 'failed' : letter === '-' ? 'neither' : 'passed',
       failures: letter === 'F' ? [{ signature: named }] : [],
@@ -29,8 +29,8 @@ function triesOf(calls: string, more: Partial<Try> = {}): Try[] {
 }
 
 /** What the next call starts with. */
-function tallyOf(tries: readonly Try[], reproducer = 'abc') {
-  const comparison = compare({ named, mode: 'real', runsPerFailure: 1, tries, call: 'next', codeFingerprint: 'a' })
+function tallyOf(events: readonly LedgerEvent[], reproducer = 'abc') {
+  const comparison = compare({ named, mode: 'real', runsPerFailure: 1, events, call: 'next', codeFingerprint: 'a' })
   const { passes, rate } = standingOf(comparison, reproducer)
   return { rate, passes, attempt: comparison.attempt }
 }
@@ -128,10 +128,16 @@ test.each([
   ['a try that is neither does not count', 'p-p -', { hits: 0, tries: 0 }, 2, 1],
   ['a failure starts the count again', 'pp pF p', { hits: 1, tries: 4 }, 1, 2],
   ['the passes after a failure in one call belong to the rate', 'Fpp', { hits: 1, tries: 3 }, 0, 2],
-  ['a complete count is not used again', 'ppP p', { hits: 0, tries: 0 }, 1, 1],
-  ['a complete count does not lower the rate of a bug that is back', 'ppP F', { hits: 1, tries: 1 }, 0, 2],
 ])('%s', (_title, calls, rate, passes, attempt) => {
   expect(tallyOf(triesOf(calls))).toEqual({ rate, passes, attempt })
+})
+
+test.each([
+  ['a complete count is not used again', 'p', { hits: 0, tries: 0 }, 1, 1],
+  ['a complete count does not lower the rate of a bug that is back', 'F', { hits: 1, tries: 1 }, 0, 2],
+])('%s', (_title, later, rate, passes, attempt) => {
+  const proof = { type: 'proof', code: 'current', codeFingerprint: 'a', reproducer: 'abc', call: '0' } as const
+  expect(tallyOf([...triesOf('ppp'), proof, ...triesOf(later, { call: 'later' })])).toEqual({ rate, passes, attempt })
 })
 
 test('the exact repetition of a simulated run is no pass, and its failure is no part of the rate', () => {
@@ -154,7 +160,7 @@ function reproducerSeenIn(...campaigns: string[]): Reproducer {
 }
 
 function tallyIn(root: string, given: Reproducer) {
-  return tallyOf(readTries(root, { given, reproducers: [given], changes: {} }), idOf(given))
+  return tallyOf(readEvents(root, { given, reproducers: [given], changes: {} }), idOf(given))
 }
 
 function withRoot(): string {
@@ -165,7 +171,7 @@ function withRoot(): string {
 
 test('the count starts again if a campaign sees the finding', () => {
   const root = withRoot()
-  storeTries(root, triesOf('pp'), reproducerSeenIn('monday'), {})
+  storeEvents(root, triesOf('pp'), reproducerSeenIn('monday'), {})
   expect([
     tallyIn(root, reproducerSeenIn('monday')),
     tallyIn(root, reproducerSeenIn('monday', 'tuesday')),
@@ -175,10 +181,29 @@ test('the count starts again if a campaign sees the finding', () => {
   ])
 })
 
+test.each([
+  [
+    'proof',
+    '"reproducer":"ID","seed":"","call":"c","codeFingerprint":"a","code":"current","purpose":"test","result":"neither","failures":[],"isExact":true,"isProof":true',
+  ],
+  [
+    'unfinished',
+    '"result":"neither","failures":[],"isUnfinished":true,"codeFingerprint":"a","code":"current","reproducer":"ID","seed":"","call":"c","purpose":"test","isExact":true',
+  ],
+] as const)('the event %s has the line of 0.8.0, and is read back as it was', (type, fields) => {
+  const [root, given] = [withRoot(), reproducerSeenIn()]
+  const event = { type, code: 'current', codeFingerprint: 'a', reproducer: idOf(given), call: 'c' } as const
+  storeEvents(root, [event], given, {})
+  expect(readFileSync(join(root, triesFile), 'utf8').replace(/,"endedAt":"[^"]+"/, '')).toBe(
+    `{"faultline-tries":1,"type":"try",${fields.replace('ID', idOf(given))},"finding":"${named}"}\n`,
+  )
+  expect(readEvents(root, { given, reproducers: [given], changes: {} }).at(-1)).toEqual(event)
+})
+
 test('the half line of a killed process loses no other try', () => {
   const [root, given] = [withRoot(), reproducerSeenIn()]
   for (const tried of triesOf('pF p')) {
-    storeTries(root, [tried], given, {})
+    storeEvents(root, [tried], given, {})
     appendFileSync(join(root, triesFile), '{"reproducer":"abc","call')
   }
   expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 1, attempt: 2 })
@@ -194,12 +219,22 @@ test('the tries of 0.4.0 keep their rate and their other failures, but their pas
   expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 0, attempt: 2 })
 })
 
+test('a proof of 0.4.0 is a mark on its last pass, which stays a try', () => {
+  const [root, given] = [withRoot(), reproducerSeenIn()]
+  const line = { reproducer: idOf(given), finding: named, call: 'a', purpose: 'test', seed: 's', result: 'passed' }
+  appendFileSync(join(root, triesFile), JSON.stringify({ ...line, isProof: true }))
+  expect(readEvents(root, { given, reproducers: [given], changes: {} }).slice(-2)).toMatchObject([
+    { type: 'try', result: 'passed', seed: 's' },
+    { type: 'proof', call: 'a' },
+  ])
+})
+
 test('the failure ends the count even if it occurs in a try of another finding', () => {
   const [root, given] = [withRoot(), reproducerSeenIn()]
-  storeTries(root, triesOf('pp'), given, {})
+  storeEvents(root, triesOf('pp'), given, {})
   const [beside] = triesOf('p', { call: 'other' })
   const other = { ...given, finding: { signature: 'raft-kv/node-crash', sightings: [] } }
-  storeTries(root, [{ ...beside!, failures: [{ signature: named }] }], other, {})
+  storeEvents(root, [{ ...beside!, failures: [{ signature: named }] }], other, {})
   expect(tallyIn(root, given)).toMatchObject({ passes: 0, attempt: 2 })
 })
 
@@ -208,14 +243,14 @@ test('the failures of all tries from before the bug was last seen are older than
   const failures = [{ signature: 'raft-kv/node-crash' }]
   const [passed] = triesOf('p', { call: 'now' })
   const other = { ...given, finding: { signature: 'raft-kv/illegal/stale-read', sightings: [] } }
-  storeTries(root, [{ ...passed!, call: 'other', failures }], other, {})
+  storeEvents(root, [{ ...passed!, call: 'other', failures }], other, {})
   const newerIf = (seenAt: string) => {
-    const earlier = readTries(root, { given: { ...given, seenAt }, reproducers: [given], changes: {} })
+    const earlier = readEvents(root, { given: { ...given, seenAt }, reproducers: [given], changes: {} })
     return compare({
       named,
       mode: 'real',
       runsPerFailure: 1,
-      tries: [...earlier, { ...passed!, failures }],
+      events: [...earlier, { ...passed!, failures }],
       call: 'now',
     }).newer
   }

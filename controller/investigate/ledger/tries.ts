@@ -1,4 +1,4 @@
-/** The tries of one finding: how they enter the ledger, and the one list in which `compare` gets them back. */
+/** The events of one finding: how they enter the ledger, and the one list in which `compare` gets them back. */
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Options } from '../../../cluster/base/settings.ts'
@@ -8,6 +8,7 @@ import { isSame } from '../../../results/findings/relation.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import type { FailedTry } from '../../../results/store/experiments.ts'
 import { withChanges } from '../../planning/inputs/read-plan.ts'
+import { fromStored, type LedgerEvent, type Proof, type Sighting, toStored, type Unfinished } from './events.ts'
 import { append, type Entry, type ReproducerEntry, readLedger, type SharingEntry, type TryEntry } from './ledger.ts'
 import { idOf, type RatedPlan } from './rated-plan.ts'
 import { judgedForRate, triesOfTotals } from './totals.ts'
@@ -21,7 +22,7 @@ export interface Subject {
   readonly changes: Options
 }
 
-export type NewTry = Omit<Try, 'reproducer'> & Pick<TryEntry, 'outcome' | 'seconds'>
+export type NewEvent = (Try & Pick<TryEntry, 'outcome' | 'seconds'>) | Unfinished | Proof
 
 /** Moves the totals of a reproducer into the ledger, unless it is there already. Throws a `StoreError`. */
 export function enter(root: string, reproducer: RatedPlan): void {
@@ -34,7 +35,7 @@ export function enter(root: string, reproducer: RatedPlan): void {
 }
 
 /** Throws a `StoreError`. */
-export function storeTries(root: string, tries: readonly NewTry[], reproducer: RatedPlan, changes: Options): void {
+export function storeEvents(root: string, events: readonly NewEvent[], reproducer: RatedPlan, changes: Options): void {
   const lastSeenIn = lastCampaignOf(reproducer)
   const common = {
     reproducer: idWith(reproducer, changes),
@@ -43,14 +44,14 @@ export function storeTries(root: string, tries: readonly NewTry[], reproducer: R
     ...(lastSeenIn !== undefined && { lastSeenIn }),
     endedAt: new Date().toISOString(),
   }
-  const entries = tries.map((tried): TryEntry => ({ type: 'try', ...tried, ...common }))
+  const entries = events.map((event): TryEntry => ({ ...toStored(event), ...common }))
   append(root, entries)
 }
 
-/** All tries so far, in their order. A saved reproducer has only its totals, as it must prove itself with each build. */
-export function readTries(root: string, subject: Subject): Try[] {
+/** All events so far, in their order. A saved reproducer has only its totals, as it must prove itself with each build. */
+export function readEvents(root: string, subject: Subject): LedgerEvent[] {
   const { given, reproducers } = subject
-  if (given.isFromFile) return firstTries(given, [])
+  if (given.isFromFile) return firstEvents(given, [])
   const entries = readLedger(root)
   const tries = entries.filter((entry) => entry.type === 'try')
   const gone = readFindings(root).flatMap((finding) => (statusOf(finding) === 'gone' ? finding.signature : []))
@@ -59,23 +60,24 @@ export function readTries(root: string, subject: Subject): Try[] {
     endedAt < seenAt ? failures.map((kind) => kind.signature) : [],
   )
   return [
-    ...reproducers.toReversed().flatMap((each) => firstTries(each, entries)),
+    ...reproducers.toReversed().flatMap((each) => firstEvents(each, entries)),
     sighting([...new Set(older)].filter((each) => !isSame(each, ...gone)).map(kindNamed)),
-    ...laterTries(tries, subject),
+    ...laterEvents(tries, subject),
   ]
 }
 
 /** The stored run of a reproducer, with the failures that were known beside it, and the tries that it came with. */
-function firstTries(reproducer: RatedPlan, entries: readonly Entry[]): Try[] {
+function firstEvents(reproducer: RatedPlan, entries: readonly Entry[]): LedgerEvent[] {
   const { finding, older = [] } = reproducer
   const { signature } = finding
   const id = idOf(reproducer)
-  const stored = { ...sighting([signature, ...older].map(kindNamed)), reproducer: id }
+  const stored = sighting([signature, ...older].map(kindNamed))
+  const common = { type: 'try', code: 'old', reproducer: id, call: stored.call, purpose: 'measure' } as const
   const shared = entries.flatMap((entry) =>
     entry.type === 'sharing' && entry.reproducer === id ? sharedTries(entry, entries, signature) : [],
   )
   const drawn = [...triesOfTotals(entryOf(entries, id) ?? reproducer, signature), ...shared].map((tried) => ({
-    ...stored,
+    ...common,
     ...judgedForRate(tried, signature),
     failures: withName(tried.failures, signature),
     isExact: false,
@@ -94,14 +96,14 @@ function sharedTries({ from }: SharingEntry, entries: readonly Entry[], signatur
   return tries.filter((each) => each !== first)
 }
 
-function laterTries(entries: readonly TryEntry[], { given, reproducers, changes }: Subject): Try[] {
+function laterEvents(entries: readonly TryEntry[], { given, reproducers, changes }: Subject): LedgerEvent[] {
   const { signature } = given.finding
   const ids = new Map(reproducers.flatMap((each) => [idOf(each), idWith(each, changes)].map((id) => [id, idOf(each)])))
-  const tries: Try[] = []
+  const events: LedgerEvent[] = []
   let campaign: string | undefined
   // A campaign that sees the finding has run unfixed code.
   const noteCampaign = (name: string | undefined): void => {
-    if (name !== campaign) tries.push({ ...sighting([{ signature }]), code: 'current', call: `campaign ${name}` })
+    if (name !== campaign) events.push({ ...sighting([{ signature }]), code: 'current', call: `campaign ${name}` })
     campaign = name
   }
   for (const { set = {}, lastSeenIn, ...tried } of entries) {
@@ -113,14 +115,14 @@ function laterTries(entries: readonly TryEntry[], { given, reproducers, changes 
     const common = { ...tried, failures, result, code: isDeepStrictEqual(set, changes) ? tried.code : 'old' }
     if (reproducer === undefined) {
       // The tries of other plans and findings matter only if they show this failure.
-      if (isNamed) tries.push({ ...common, result: 'failed', purpose: 'measure', isExact: true })
+      if (isNamed) events.push({ ...common, result: 'failed', purpose: 'measure', isExact: true })
     } else {
       if (common.code === 'current') noteCampaign(lastSeenIn)
-      tries.push({ ...common, reproducer })
+      events.push(...fromStored({ ...common, reproducer }))
     }
   }
   noteCampaign(lastCampaignOf(given))
-  return tries
+  return events
 }
 
 /** If two processes have entered a reproducer at once, the first entry counts. */
@@ -133,9 +135,8 @@ function withName(failures: readonly TriedKind[], signature: string): TriedKind[
   return failures.map((kind) => (isSame(kind.signature, signature) ? { ...kind, signature } : kind))
 }
 
-function sighting(failures: readonly Kind[]): Try {
-  const names = { reproducer: '', seed: '', call: 'stored' }
-  return { ...names, code: 'old', purpose: 'measure', result: 'failed', failures, isExact: true }
+function sighting(failures: readonly Kind[]): Sighting {
+  return { type: 'sighting', code: 'old', call: 'stored', failures }
 }
 
 /** Only changes need the definition, which may have been removed. */

@@ -25,17 +25,17 @@ export interface Judgement {
   readonly isCutShort?: true
   /** Only for a stall on real processes. See `waitIn`. */
   readonly waitMs?: number
-  /** The time limit or Ctrl-C has ended it, and it may have been about to fail. */
-  readonly isUnfinished?: true
 }
 
 export interface Try extends Judgement {
+  readonly type: 'try'
   /** `old`: the kept code, or the options from before a fix by option. `current`: the code at the time of the call. */
   readonly code: 'old' | 'current'
   /** The fingerprint of that code. Absent if it is unknown, and in the tries of releases up to 0.5.0. */
   readonly codeFingerprint?: string | undefined
   /** The result of `idOf`, which is equal for all seeds of a plan. */
   readonly reproducer: string
+  /** Empty if only totals were stored. */
   readonly seed: string
   /** Equal for the tries of one call. */
   readonly call: string
@@ -45,7 +45,11 @@ export interface Try extends Judgement {
   readonly isExact?: boolean
   /** The kinds of faults that took effect. Absent in the tries of releases up to 0.5.0. */
   readonly effects?: readonly string[]
-  /** The call has completed a count, so the next call starts another one. */
+}
+
+/** A try as the file has it. `events.ts` converts the marked ones from and to their own types. */
+export interface StoredTry extends Try {
+  readonly isUnfinished?: true
   readonly isProof?: true
 }
 
@@ -60,6 +64,7 @@ export const kindSchema = v.looseObject({
 })
 
 export const trySchema = v.object({
+  type: v.literal('try'),
   result: v.picklist(['failed', 'passed', 'neither']),
   reason: optionalString,
   failures: v.array(kindSchema),
@@ -77,4 +82,4 @@ export const trySchema = v.object({
   isExact: v.exactOptional(v.boolean()),
   effects: v.exactOptional(v.array(v.string())),
   isProof: mark,
-}) satisfies v.GenericSchema<unknown, Try>
+}) satisfies v.GenericSchema<unknown, StoredTry>

@@ -18,6 +18,7 @@ const named = 'store/stuck'
 /** `F` failed, `p` passed, and `r` passed with another form of the bug. */
 function triesOf(letters: string, call: string, codeFingerprint?: string): Try[] {
   return [...letters].map((letter) => ({
+    type: 'try',
     code: call === 'stored' ? 'old' : 'current',
     codeFingerprint,
     reproducer: 'given',
@@ -32,7 +33,7 @@ function triesOf(letters: string, call: string, codeFingerprint?: string): Try[]
 
 function evidenceOf(tries: readonly Try[], call: string, codeFingerprint?: string): Evidence {
   const candidates = [{ id: 'given', passMs: 1 }] as const
-  return { named, mode: 'real', runsPerFailure: 1, candidates, tries, call, codeFingerprint }
+  return { named, mode: 'real', runsPerFailure: 1, candidates, events: tries, call, codeFingerprint }
 }
 
 test('the example at the head of comparison.ts', () => {

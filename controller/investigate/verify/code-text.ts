@@ -1,7 +1,7 @@
 /** Words what the fingerprints of the code say about a call of `verify`. */
 import { plural } from '../../../results/format/figures.ts'
 import { areComparable } from '../../../results/store/older-fingerprints.ts'
-import { drawnFrom, isFailed } from '../ledger/counting.ts'
+import { drawnFrom, isFailed, isOfTest, triesIn } from '../ledger/counting.ts'
 import type { State } from './next.ts'
 
 const unknown = 'only the passes of this call count'
@@ -32,7 +32,7 @@ export function codeText(state: State): string {
 
 /** Whether the failure has occurred before with this code and these options. */
 export function isUnedited({ before, codeFingerprint, failedCode }: State): boolean {
-  const tested = before.filter((each) => each.code === 'current' && each.purpose === 'test' && isFailed(each))
+  const tested = triesIn(before).filter((each) => each.code === 'current' && each.purpose === 'test' && isFailed(each))
   const failed = [failedCode, ...tested.map((each) => each.codeFingerprint)]
   return codeFingerprint !== undefined && failed.includes(codeFingerprint)
 }
@@ -43,11 +43,11 @@ function isUnknown({ codeFingerprint, isFromFile }: State): boolean {
 }
 
 /** Present if this call has seen the failure, and the last answer before it was `fixed`. */
-export function returnedText({ call, now, tries }: State): string | undefined {
-  const earlier = tries.filter((each) => each.code === 'current' && each.purpose === 'test' && each.call !== call)
-  const last = earlier.findLast((each) => each.isProof || isFailed(each))
-  const failed = now.find(isFailed)
-  if (failed === undefined || !last?.isProof) return undefined
+export function returnedText({ call, events, now }: State): string | undefined {
+  const earlier = events.filter((each) => each.code === 'current' && isOfTest(each) && each.call !== call)
+  const last = earlier.findLast((each) => each.type === 'proof' || isFailed(each))
+  const failed = triesIn(now).find(isFailed)
+  if (failed === undefined || last?.type !== 'proof') return undefined
   const [proved, present] = [last.codeFingerprint, failed.codeFingerprint]
   if (proved === undefined || present === undefined || !areComparable(proved, present))
     return 'An earlier call answered `fixed`. Its proof was wrong, or an edit has brought the failure back.'

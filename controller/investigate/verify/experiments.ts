@@ -10,10 +10,11 @@ import { hasOldCode, type OldCode, type OldCodeOptions, oldCodeOf } from '../../
 import { isIsolated } from '../../run/simulate/simulate.ts'
 import { type Beside, besideIn, isOfSystem } from '../ledger/beside.ts'
 import { compare, longestServedMs } from '../ledger/comparison.ts'
-import { isFailed, kindsIn } from '../ledger/counting.ts'
+import { isFailed, isOfTest, kindsIn, triesIn } from '../ledger/counting.ts'
+import type { LedgerEvent, Unfinished } from '../ledger/events.ts'
 import { branchOf, idOf } from '../ledger/rated-plan.ts'
 import { newCall } from '../ledger/rates.ts'
-import { enter, type NewTry, readTries, storeTries } from '../ledger/tries.ts'
+import { enter, type NewEvent, readEvents, storeEvents } from '../ledger/tries.ts'
 import type { Try } from '../ledger/try.ts'
 import { focusedPlans } from '../shrink/focus.ts'
 import { withoutLivenessChecks } from '../shrink/loop.ts'
@@ -112,7 +113,7 @@ export class Experiments {
       call: newCall(),
       candidates: [candidateOf(given)],
       failedCode: Object.keys(this.changes).length === 0 ? given.codeFingerprint : undefined,
-      tries: this.#storedTries(),
+      events: this.#storedEvents(),
       old: run && hasOldCode(run, keptCode) ? 'kept code' : this.#oldOptions(),
       searches: search && [],
       // The files of releases up to 0.5.0 keep their tries.
@@ -158,6 +159,7 @@ export class Experiments {
     const { codeFingerprint } = isEdited ? this.evidence : code === 'old' ? finished.run : this.#codeIn(finished)
     if (code === 'current') this.evidence = { ...this.evidence, codeFingerprint }
     const tried: Try = {
+      type: 'try',
       ...judgement,
       ...(isEdited && { result: 'neither', reason: 'The code changed during the try' }),
       code,
@@ -174,7 +176,7 @@ export class Experiments {
     this.made.push(made)
     if (code === 'old') this.observedOld.push(made.observed)
     const isHidden = this.evidence.isHidden || (code === 'current' && remainingGrowth(own, finished) !== undefined)
-    this.evidence = { ...this.evidence, isHidden, tries: [...this.evidence.tries, tried] }
+    this.evidence = { ...this.evidence, isHidden, events: [...this.evidence.events, tried] }
     this.#options.onTry?.(made, this.evidence)
     return made
   }
@@ -182,16 +184,7 @@ export class Experiments {
   /** Records that the answer was `fixed`. The next call then counts its passes from zero. */
   storeProof(): void {
     const { call, codeFingerprint } = this.evidence
-    const names = { reproducer: idOf(this.given), seed: '', call, codeFingerprint }
-    this.#store({
-      ...names,
-      code: 'current',
-      purpose: 'test',
-      result: 'neither',
-      failures: [],
-      isExact: true,
-      isProof: true,
-    })
+    this.#store({ type: 'proof', code: 'current', codeFingerprint, reproducer: idOf(this.given), call })
   }
 
   /** The options of another plan may select other files. Its try still tests the same version of the store. */
@@ -208,31 +201,31 @@ export class Experiments {
 
   /** The signatures of the failures that have occurred in one try with the named one. */
   #besideFailure(): string[] {
-    const failed = this.evidence.tries.filter((each) => isFailed(each) && each.seed !== '')
+    const failed = triesIn(this.evidence.events).filter((each) => isFailed(each) && each.seed !== '')
     return kindsIn(failed).map(({ signature }) => signature)
   }
 
   #besideNearby(): Beside {
     const { before, count, outdated } = compare(this.evidence)
-    const own = (tries: readonly Try[]): Try[] => tries.filter((each) => !isNearby(each))
+    const own = (events: readonly LedgerEvent[]) => events.filter((each) => each.type !== 'try' || !isNearby(each))
     return besideIn({ before: own(before), now: own([...outdated, ...count]) })
   }
 
   /** The old options run today's code, so their failure also ends a count of calls without `--set`. */
-  #store(tried: Try & NewTry): void {
-    const code = tried.code === 'old' && this.#keptCode ? 'old' : 'current'
-    const changes = tried.code === 'old' ? {} : this.changes
-    const [{ root }, reproducer] = [this.#options.trials, this.reproducer(tried.reproducer)]
-    if (!this.#entered.has(tried.reproducer)) enter(root, reproducer)
-    this.#entered.add(tried.reproducer)
-    storeTries(root, [{ ...tried, code }], reproducer, changes)
+  #store(event: NewEvent): void {
+    const code = event.code === 'old' && this.#keptCode ? 'old' : 'current'
+    const changes = event.code === 'old' ? {} : this.changes
+    const [{ root }, reproducer] = [this.#options.trials, this.reproducer(event.reproducer)]
+    if (!this.#entered.has(event.reproducer)) enter(root, reproducer)
+    this.#entered.add(event.reproducer)
+    storeEvents(root, [{ ...event, code }], reproducer, changes)
   }
 
-  #storedTries(): Try[] {
+  #storedEvents(): LedgerEvent[] {
     const { changes, given } = this
     const all = [...this.#reproducers.values()].flatMap((each) => [each, ...branchOf(each)])
     const reproducers = [...new Map(all.map((each) => [idOf(each), each])).values()]
-    return readTries(this.#options.trials.root, { given, reproducers, changes })
+    return readEvents(this.#options.trials.root, { given, reproducers, changes })
   }
 
   async #repeat(runs: Runs, { forMs, isOver }: { forMs: number; isOver: () => boolean }): Promise<boolean> {
@@ -277,11 +270,10 @@ export class Experiments {
   }
 
   #addUnfinished({ reproducer }: Runs): void {
-    const { call, codeFingerprint, tries } = this.evidence
-    const judgement = { result: 'neither', failures: [], isUnfinished: true, codeFingerprint } as const
-    const tried: Try = { ...judgement, code: 'current', reproducer, seed: '', call, purpose: 'test', isExact: true }
-    this.#store(tried)
-    this.evidence = { ...this.evidence, tries: [...tries, tried] }
+    const { call, codeFingerprint, events } = this.evidence
+    const unfinished: Unfinished = { type: 'unfinished', code: 'current', codeFingerprint, reproducer, call }
+    this.#store(unfinished)
+    this.evidence = { ...this.evidence, events: [...events, unfinished] }
   }
 
   get #hasFailed(): boolean {
@@ -289,7 +281,7 @@ export class Experiments {
   }
 
   get #servedMs(): number {
-    return longestServedMs(this.evidence.tries)
+    return longestServedMs(triesIn(this.evidence.events))
   }
 
   *#plans(all: readonly Runs[]): Generator<Plan> {
@@ -354,7 +346,7 @@ export class Experiments {
   }
 
   async #search(search: PlanSearch): Promise<void> {
-    const { searches = [], tries } = this.evidence
+    const { events, searches = [] } = this.evidence
     this.evidence = { ...this.evidence, searches: [...searches, search] }
     const { onExample = () => undefined, ...options } = this.#options.search ?? {}
     const isOld = search.code === 'old'
@@ -362,7 +354,7 @@ export class Experiments {
     const isCurrent = !isOld && this.#oldOptions() === undefined
     const known = isCurrent ? this.made.find((each) => each.code === 'current' && isFailed(each))?.finished : undefined
     // With the seeds of an earlier search, this one would end as that one did.
-    const round = new Set(tries.flatMap(({ call, purpose }) => (purpose === 'test' ? call : []))).size + searches.length
+    const round = new Set(events.filter(isOfTest).map(({ call }) => call)).size + searches.length
     const { hit, reproducer } = await betterThan(this.given, {
       ...options,
       ...search,
@@ -381,7 +373,7 @@ export class Experiments {
 
   /** A reproducer with the plan of an earlier one only adds its tries. */
   #offer(reproducer: Reproducer, { repeatsRun = true } = {}): void {
-    const { call, candidates, tries } = this.evidence
+    const { call, candidates, events } = this.evidence
     const { finding, layer, otherPlans = [], plan } = this.given
     const own = { ...reproducer, finding, layer, otherPlans: distinct([...otherPlans, plan], reproducer.plan) }
     const { storedSeed, ...drawn } = candidateOf(own)
@@ -396,9 +388,9 @@ export class Experiments {
     this.evidence = {
       ...this.evidence,
       candidates: isKnown ? candidates : [...candidates, candidate],
-      tries: [
-        ...this.#storedTries().filter((each) => each.call !== call),
-        ...tries.filter((each) => each.call === call),
+      events: [
+        ...this.#storedEvents().filter((each) => each.call !== call),
+        ...events.filter((each) => each.call === call),
       ],
     }
   }

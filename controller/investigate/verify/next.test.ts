@@ -38,6 +38,7 @@ function played(world: World, random: Random): { answers: Answer[]; reasons: Set
     )
     const hasFailed = world.isFromFile ? found.length > 0 : found.includes(named)
     return {
+      type: 'try',
       code,
       reproducer,
       seed: `seed ${++seeds}`,
@@ -79,7 +80,7 @@ function played(world: World, random: Random): { answers: Answer[]; reasons: Set
       call,
       codeFingerprint: 'edited',
       candidates,
-      tries,
+      events: tries,
       ...(world.maySearch && { searches }),
     }
     let step = next(evidence, time * 1_000)
@@ -179,7 +180,7 @@ test('a failure that the old code never has prevents the answer, and is not take
 test('a failure that has moved to another plan is not measured with the plan that now passes', () => {
   const tried = (code: Try['code'], reproducer: string, result: Try['result']): Try => {
     const failures = result === 'failed' ? [{ signature: named }] : []
-    return { code, reproducer, result, failures, seed: '', call: 'now', purpose: 'test' }
+    return { type: 'try', code, reproducer, result, failures, seed: '', call: 'now', purpose: 'test' }
   }
   const after = (passes: number, failedWith: string) => {
     const tries = [
@@ -191,7 +192,7 @@ test('a failure that has moved to another plan is not measured with the plan tha
       { id: 'best', passMs: 1 },
       { id: 'other', passMs: 1 },
     ] as const
-    return next({ named, mode: 'sim', runsPerFailure: 1, call: 'now', candidates, tries }, 1_000)
+    return next({ named, mode: 'sim', runsPerFailure: 1, call: 'now', candidates, events: tries }, 1_000)
   }
   expect(after(5, 'other')).toBe('still failing')
   expect([after(1, 'other'), after(5, 'best')]).toMatchObject([{ reason: 'rate' }, { reason: 'rate' }])
@@ -200,6 +201,7 @@ test('a failure that has moved to another plan is not measured with the plan tha
 test('a store that no longer starts gets three tries, and its old code is not searched', () => {
   const failures = [{ signature: 'kv/harness' }]
   const broken: Try = {
+    type: 'try',
     code: 'current',
     reproducer: 'given',
     result: 'neither',
@@ -210,7 +212,7 @@ test('a store that no longer starts gets three tries, and its old code is not se
   }
   const question = { named, mode: 'sim', runsPerFailure: 1, call: 'now', old: 'kept code', searches: [] } as const
   const after = (tries: number) =>
-    next({ ...question, candidates: [{ id: 'given', passMs: 1_000 }], tries: Array<Try>(tries).fill(broken) }, 100_000)
+    next({ ...question, candidates: [{ id: 'given', passMs: 1_000 }], events: Array<Try>(tries).fill(broken) }, 100_000)
   expect([0, 1, 3].map(after)).toMatchObject([{ reason: 'search' }, { reason: 'test' }, 'undecided'])
 })
 

@@ -18,7 +18,8 @@ import {
   type Standing,
   standingOf,
 } from '../ledger/comparison.ts'
-import { drawnFrom, hasKind, isFailed, kindsIn, rateOf } from '../ledger/counting.ts'
+import { drawnFrom, failuresOf, hasKind, isDrawn, isFailed, kindsIn, rateOf, triesIn } from '../ledger/counting.ts'
+import type { LedgerEvent } from '../ledger/events.ts'
 import type { Try } from '../ledger/try.ts'
 import { isNearby, nearbyPlansIn, redrawnSeeds } from './nearby/nearby.ts'
 
@@ -91,7 +92,7 @@ export interface PlanSearch extends Pick<Try, 'code'> {
 export type VerifyExperiment = Runs | PlanSearch
 
 /** The comparison, and the standing of the reproducer that needs the fewest further passes. */
-export interface State extends Comparison, Omit<Evidence, 'tries'>, Standing {
+export interface State extends Comparison, Evidence, Standing {
   readonly plan: Candidate
   readonly leftMs: number
 }
@@ -182,7 +183,7 @@ export function isGone(state: State): boolean {
 
 /** The nearby tries that a fix still has to pass. */
 export function missingNearby({ count, mode, refutation }: State): number {
-  return refutation === undefined ? 0 : refutation.otherPlans + variations[mode].least - nearbyPlansIn(count)
+  return refutation === undefined ? 0 : refutation.otherPlans + variations[mode].least - nearbyPlansIn(triesIn(count))
 }
 
 /** The further nearby tries that a call with more time would make. */
@@ -207,7 +208,7 @@ function closerToProof(a: Standing, b: Standing): number {
 /** A simulation repeats its failure for certain while the code behaves as before, however rare the failure is. */
 function storedRuns({ candidates, now }: State): Runs | undefined {
   const isOpen = ({ id, storedSeed }: Candidate): boolean =>
-    storedSeed !== undefined && !now.some(({ reproducer, seed }) => reproducer === id && seed === storedSeed)
+    storedSeed !== undefined && !triesIn(now).some(({ reproducer, seed }) => reproducer === id && seed === storedSeed)
   return now.some(isFailed) ? undefined : sideBySide(candidates.filter(isOpen).map((each) => exactly(each, 'current')))
 }
 
@@ -229,7 +230,7 @@ function firstOnOldCode({ code }: VerifyExperiment, { before, call, candidates: 
 function rateOfUnfixedCode(state: State): VerifyExperiment | 'answer' | undefined {
   const { mode, old, plan, rate } = state
   if (!state.now.some(isFailed)) return undefined
-  const refuting = refutingTry(state.now)
+  const refuting = refutingTry(triesIn(state.now))
   const now = refuting ? state.now.slice(state.now.indexOf(refuting)) : state.now
   const own = rateOf(drawnFrom(now, plan.id), isFailed, ({ result }) => result !== 'neither')
   // One failed run cannot tell a partial fix from none. A few more tries can, if the failure was frequent.
@@ -248,21 +249,22 @@ function rateOfUnfixedCode(state: State): VerifyExperiment | 'answer' | undefine
 /** Whether the best reproducer now passes, and the failure occurs with another one, perhaps for a second cause. */
 export function hasMoved({ now, plan, rate }: State): boolean {
   const passed = drawnFrom(now, plan.id).filter(({ result }) => result === 'passed').length
-  const failed = now.filter(isFailed)
+  const failed = triesIn(now).filter(isFailed)
   const isElsewhere = failed.length > 0 && failed.every(({ reproducer }) => reproducer !== plan.id)
   return isElsewhere && rate.hits > 0 && passed >= passesNeeded(rate)
 }
 
 function hopeless({ isHidden, mode, now }: State): 'answer' | undefined {
-  const own = now.filter((each) => !isNearby(each))
-  const useless = own.length - 1 - own.findLastIndex(({ result }) => result !== 'neither')
+  const own = now.filter((each) => each.type !== 'try' || !isNearby(each))
+  const useless = own.length - 1 - own.findLastIndex((each) => each.type === 'try' && each.result !== 'neither')
   const isInconclusive = now.some(mayRefute) && !now.some(isFailed)
   return isHidden || isInconclusive || useless >= mostUseless[mode] ? 'answer' : undefined
 }
 
 /** An edit after which the nodes do not start or serve is not worth a search of the old code. */
 function brokenSetup({ mode, now, plan }: State): Runs | 'answer' | undefined {
-  const isBroken = ({ failures }: Try): boolean => failures.some((kind) => failureNamed(kind).outcome === 'harness')
+  const isBroken = (event: LedgerEvent): boolean =>
+    failuresOf(event).some((kind) => failureNamed(kind).outcome === 'harness')
   if (mode === 'real' || now.length === 0 || !now.every(isBroken)) return undefined
   if (drawnFrom(now, plan.id).length >= fewestInTable) return 'answer'
   return { reason: 'test', code: 'current', reproducer: plan.id, times: 1 }
@@ -272,7 +274,7 @@ function brokenSetup({ mode, now, plan }: State): Runs | 'answer' | undefined {
 function failedSeeds(state: State): Runs | undefined {
   const others = state.candidates.filter((each) => each !== state.plan && !each.isBranch)
   const failed = others.flatMap(({ id }) => unrepeated(state, id).slice(0, enoughHits.sim))
-  const left = state.candidates.length + enoughHits.sim - state.now.filter(({ isExact }) => isExact).length
+  const left = state.candidates.length + enoughHits.sim - state.now.filter((each) => !isDrawn(each)).length
   const runs = { reason: 'failed seed', code: 'current', isExact: true, runsToEnd: true, times: 1 } as const
   return sideBySide(failed.slice(0, Math.max(0, left)).map(({ reproducer, seed }) => ({ ...runs, reproducer, seed })))
 }
@@ -280,7 +282,7 @@ function failedSeeds(state: State): Runs | undefined {
 /** The simulated tries of a reproducer that have failed, and have not run since. The latest comes first. */
 function unrepeated({ before, call, candidates, count, mode, tries }: State, id: string): Try[] {
   const { storedSeed } = candidates.find((each) => each.id === id) ?? {}
-  const seeds = (among: readonly Try[]): Try[] => among.filter(({ reproducer }) => reproducer === id)
+  const seeds = (among: readonly LedgerEvent[]): Try[] => triesIn(among).filter(({ reproducer }) => reproducer === id)
   const latest = new Map(seeds(tries).map((each) => [each.seed, each]))
   const counted = new Set(seeds(count).map(({ seed }) => seed))
   // A try that has looked for another failure may have had another plan, and its repetition would be no pass.
@@ -305,7 +307,8 @@ export function searchOfOldCode(state: State): PlanSearch | undefined {
 /** Without old code, a search can still show that the bug is there. */
 function searchOfCurrentCode(state: State): PlanSearch | undefined {
   const { mode, newer, now, searches } = state
-  const isTried = now.filter(({ isExact, result }) => !isExact && result !== 'neither').length >= fewTries[mode]
+  const isTried =
+    triesIn(now).filter(({ isExact, result }) => !isExact && result !== 'neither').length >= fewTries[mode]
   const isBlocked = newer.length > 0 && !now.some(isFailed)
   return isTried && !isBlocked && searches?.length === 0 ? search(state, 'current') : undefined
 }
@@ -341,7 +344,7 @@ function rateOfOldCode(state: State): Runs | undefined {
 }
 
 function onOldCode({ named, now, plan }: State): Omit<Runs, 'reason'> {
-  const runsToEnd = now.some(({ failures }) => failures.some(({ signature }) => signature !== named))
+  const runsToEnd = now.flatMap(failuresOf).some(({ signature }) => signature !== named)
   return { code: 'old', reproducer: plan.id, runsToEnd, times: 1 }
 }
 
@@ -351,7 +354,7 @@ function newFailures(state: State): Runs | 'answer' | undefined {
   const [signature] = newer
   const drawn = drawnFrom(now, plan.id).length
   if (signature === undefined || drawn < Math.min(needed, fewTries[mode])) return undefined
-  const showing = now.filter((each) => hasKind(each, signature))
+  const showing = triesIn(now).filter((each) => hasKind(each, signature))
   const looks = looksSince(state, showing[0])
   if (old === undefined || looks >= mostLooks[mode])
     return drawn >= Math.min(needed, mostBesideOther) ? 'answer' : undefined
@@ -399,7 +402,7 @@ function refutation(state: State): Runs | undefined {
   const { count, leftMs, mode, plan, tries } = state
   if (state.refutation === undefined || !isGone(state)) return undefined
   const runs = { reason: 'refutation', code: 'current', reproducer: plan.id, isExact: true, runsToEnd: true } as const
-  const tried = count.filter(isNearby)
+  const tried = triesIn(count).filter(isNearby)
   const refuting = tries.filter((each) => isNearby(each) && (isFailed(each) || mayRefute(each)))
   // Beside another reproducer, the same seed gives only a plan of the same kind.
   const seeds = new Set(

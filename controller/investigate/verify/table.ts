@@ -5,7 +5,8 @@ import { failureNamed } from '../../../results/findings/signatures.ts'
 import { count, shortened } from '../../../results/format/figures.ts'
 import { isOnlyAside } from '../ledger/beside.ts'
 import { hasOtherForm, ratedTries } from '../ledger/comparison.ts'
-import { drawnFrom, hasKind, isFailed, isRarer, kindsIn, rateOf } from '../ledger/counting.ts'
+import { drawnFrom, hasKind, isFailed, isRarer, kindsIn, rateOf, triesIn } from '../ledger/counting.ts'
+import type { LedgerEvent } from '../ledger/events.ts'
 import type { Try } from '../ledger/try.ts'
 import { isUnedited } from './code-text.ts'
 import { fewestInTable, type State } from './next.ts'
@@ -20,17 +21,17 @@ export function tableOf(state: State): string[] {
   // Earlier calls with the same code add to the passes, and so to each row.
   const later = drawnFrom(now.some(isFailed) ? now : open, plan.id)
   const tested = later.filter(({ result }) => result !== 'neither')
-  const isNamed = (each: Try): boolean => hasKind(each, named)
+  const isNamed = (each: LedgerEvent): boolean => hasKind(each, named)
   const isOfBug = (each: Try): boolean => isFailed(each) || each.isRelated === true
   // A failure may occur only in a stored run, or with another plan.
-  const orAll = (rate: Rate, has: (each: Try) => boolean): Rate =>
+  const orAll = (rate: Rate, has: (each: LedgerEvent) => boolean): Rate =>
     rate.hits === 0 && now.some(has) ? rateOf(now, has) : rate
   const forms = [rateOf(earlier, isOfBug), rateOf(tested, isOfBug)] as const
   // After a failure, the answer gives the rate for the next edit, in which all forms count again.
   const rated = now.some(isFailed) ? [...earlier, ...tested] : hasOtherForm(state) ? [] : earlier
   const isRateOfForms = rated.some((each) => isOfBug(each) && !isNamed(each))
   const others = kindsIn([...now, ...old], ({ signature }) => signature !== named).map(({ signature }) => {
-    const has = (each: Try): boolean => hasKind(each, signature)
+    const has = (each: LedgerEvent): boolean => hasKind(each, signature)
     // A try that ended early may lack this failure.
     const wholeIn = (tries: readonly Try[]): Rate => rateOf(tries, has, ({ isCutShort }) => !isCutShort)
     const rateIn = (tries: readonly Try[]): Rate =>
@@ -62,7 +63,10 @@ export function tableOf(state: State): string[] {
 /** The tries that count the other failures of the old code: those of the rate, and those that have looked for one. */
 function triesBefore({ before, call, mode, plan }: State): Try[] {
   const isLook = (each: Try): boolean => each.call === call && each.isExact === true && each.seed !== plan.storedSeed
-  return [...ratedTries(before, plan.id, mode), ...before.filter((each) => each.reproducer === plan.id && isLook(each))]
+  return [
+    ...ratedTries(before, plan.id, mode),
+    ...triesIn(before).filter((each) => each.reproducer === plan.id && isLook(each)),
+  ]
 }
 
 /** `seen`: it occurred only in a stored run, a campaign, or another plan. */

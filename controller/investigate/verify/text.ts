@@ -10,7 +10,7 @@ import { trailLines } from '../../../results/headline/trail.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { isOfSystem, mayRefute } from '../ledger/beside.ts'
 import { compare, standingOf } from '../ledger/comparison.ts'
-import { drawnFrom, hasKind, isFailed, isRarer, rateOf } from '../ledger/counting.ts'
+import { drawnFrom, hasKind, isFailed, isRarer, rateOf, triesIn } from '../ledger/counting.ts'
 import { idOf } from '../ledger/rated-plan.ts'
 import { changedFields, hidingFields } from './changes.ts'
 import { codeText, codeWarning, isUnedited, returnedText } from './code-text.ts'
@@ -58,7 +58,7 @@ function estimateOf(state: State): string {
     return `${plural(left, `${more}pass`, `${more}passes`)}, about ${roughly(left * plan.passMs)}`
   }
   // The rate may include other forms of the bug. If one of them remains, only the named failure counts.
-  const remaining = state.before.find(({ isRelated }) => isRelated)
+  const remaining = triesIn(state.before).find(({ isRelated }) => isRelated)
   const alone = remaining && { ...state, ...standingOf({ ...state, count: [...open, remaining] }, plan.id) }
   if (!alone || alone.needed <= needed) return `A proof needs ${cost(needed)}`
   const otherwise = isOutOfReach(alone) ? 'a better rate' : cost(alone.needed)
@@ -185,8 +185,8 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
 }
 
 /** What a `fixed` rests on: the tries that passed, their faults, and the rate that they exclude. */
-function shownText({ count: tries, plan }: Verification): string {
-  const passed = tries.filter(({ result }) => result === 'passed')
+function shownText({ count: open, plan }: Verification): string {
+  const passed = triesIn(open).filter(({ result }) => result === 'passed')
   const [own, nearby] = [drawnFrom(passed, plan.id), passed.filter(isNearby)]
   const effects = Map.groupBy(
     [...own, ...nearby].flatMap(({ effects = [] }) => effects),
@@ -202,7 +202,8 @@ function shownText({ count: tries, plan }: Verification): string {
 }
 
 /** Explains why the line under `fixed` counts fewer nearby plans than have run. */
-function untestedText({ count: tries }: Verification): string {
+function untestedText(verification: Verification): string {
+  const tries = triesIn(verification.count)
   const nearby = nearbyPlansIn(tries)
   const untested = nearby - nearbyPlansIn(tries.filter(({ result }) => result === 'passed'))
   return untested === 0 ? '' : `${count(untested)} of ${plural(nearby, 'plan')} could not have shown the failure`
@@ -289,7 +290,7 @@ function adviceFor(reproducer: Reproducer, verification: Verification): string[]
 
 /** Whether less than half of the wanted nearby plans have passed. The others had no time, or tested nothing. */
 function hasFewNearby(verification: Verification): boolean {
-  const tried = verification.count.filter(isNearby)
+  const tried = triesIn(verification.count).filter(isNearby)
   const passed = tried.filter(({ result }) => result === 'passed')
   return !verification.isFromFile && 2 * nearbyPlansIn(passed) < nearbyPlansIn(tried) + skippedNearby(verification)
 }
