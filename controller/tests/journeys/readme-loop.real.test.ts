@@ -21,7 +21,7 @@ test.concurrent.for(simulatingMajors)('on Node.js %i, the bug is found, repeated
   expect(await user.type(`npx faultline replay ${finding}`, 1)).toMatch(/^identical: .*\nillegal: Stale read/m)
   await fixStore(user)
   const passed = await passedTest(user, again!)
-  expect(passed).toContain('✔ it can be simulated, and a run repeats exactly')
+  expect(passed).toContain('✔ it takes payloads')
   expect(passed).toContain(`${finding} passes now`)
   expect(await verified(user, verify!, mostTries)).toMatch(new RegExp(`^fixed:? +${finding}`, 'm'))
 })
