@@ -68,7 +68,7 @@ test('old code that needs a changed data file is not used', { tags: ['slow'] }, 
   edit(4_000)
   const warnings: string[] = []
   expect(await collectingWarnings(warnings, () => oldCodeOf(run))).toBeUndefined()
-  expect(warnings).toEqual([expect.stringContaining('needs a file that has changed')])
+  expect(warnings).toEqual([expect.stringContaining('does not repeat its run')])
 })
 
 test('a run is stored without its code if the cache cannot be written', { tags: ['slow'] }, async () => {

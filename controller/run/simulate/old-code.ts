@@ -81,7 +81,7 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
       return { run, archive, again, planOf: (plan) => named(plan, copy), withOwnName: (plan) => named(plan, name) }
     await checkNodeSupport(run.plan)
     warn(
-      `the old code ${source.text} is not used, because it needs a file that has changed. ${differenceText(different)}`,
+      `the old code ${source.text} is not used, because it does not repeat its run, as with a changed data file or another Node.js. ${differenceText(different)}`,
     )
   } catch (error) {
     if (error instanceof Interrupted) return undefined
