@@ -24,18 +24,40 @@ export interface Records {
   isConditional(request: Op): boolean
 }
 
-export function schemaOf(ops: Ops, { claimsOf, isConditional }: Records): Schema {
+export function schemaOf(ops: Ops, records: Records): Schema {
   const written = new Set<Json>()
+  forEachOp(ops, (op) => {
+    if (op.type !== 'invoke' || actionOf(op.f) === 'read') return
+    written.add(actionOf(op.f) === 'cas' && Array.isArray(op.value) ? op.value[1] : returnedBy(op))
+  })
+  // The traits cost several times as much, and most files need only the written values.
+  let traits: ReadonlySet<string> | undefined
+  const has = (trait: string) => {
+    traits ??= traitsOf(ops, written, records)
+    return traits.has(trait)
+  }
+  let lengths: readonly number[] | undefined
+  return {
+    isWritten: (value) => written.has(value),
+    endsWithWritten(text) {
+      lengths ??= [...new Set(Array.from(written, (each) => String(each).length))]
+      return lengths.some((length) => written.has(text.slice(-length)) || written.has(Number(text.slice(-length))))
+    },
+    has: (action, trait) => has(`${action} ${trait}`),
+    isOfPlainWrite: (trait) => has(`plain ${trait}`),
+  }
+}
+
+function traitsOf(ops: Ops, written: ReadonlySet<Json>, { claimsOf, isConditional }: Records): ReadonlySet<string> {
   const traits = new Set<string>()
   const requests: Op[] = []
   let firstResult: Json | undefined
   forEachOp(ops, (op) => {
-    const action = actionOf(op.f)
     if (op.type === 'invoke') {
       requests[op.process] = op
-      if (action !== 'read') written.add(action === 'cas' && Array.isArray(op.value) ? op.value[1] : returnedBy(op))
       return
     }
+    const action = actionOf(op.f)
     const claims = claimsOf(op)
     // The 200 beside an error does not show how successes are recorded.
     const isClear = !claims.some(({ source }) => source === 'error')
@@ -56,14 +78,5 @@ export function schemaOf(ops: Ops, { claimsOf, isConditional }: Records): Schema
     for (const group of [action, 'any', ...(isPlain ? ['plain'] : [])])
       for (const each of own) traits.add(`${group} ${each}`)
   })
-  let lengths: readonly number[] | undefined
-  return {
-    isWritten: (value) => written.has(value),
-    endsWithWritten(text) {
-      lengths ??= [...new Set(Array.from(written, (each) => String(each).length))]
-      return lengths.some((length) => written.has(text.slice(-length)) || written.has(Number(text.slice(-length))))
-    },
-    has: (action, trait) => traits.has(`${action} ${trait}`),
-    isOfPlainWrite: (trait) => traits.has(`plain ${trait}`),
-  }
+  return traits
 }
