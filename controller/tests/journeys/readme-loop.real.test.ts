@@ -1,23 +1,29 @@
 /** README, "Find a bug in your own store": from `init` to `fixed`. */
 import { expect, test } from 'vitest'
 import { simulatingMajors } from '../../../scripts/node-versions.ts'
-import { describeStore, fixStore, passedTest, servedPage, verified } from './fixtures/readme-store.ts'
+import { describeStore, fixStore, passedTest, servedPage, shrink, verified } from './fixtures/readme-store.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
 const finding = 'my-store/illegal/stale-read-from-deposed-leader'
 /** A rate of 3 in 5 needs 42 passes. The rest is for 30 nearby plans, the stored runs and the old code. */
 const mostTries = 100
 
-test.concurrent.for(simulatingMajors)('on Node.js %i, the bug is found, repeated and fixed', async (major, context) => {
+test.concurrent.for(simulatingMajors)('on Node.js %i, the bug is found, shrunk and fixed', async (major, context) => {
   const user = await Terminal.inNewProject(context, major)
   const loop = await describeStore(user)
   // The journey of the workflow runs `nightly`.
   const names = loop.commands().map(({ command }) => command.split(' ')[2])
   expect(names).toEqual(['test', 'serve', 'test', 'verify', 'nightly'])
   const [first, serve, again, verify] = loop.commands().map(({ command }) => command)
+  const reproducer = () => JSON.parse(user.read('results/runs/findings.json')).findings[0].example
 
   expect(await user.type(first!, 1)).toMatch(new RegExp(`^new +${finding} `, 'm'))
   expect(await servedPage(user, serve!)).toContain('Stale read')
+  // Otherwise `verify` would measure the old code in a share of its time, and its tries would depend on the machine.
+  const found = reproducer()
+  await shrink(user, `npx faultline shrink ${finding}`)
+  expect(reproducer().size.faults).toBeLessThan(found.size.faults)
+  expect(reproducer().size.operations).toBeLessThan(found.size.operations)
   expect(await user.type(`npx faultline replay ${finding}`, 1)).toMatch(/^identical: .*\nillegal: Stale read/m)
   await fixStore(user)
   const passed = await passedTest(user, again!)
