@@ -17,7 +17,7 @@ function historyOf(rowAt: (place: number) => Row, count = length) {
     const [op, value] = rowAt(place)
     return JSON.stringify({ client: place % 3, op, value, start: 2 * place, end: 2 * place + 1 })
   })
-  return readHistory(lines.join('\n'))
+  return readHistory(lines.join('\n'), undefined, { fields: { 'status:-1': 'value' } })
 }
 
 const register = (valueAt: (place: number) => number, seen: number) => (place: number) =>
