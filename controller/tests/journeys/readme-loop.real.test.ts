@@ -15,15 +15,16 @@ test.concurrent.for(simulatingMajors)('on Node.js %i, the bug is found, shrunk a
   const names = loop.commands().map(({ command }) => command.split(' ')[2])
   expect(names).toEqual(['test', 'serve', 'test', 'verify', 'nightly'])
   const [first, serve, again, verify] = loop.commands().map(({ command }) => command)
-  const reproducer = () => JSON.parse(user.read('results/runs/findings.json')).findings[0].example
+  const stored = (path: string) => JSON.parse(user.read(`results/runs/${path}.json`))
 
   expect(await user.type(first!, 1)).toMatch(new RegExp(`^new +${finding} `, 'm'))
   expect(await servedPage(user, serve!)).toContain('Stale read')
   // Otherwise `verify` would measure the old code in a share of its time, and its tries would depend on the machine.
-  const found = reproducer()
+  const [{ faults }, { counts }] = [stored('latest/evidence'), stored('latest/outcome')]
   await shrink(user, `npx faultline shrink ${finding}`)
-  expect(reproducer().size.faults).toBeLessThan(found.size.faults)
-  expect(reproducer().size.operations).toBeLessThan(found.size.operations)
+  const { size } = stored('findings').findings[0].example
+  expect(size.faults).toBeLessThan(faults.length)
+  expect(size.operations).toBeLessThan(counts.ok + counts.fail + counts.info)
   expect(await user.type(`npx faultline replay ${finding}`, 1)).toMatch(/^identical: .*\nillegal: Stale read/m)
   await fixStore(user)
   const passed = await passedTest(user, again!)
