@@ -2,7 +2,7 @@
  * Finds out what a reply such as `{ term, success }` responds to, if it has no label, no id and no HTTP exchange. Its fields
  * fit any request, but it responds to one that its receiver has sent:
  *
- * 1. If the store opens a connection for each request, it is the request of its own connection.
+ * 1. If the store opens a connection for each request, the reply belongs to the request on the same connection.
  * 2. Otherwise it is an append, if the receiver has sent this node nothing else that could get such a reply.
  */
 import type { MessageKind } from '../../interfaces/audit-settings.ts'

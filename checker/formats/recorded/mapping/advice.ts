@@ -1,6 +1,6 @@
 /**
- * Advises a meaning for each open field or function. Names and values decide nothing here. Users type what is advised, so a
- * field that seems to carry meaning is not offered as unused.
+ * Suggests meanings for each field or function that the reader does not know. The suggestions only appear in a refusal, and
+ * never decide a verdict. Users copy them, so `unused` is not suggested for a field that seems to matter.
  */
 
 import { isFields, type Json } from '../../../base/data/json.ts'
