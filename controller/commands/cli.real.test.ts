@@ -135,6 +135,12 @@ test('list shows every name of every registry, and every option', async () => {
   }
 })
 
+test('list with a topic shows only that topic', async () => {
+  const { code, out } = await typed(['list', 'faults'])
+  expect([code, out.match(/^\S.*/gm)]).toEqual([0, ['faults (--faults NAME,NAME)']])
+  expect(out.match(/(?<=^ {2})\S+/gm)).toEqual(Object.keys(faults))
+})
+
 describe('a usage error exits with 254 and says what was given, what was expected and what to try', () => {
   test.each([
     ['rnu', "unknown command 'rnu'", 'faultline run'],

@@ -78,7 +78,7 @@ export function addSetup(command: Command, drawing: Drawing = 'never', usualSyst
       ),
     )
     .addOption(setOption())
-    .addOption(assignments('--with', 'set a workload option; repeatable, see `npx faultline list`'))
+    .addOption(assignments('--with', 'set a workload option; repeatable, see `npx faultline list workloads`'))
     .addOption(
       durationOption(
         '--op-timeout',
@@ -178,7 +178,7 @@ export function workloadsOption(): Option {
 }
 
 export function setOption(): Option {
-  return assignments('--set', 'set a system option; repeatable, see `npx faultline list`')
+  return assignments('--set', 'set a system option; repeatable, see `npx faultline list SYSTEM`')
 }
 
 function assignments(flag: string, text: string): Option {

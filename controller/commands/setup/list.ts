@@ -15,46 +15,57 @@ import { systemNamed } from '../../planning/inputs/parts.ts'
 import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 import { systemGiven } from '../options.ts'
 
+/** The lines of each list, by the word that selects it. */
+const topics: Readonly<Record<string, () => string[]>> = {
+  systems: () => section('systems (--system NAME, options with --set)', systems),
+  workloads: () => section('workloads (--workload NAME, options with --with)', workloads),
+  faults: () => section('faults (--faults NAME,NAME)', builtInFaults),
+  scenarios: () => section('scenarios (--scenario NAME,NAME)', scenarioEntries()),
+  bugs: () =>
+    section('bugs (--bug NAME)', Object.assign({}, ...Object.values<SystemKind>(systems).map(({ bugs }) => bugs))),
+  models: () => [
+    'models (--model NAME)',
+    ...Object.keys(models).map((name) => `  ${name}`),
+    '',
+    ...section('objects (--model NAME, for histories that are not from a key-value store)', objects),
+  ],
+  formats: () => ['history formats (--format NAME)', ...Object.keys(formats).map((name) => `  ${name}`)],
+}
+
 export function listCommand(): Command {
   return new Command('list')
     .description(
       'List systems, workloads, faults, scenarios, known bugs, models and history formats, with their options.',
     )
-    .argument('[system]', 'name or definition file of one system, to list only its options, faults and workloads')
+    .argument(
+      '[system]',
+      `name or definition file of one system, to list only its options, faults and workloads; or one of ${Object.keys(topics).join(', ')}`,
+    )
     .option('--system <name>', 'the same as the argument (default: list everything)')
     .action((argument: string | undefined, options: { readonly system?: string }) => {
-      const name = systemGiven(argument, options.system)
-      if (name === 'findings' || name === 'runs')
-        throw new UsageError({
-          given: `list ${name}`,
-          expected: 'a system; stored results have their own commands',
-          type: `npx faultline ${name}`,
-        })
-      console.log(name === undefined ? listText() : systemText(name))
+      console.log(linesOf(systemGiven(argument, options.system)).join('\n'))
     })
 }
 
-function systemText(name: string): string {
-  const lines: string[] = []
-  const system = systemNamed(name)
-  const listed = Object.fromEntries((system.listed ?? []).map((workload) => [workload.name, workload]))
-  section(lines, 'system (options with --set)', { [name]: system })
-  if (system.listed?.length) section(lines, 'its workloads (--workload NAME, options with --with)', listed)
-  return lines.join('\n')
+function linesOf(name: string | undefined): string[] {
+  if (name === undefined) return Object.values(topics).flatMap((lines) => lines())
+  if (name === 'findings' || name === 'runs')
+    throw new UsageError({
+      given: `list ${name}`,
+      expected: 'a system; stored results have their own commands',
+      type: `npx faultline ${name}`,
+    })
+  const topic = Object.hasOwn(topics, name) ? topics[name] : undefined
+  return topic ? topic() : systemLines(name)
 }
 
-/** The printed text. */
-function listText(): string {
-  const lines: string[] = []
-  section(lines, 'systems (--system NAME, options with --set)', systems)
-  section(lines, 'workloads (--workload NAME, options with --with)', workloads)
-  section(lines, 'faults (--faults NAME,NAME)', builtInFaults)
-  section(lines, 'scenarios (--scenario NAME,NAME)', scenarioEntries())
-  section(lines, 'bugs (--bug NAME)', Object.assign({}, ...Object.values<SystemKind>(systems).map(({ bugs }) => bugs)))
-  lines.push('models (--model NAME)', ...Object.keys(models).map((name) => `  ${name}`), '')
-  section(lines, 'objects (--model NAME, for histories that are not from a key-value store)', objects)
-  lines.push('history formats (--format NAME)', ...Object.keys(formats).map((name) => `  ${name}`))
-  return lines.join('\n')
+function systemLines(name: string): string[] {
+  const system = systemNamed(name)
+  const listed = Object.fromEntries((system.listed ?? []).map((workload) => [workload.name, workload]))
+  return [
+    ...section('system (options with --set)', { [name]: system }),
+    ...(system.listed?.length ? section('its workloads (--workload NAME, options with --with)', listed) : []),
+  ]
 }
 
 function scenarioEntries(): Record<string, Listed> {
@@ -73,8 +84,8 @@ interface Listed {
   readonly faults?: readonly (Fault | string)[]
 }
 
-function section(lines: string[], title: string, registry: Readonly<Record<string, Listed>>): void {
-  lines.push(title)
+function section(title: string, registry: Readonly<Record<string, Listed>>): string[] {
+  const lines = [title]
   for (const [name, { summary, options, faults: own = [] }] of Object.entries(registry)) {
     lines.push(`  ${name.padEnd(34)} ${summary}`)
     for (const [option, spec] of Object.entries(options ?? {})) {
@@ -83,5 +94,5 @@ function section(lines: string[], title: string, registry: Readonly<Record<strin
     for (const fault of own)
       if (typeof fault !== 'string') lines.push(`      ${`--faults ${fault.name}`.padEnd(30)} ${fault.summary}`)
   }
-  lines.push('')
+  return [...lines, '']
 }

@@ -291,8 +291,8 @@ export function asUsage<Result>(name: string, run: () => Result): Result {
     const given = `the system ${name}: ${cause.message}`
     const usage =
       isDefinitionFile(name) || name === inlineSystem
-        ? { given, expected: 'a definition as described in docs/definitions.md' }
-        : { given, expected: 'a system that can be started on this machine', type: 'npx faultline list' }
+        ? { given, expected: 'a definition as described in docs/definitions.md and docs/fields.md' }
+        : { given, expected: 'a system that can be started on this machine', type: 'npx faultline list systems' }
     throw new UsageError(usage, { cause })
   }
 }
