@@ -4,18 +4,19 @@ import { dirname, join, relative } from 'node:path'
 
 /** `files` are relative to `root`. Returns each broken link as `FILE: TARGET`. A link must not leave `root`. */
 export function brokenLinks(root: string, files: readonly string[]): string[] {
-  return files.flatMap((file) => {
-    const page = join(root, file)
-    const isBroken = (link: string): boolean => {
-      const [path = '', anchor] = link.split('#').map(decodeURIComponent)
-      const target = path === '' ? page : join(dirname(page), path)
-      if (relative(root, target).startsWith('..') || !existsSync(target)) return true
-      return anchor !== undefined && target.endsWith('.md') && !anchorsOf(target).includes(anchor)
-    }
-    return linksOf(page)
-      .filter(isBroken)
-      .map((link) => `${file}: ${link}`)
-  })
+  return files.flatMap((file) =>
+    linksOf(join(root, file))
+      .filter((link) => !leadsSomewhere(root, file, link))
+      .map((link) => `${file}: ${link}`),
+  )
+}
+
+/** Whether a link in `file` leads to a file within `root`, and to its heading if it names one. */
+export function leadsSomewhere(root: string, file: string, link: string): boolean {
+  const [path = '', anchor] = link.split('#').map(decodeURIComponent)
+  const target = path === '' ? join(root, file) : join(root, dirname(file), path)
+  if (relative(root, target).startsWith('..') || !existsSync(target)) return false
+  return anchor === undefined || !target.endsWith('.md') || anchorsOf(target).includes(anchor)
 }
 
 /** The targets of inline links, images and link definitions. */

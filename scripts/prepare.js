@@ -14,5 +14,6 @@ if (process.env.npm_command !== 'exec') {
   }
   // 0.7.0 and 0.8.0 shipped the host in docs/, and users' scripts may copy it from there. Git ignores these copies.
   const root = join(import.meta.dirname, '..')
-  cpSync(join(root, 'cluster/runtimes/raft-host'), join(root, 'docs/example/host'), { recursive: true })
+  const filter = (path) => !path.endsWith('README.md')
+  cpSync(join(root, 'cluster/runtimes/raft-host'), join(root, 'docs/example/host'), { recursive: true, filter })
 }

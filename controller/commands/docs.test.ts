@@ -9,6 +9,7 @@ import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { files } from '../../results/store/run.ts'
 import { ManualPage } from '../../scripts/manual-page.ts'
+import { leadsSomewhere } from '../../scripts/markdown-links.ts'
 import { commands } from './index.ts'
 
 const root = join(import.meta.dirname, '..', '..')
@@ -92,8 +93,8 @@ test('the bug that docs/reproducing.md adds changes one line of its store', () =
   expect(page('example/raft.mjs').split(pattern)).toHaveLength(2)
 })
 
-test('each definition in docs/running-cluster.md and its recipes is valid', () => {
-  const blocks = [...page('running-cluster.md').matchAll(/```yaml\n(nodes:.*?)```/gs)].map(([, text = '']) => text)
+test('each definition of a running cluster in the manual is valid', () => {
+  const blocks = [...page('recipes.md').matchAll(/```yaml\n(nodes: \{.*?)```/gs)].map(([, text = '']) => text)
   expect(blocks).toHaveLength(1)
   const recipes = ['docker', 'kubernetes', 'ssh'].map((name) => page(`example/${name}/cluster.yaml`))
   for (const text of [...blocks, ...recipes]) {
@@ -110,6 +111,15 @@ test('every page that a message names exists', () => {
   )
   expect(named.length).toBeGreaterThan(2)
   expect(named.filter((path) => !existsSync(join(root, path)))).toEqual([])
+})
+
+test('every heading that a message links to exists', () => {
+  const exclude = ['**/node_modules/**', '**/dist/**', 'results/runs/**', '**/*.test.ts']
+  const links = globSync('**/*.{ts,mts,cjs,mjs,yaml}', { cwd: root, exclude }).flatMap(
+    (from) => readFileSync(join(root, from), 'utf8').match(/\b(?:docs|cluster)\/[\w/-]+\.md#[\w-]+/g) ?? [],
+  )
+  expect(links.length).toBeGreaterThan(10)
+  expect(links.filter((link) => !leadsSomewhere(root, 'README.md', link))).toEqual([])
 })
 
 test('every file and folder that ARCHITECTURE.md or CONTRIBUTING.md names exists', () => {

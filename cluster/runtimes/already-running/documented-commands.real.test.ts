@@ -1,4 +1,4 @@
-/** Runs the recipes of docs/running-cluster.md with stand-ins for the programs that they call. */
+/** Runs the recipes of docs/example/ with stand-ins for the programs that they call. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -37,7 +37,7 @@ export interface TestOptions extends Omit<CampaignOptions, 'database' | 'firstSe
   readonly isWatched: boolean
 }
 
-/** The time of the search. In the real campaigns of `docs/evidence.md`, a failure took up to 77 s, and a stall needs 120 s. */
+/** The time of the search. In the real campaigns of `calibration/README.md`, a failure took up to 77 s, and a stall needs 120 s. */
 export const usualSearchMs: Readonly<Record<Mode, number>> = { sim: 60_000, real: 180_000 }
 
 export async function testOnce(options: TestOptions, refusal?: string): Promise<TestResult> {

@@ -1,5 +1,5 @@
 // @module-tag long
-/** Runs the ssh recipe of docs/running-cluster.md with real sshd, iptables and etcd. Only sudo and systemd are stand-ins. */
+/** Runs the ssh recipe of docs/example/ with real sshd, iptables and etcd. Only sudo and systemd are stand-ins. */
 import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

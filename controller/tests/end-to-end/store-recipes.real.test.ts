@@ -13,7 +13,7 @@ import { launch } from '../fixtures/launch.ts'
 
 const root = join(import.meta.dirname, '../../..')
 const stores = 'controller/tests/fixtures/stores'
-const redis = recipe('recipes.md', 'The Redis protocol')
+const redis = read('docs/example/redis.mjs')
 
 test.skipIf(!isInstalled('javac'))('a store on the JVM finds its classes and jars (needs javac)', async () => {
   const cwd = projectWith({

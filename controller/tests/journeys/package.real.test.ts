@@ -1,4 +1,4 @@
-/** docs/installation.md, "In your own project": the package is complete, and needs no Node.js that runs TypeScript. */
+/** docs/installation.md: the package is complete, and needs no Node.js that runs TypeScript. */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'

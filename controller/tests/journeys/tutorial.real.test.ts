@@ -8,17 +8,20 @@ test('the definition works, the store is illegal, and its fix passes (needs pyth
   skip: !existsSync('/usr/bin/python3'),
 }, async (context) => {
   const user = await Terminal.inNewProject(context, oldestMajor)
-  const [check, broken, fixed, init, ...others] = user
+  const [broken, fixed, init, ...others] = user
     .page('docs/your-system.md')
     .commands()
     .map(({ command }) => command.replace(' docs/', ' node_modules/faultline/docs/')) // As the page says.
   expect(others).toEqual([])
 
-  expect(await user.type(check!)).toContain('✔ write through n1 took effect; n2, n3 refused it')
-  expect(await user.type(broken!, 1)).toMatch(/^ILLEGAL: Stale read/m)
+  const failed = await user.type(broken!, 1)
+  expect(failed).toContain('✔ write through n1 took effect; n2, n3 refused it')
+  expect(failed).toMatch(/^new +store\/illegal\/stale-read /m)
   expect(user.read('results/runs/latest/report.html')).toContain('Stale read')
-  expect(await user.type(fixed!)).toMatch(/^VALID/m)
-  expect(await user.type(fixed!.replace('partition:n1', 'kill:all'), 1)).toMatch(/^ILLEGAL/m)
+  expect(await user.type(fixed!)).toMatch(/^finding +store\/illegal\/stale-read passes now/m)
+  const killed =
+    'npx faultline run node_modules/faultline/docs/example/store.yaml --set reads=primary --faults kill:all'
+  expect(await user.type(`${killed} --time 10`, 1)).toMatch(/^ILLEGAL/m)
   await user.type(init!)
   expect(user.read('my-store.yaml')).toMatch(/^start: /m)
 })
