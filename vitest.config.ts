@@ -3,7 +3,7 @@ import { basename, join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { guestFlags } from './cluster/runtimes/nodejs/guest/flags.ts'
-import { summaryReporter } from './scripts/summary-reporter.ts'
+import { FailuresReporter, summaryReporter } from './scripts/summary-reporter.ts'
 
 /**
  * The real tests that start no nodes. They use the processor heavily, so they run with the tests in memory. All other
@@ -134,7 +134,7 @@ const allProjects = [
 
 export default defineConfig(({ mode }) => ({
   test: {
-    reporters: ['minimal', summaryReporter(ignored)],
+    reporters: [new FailuresReporter(), summaryReporter(ignored)],
     silent: 'passed-only',
     sequence: { sequencer: LongestFirst },
     projects: (mode === 'quick' ? quickProjects : allProjects).map((test) => ({ test })),

@@ -3,7 +3,12 @@
  * `npm run summary` prints the same lines again.
  */
 import { globSync, mkdirSync, writeFileSync } from 'node:fs'
-import type { Reporter, TestCase, TestModule } from 'vitest/node'
+import { MinimalReporter, type Reporter, type TestCase, type TestModule } from 'vitest/node'
+
+/** Prints the failures, but not the counts of Vitest, which calls each test that a filter leaves out skipped. */
+export class FailuresReporter extends MinimalReporter {
+  override reportTestSummary(): void {}
+}
 
 /** `ignored` has the patterns of the files that are no tests of this project. */
 export function summaryReporter(ignored: readonly string[]): Reporter {

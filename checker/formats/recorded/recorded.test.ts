@@ -36,7 +36,7 @@ const dialects: readonly (readonly [args: string, verdict: string, says?: string
   ['mutex-held-twice.json', 'illegal', 'c0 acquired the lock at 162 ns, and c1 acquired it at 166 ns'],
 ]
 
-describe.skipIf(isAbsent)(`recorded histories ${needsData}`, () => {
+describe.skipIf(isAbsent)(`recorded histories ${needsData}`, { tags: ['slow'] }, () => {
   test.each(dialects)('%s is %s', async (args = '', verdict = '', says = '') => {
     const [file = '', ...options] = args.split(' ')
     let said = ''

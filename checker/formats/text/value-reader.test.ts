@@ -145,7 +145,7 @@ test('every text is either read or fails with a valid line and column', () => {
   )
 })
 
-describe.skipIf(isAbsent)(`recorded histories ${needsData}`, () => {
+describe.skipIf(isAbsent)(`recorded histories ${needsData}`, { tags: ['slow'] }, () => {
   const files = (['knossos/cas-register/good', 'knossos/cas-register/bad', 'porcupine/kv'] as const).flatMap(
     recordedFiles,
   )
