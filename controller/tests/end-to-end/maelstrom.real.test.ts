@@ -107,5 +107,5 @@ test('check-system tries a program for Maelstrom, and prints the command that ru
   const { stdout } = await launch(['check-system', 'maelstrom', ...options], { cwd: root })
   expect(stdout).toContain('3 nodes started, and read, add worked')
   expect(stdout).toContain('connections can be cut: n1 and n2')
-  expect(stdout).toContain(`npx faultline run --system maelstrom --workload g-set --set '${command}'`)
+  expect(stdout).toContain(`npx faultline test maelstrom --set '${command}' --workload g-set`)
 })
