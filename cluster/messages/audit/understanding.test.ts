@@ -52,6 +52,14 @@ test.each<[string, (s: Script) => unknown]>([
   })
 })
 
+test('the advice to list a path says that it must not vary', () => {
+  const s = new Script().begin()
+  tell(s, { term: 1, blob: { size: 70 } }, { path: '/key/k7' })
+  expect(s.audit.result().switchedOff).toMatchObject([
+    { advice: expect.stringContaining('Unless their path varies, list them under their kind') },
+  ])
+})
+
 test('appends that begin with their previous entry accuse no follower', () => {
   const s = new Script()
   s.answer(s.ask('n1', 'n2', 1, '0/0'))

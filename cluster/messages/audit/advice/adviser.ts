@@ -125,7 +125,9 @@ export class Adviser {
     const messages = own.map(({ message }) => message)
     const as = (form: Proposal['form'], condition: string, kind: MessageKind) =>
       own.length > 0 && this.#tried(form, condition, { kinds: { [kind]: label } })
-    const general = 'List them under their kind in `audit.kinds` (docs/audit.md#correcting-the-mapping)'
+    // `audit.kinds` has no patterns, so it cannot name a path that contains a key.
+    const list = label.startsWith('/') ? 'Unless their path varies, list' : 'List'
+    const general = `${list} them under their kind in \`audit.kinds\` (docs/audit.md#correcting-the-mapping)`
     if (kind === 'pre-vote') {
       // Pre-votes precede the real requests of their sender.
       const follows = ({ message, previous }: Sample) => previous?.label.name === label && message.label.name !== label
