@@ -120,9 +120,9 @@ function resultText(loop: Loop, isMutual: boolean): string {
   if (terms)
     return `and no leader lasted: the term rose from ${count(terms[0])} to ${count(terms[1])} in the second half`
   const isOfVotes = isRaft && name in requestNames
-  if (winners) return `and ${list.format(winners)} won elections, but then sent no append`
+  if (winners) return `and ${list.format(winners)} won elections, but then sent no recognized append`
   if (isOfVotes && answer === 'yes')
-    return `which were granted, but no ${name === 'vote' ? 'append' : 'election'} followed`
+    return `which were granted, but no ${name === 'vote' ? 'recognized append' : 'election'} followed`
   const and = `and ${isMutual ? '' : `${list.format(receivers)} `}kept`
   const result = {
     yes: `${and} accepting them`,

@@ -37,7 +37,9 @@ export function sentencesOf(fact: Fact, trail?: Trail): string[] {
     case 'loss':
       return [lossSentence(fact), ...deathSentences(fact)]
     case 'returned':
-      return [`The newer value was seen again via ${fact.shown.node} at ${moment(fact.shown.timeUs)}`]
+      return [
+        `The value that the later response lacked was seen again via ${fact.shown.node} at ${moment(fact.shown.timeUs)}`,
+      ]
     case 'stopped':
       return [`${subjectOf(fact.response)} had been ${fact.state} for ${duration(fact.response.timeUs - fact.sinceUs)}`]
     case 'follower':

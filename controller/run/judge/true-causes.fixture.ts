@@ -141,7 +141,7 @@ const forms: readonly (readonly [string, Check])[] = [
           ),
         ),
   ],
-  ['The newer value was seen again via NODE at TIME', isSeenAgain],
+  ['The value that the later response lacked was seen again via NODE at TIME', isSeenAgain],
   [
     'The value was seen again via NODE at TIME, but went missing via NODE at TIME',
     (parts, reader) => usOf(parts[1]) >= reader.failedUs - 500 && isLoss(parts, { ...reader, failedUs: Infinity }),

@@ -180,13 +180,15 @@ test('a value that returns was not lost', () => {
   const events = [leader(4, 'n1', 2)]
   expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events })).toMatchObject({
     kind: 'unknown',
-    why: 'The newer value was seen again via n1 at 10.000 s.',
+    why: 'The value that the later response lacked was seen again via n1 at 10.000 s.',
   })
 })
 
 test('a value returns even if the old one was sent again', () => {
   const history = [...register, op(9.5, 'write', 1), read(10, 2)]
-  expect(explained('stale read', history, [1, 4]).why).toContain('The newer value was seen again via n1 at 10.000 s.')
+  expect(explained('stale read', history, [1, 4]).why).toContain(
+    'The value that the later response lacked was seen again via n1 at 10.000 s.',
+  )
 })
 
 test('the node of a write is not blamed if its value returns', () => {
@@ -197,7 +199,7 @@ test('the node of a write is not blamed if its value returns', () => {
   ]
   expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events })).toMatchObject({
     kind: 'new-leader',
-    why: 'The newer value was seen again via n1 at 10.000 s.',
+    why: 'The value that the later response lacked was seen again via n1 at 10.000 s.',
   })
 })
 

@@ -148,7 +148,7 @@ test.each<[string, Play]>([
     (t) => t.call('n2', 'n3', ballot(2, { preVote: true }), granted(2)),
   ],
   [
-    'From 10.000 s to 29.900 s, n2 sent n3 200 vote requests, which were granted, but no append followed.',
+    'From 10.000 s to 29.900 s, n2 sent n3 200 vote requests, which were granted, but no recognized append followed.',
     (t, round) => {
       t.call('n2', 'n3', ballot(round), granted(round))
       t.call('n2', 'n1', ballot(round), granted(round, false))
@@ -198,7 +198,7 @@ test('a candidate that reports its victories is not said to lose its elections',
   }
   const campaigns: Play = (t, round) => t.call('n2', 'n3', ballot(round), granted(round))
   expect(explained(undefined, campaigns, healthyRaft, [won]).why).toMatch(
-    /^From 10.000 s to 29.900 s, n2 sent n3 200 vote requests, and n2 won elections, but then sent no append\./,
+    /^From 10.000 s to 29.900 s, n2 sent n3 200 vote requests, and n2 won elections, but then sent no recognized append\./,
   )
 })
 
