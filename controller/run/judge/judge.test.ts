@@ -286,6 +286,9 @@ test('a run whose only faults are those of liveness checks says why it is vacuou
     outcome: 'vacuous',
     cause: 'no scenario began in time, and the faults of liveness checks do not count. Raise --time',
   })
+  expect(headlineOf(judge(withScenarios, workloads.register, left({ evidence: [ofCheck] }))).title).toBe(
+    'Inconclusive: no fault began outside of liveness checks',
+  )
 })
 
 test('one refuted fault makes a run vacuous, and unconfirmed ones do if they are all of their kind', () => {

@@ -278,7 +278,8 @@ export function vacuousReasons(
   if (evidence.length === 0 && plan.scenarios?.list.some(({ steps }) => steps.some(({ step }) => step === 'begin'))) {
     const others = result.evidence.length > 0 ? ', and the faults of liveness checks do not count' : ''
     const text = `no scenario began in time${others}. Raise --time`
-    return [{ ...reasonFor('vacuous', text, 'no fault began'), isOfIdleFault: true }]
+    const detail = `no fault began${others && ' outside of liveness checks'}`
+    return [{ ...reasonFor('vacuous', text, detail), isOfIdleFault: true }]
   }
   const effects = evidence.filter(({ effect }) => effect !== undefined).length
   if (plan.hasDrawnFaults && effects >= enoughEffects) return []
