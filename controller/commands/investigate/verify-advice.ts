@@ -16,8 +16,8 @@ import { refutingTry } from '../../investigate/verify/next.ts'
 import { campaignOptions } from '../../investigate/verify/options.ts'
 import type { Reproducer } from '../../investigate/verify/reproducer.ts'
 import { setAside } from '../../investigate/verify/set-aside.ts'
-import { blockingForm, isUntested, lacksRate, setFlags } from '../../investigate/verify/text.ts'
-import type { Verification } from '../../investigate/verify/verify.ts'
+import { blockingForm, isUntested, lacksRate, missingMs, setFlags } from '../../investigate/verify/text.ts'
+import { usualVerifyMs, type Verification } from '../../investigate/verify/verify.ts'
 import { withChanges } from '../../planning/inputs/read-plan.ts'
 
 interface Call {
@@ -63,7 +63,7 @@ export function stepAfter(verification: Verification, { reproducer, given, root,
       }
     if (other && (newer.length > 0 || isUntested(verification) || blockingForm(verification))) return fix(other)
     if (!lacksRate(verification) || verification.isInterrupted || now.length === 0 || isUntested(verification))
-      return { purpose: 'Then run', command: again }
+      return { purpose: 'Then run', command: `${again}${timeFlag(verification)}` }
     return isUnedited(verification)
       ? { purpose: 'Measure how often it fails', command: commandOn('shrink', name, root) }
       : { purpose: 'To go on without a proof, run', command: test }
@@ -73,6 +73,12 @@ export function stepAfter(verification: Verification, { reproducer, given, root,
     isSeen(finding) && isOpen(finding) && finding !== stored && failureNamed(finding).system === labelOf(plan)
   const purpose = !isFromFile && findings.some(isLeft) ? 'Go on with the open findings' : 'Look for further bugs'
   return { purpose, command: test }
+}
+
+/** Gives the next call the time for the missing passes, if the default is too short for them. */
+function timeFlag(verification: Verification): string {
+  const ms = verification.lacksTime ? missingMs(verification) : 0
+  return ms > usualVerifyMs ? ` --for ${Math.ceil(ms / 60_000)}m` : ''
 }
 
 /** With the options of the reproducer and of the fix, but without those that a campaign draws. */

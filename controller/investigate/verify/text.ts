@@ -49,7 +49,7 @@ export function openingText({ finding, title }: Reproducer, evidence: Evidence, 
 function estimateOf(state: State): string {
   const { count: open, needed, old, passes, plan } = state
   if (searchOfOldCode(state))
-    return `A proof takes about ${roughly(usualRuns * plan.passMs)}, because the failure is first measured with the old code`
+    return `A proof takes about ${roughly(usualRuns * plan.passMs)}, or much longer if the failure is rare. It is first measured with the old code`
   if (isOutOfReach(state))
     return `A proof needs a failure rate${old ? '. It is first measured with the old code' : ', which is not known'}`
   const more = passes > 0 ? 'more ' : ''
@@ -330,7 +330,7 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
   const hiding = hidingFields(reproducer)
   if (hiding.length > 0)
     return [
-      'Undo the edit of the definition to test your code.',
+      'Undo the edit of the definition until the proof is done.',
       `The edit of ${hiding.join(', ')} can hide this failure, so it proves no fix.`,
     ]
   const [growth] = now.flatMap(({ finished }) => remainingGrowth(reproducer, finished) ?? [])
@@ -397,7 +397,7 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
     ]
   if (verification.isGone)
     return [again, `The reproducer passes, but ${plural(missingNearby(verification), 'nearby plan')} must pass too.`]
-  const way = old ? `allow more time to measure the old code, or ${wayToRate}` : wayToRate
+  const way = old ? 'allow more time to measure the old code' : wayToRate
   const known =
     rate.tries === 0
       ? 'has no failure rate yet'
@@ -405,10 +405,19 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
   return [
     ...(lacksRate(verification)
       ? ['The failure has not occurred again, but that is no proof.']
-      : [isFromFile ? 'It needs more time.' : `${again}${addsUp ? ' The passes add up.' : ''}`]),
+      : [
+          isFromFile
+            ? 'It needs more time.'
+            : `${again}${addsUp && verification.passes > 0 ? ' The passes add up.' : ''}`,
+        ]),
     ...(searches.some(({ code }) => code === 'current') ? ['A search found no plan that fails with this code.'] : []),
     ...(rate.hits < 2 ? [`The reproducer ${known}. For a proof, ${way}.`] : []),
   ]
+}
+
+/** The time of the passes that a proof still needs. It is 0 while their number is not known. */
+export function missingMs(progress: Progress): number {
+  return isOutOfReach(progress) ? 0 : Math.max(0, progress.needed - progress.passes) * progress.plan.passMs
 }
 
 /** Whether a proof needs a rate that no further call with this code can measure. */

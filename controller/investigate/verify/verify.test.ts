@@ -4,6 +4,7 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { wantedNamed } from '../../../results/findings/wanted.ts'
+import { stepAfter } from '../../commands/investigate/verify-advice.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { hitsOf } from '../ledger/totals.ts'
 import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
@@ -323,6 +324,23 @@ test('a call on the unfixed code measures the rate for the next one', async () =
 test('with a fix by option, the old options measure an unknown rate', async () => {
   const { answer, rate, plans } = await verified(withBug, { reproducer: unmeasured, set: { bug: '' } })
   expect([answer, rate, plans.length]).toEqual(['fixed', { hits: 3, tries: 3 }, 8])
+})
+
+test('with the old code at hand, a missing rate needs only more time', async () => {
+  const { passes, text } = await verified(() => ({}), { reproducer: unmeasured, set: { bug: '' }, tries: 12 })
+  expect(text).toContain('For a proof, allow more time to measure the old code.')
+  expect(text).not.toContain('undo your fix')
+  expect(text.includes('The passes add up')).toBe(passes > 0)
+})
+
+test.each([
+  [5, /verify stuck$/],
+  [60, /verify stuck --for \d+m$/],
+])('after 4 failures in %i tries, the next command has the time for the missing passes', async (tries, command) => {
+  const reproducer = { ...unmeasured, rate: { hits: 4, tries } }
+  const verification = await verified(() => ({}), { reproducer, tries: 1 })
+  const step = stepAfter(verification, { reproducer, given: 'stuck', root, remaining: [] })
+  expect(step.command.replace(/ --root \S+/, '')).toMatch(command)
 })
 
 test('old options that no longer fail are not measured for ever', async () => {
