@@ -37,6 +37,9 @@ test.each([
   ['store/illegal/lost', 'whose reproducer is not in'],
   ['store/illegal/other', 'one of store/illegal/lost, store/illegal/stale-read'],
   ['store/ill', 'with which several names begin'],
+  ['stale-raed', 'Try: store/illegal/stale-read'],
+  ['stale-read', 'Try: store/illegal/stale-read'],
+  ['store/illegal/stale-raed', 'Try: store/illegal/stale-read'],
   ['other', 'the run "other"'],
 ])('%s is refused', (given, message) => {
   expect(() => resolveRunOrFinding(root, given)).toThrow(message)

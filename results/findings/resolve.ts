@@ -1,11 +1,11 @@
 /** Resolves the names that commands and pages take, so that all of them get the same finding and the same run. */
 import { existsSync } from 'node:fs'
-import { join, resolve } from 'node:path'
-import { UsageError } from '../../cluster/base/usage.ts'
+import { basename, join, resolve } from 'node:path'
+import { nearest, UsageError } from '../../cluster/base/usage.ts'
 import { commandOn } from '../format/shell.ts'
-import { isRunName, resolveRun } from '../store/load.ts'
+import { isRunName, listRuns, resolveRun } from '../store/load.ts'
 import type { Problem } from '../store/problems.ts'
-import { files, type LoadedRun } from '../store/run.ts'
+import { files, type LoadedRun, latest } from '../store/run.ts'
 import { causeOf, findingNamed } from './causes.ts'
 import { failuresOf, withProblemNamed } from './failures.ts'
 import type { Finding, FindingName } from './finding.ts'
@@ -14,7 +14,7 @@ import { joinedCauses } from './grouping.ts'
 import { hasName, isSame, namesWithRole } from './relation.ts'
 import { shownRunOf } from './shown-run.ts'
 import { anomalyWord, failureNamed, labelOf, originalSignatureOf, signatureOf, word } from './signatures.ts'
-import { readFindings } from './store.ts'
+import { readFindings, readFindingsIfWhole } from './store.ts'
 import { type Wanted, wantedNamed } from './wanted.ts'
 
 /** The help for such an argument. */
@@ -41,13 +41,13 @@ export function resolveRunOrFinding(root: string, given: string): Resolved {
   const found = findingGiven(root, given)
   if (found === undefined) {
     const findings = mayBeFinding(root, given) ? readFindings(root) : []
-    if (findings.length === 0) return { dir: resolveRun(root, given) }
+    if (findings.length === 0) return { dir: resolveRunBesideFindings(root, given) }
     const fitting = namesBeginning(given, [...findings, ...listedIn(findings, root).map(({ named }) => named)])
     const names = fitting.length > 1 ? fitting : findings.map(({ signature }) => signature)
     throw new UsageError({
       given: `the finding or run ${JSON.stringify(given)}${fitting.length > 1 ? ', with which several names begin' : ''}`,
       expected: `one of ${names.join(', ')}, or the name or directory of a run`,
-      type: `${names[0]}`,
+      type: `${nearest(given, names)}`,
     })
   }
   const { finding, run } = found
@@ -59,6 +59,22 @@ export function resolveRunOrFinding(root: string, given: string): Resolved {
     // The finding has a copy of the plan, but its command may name the file in the missing run.
     type: plan === undefined ? (repeat ?? 'npx faultline campaign') : commandOn('verify', finding.signature, root),
   })
+}
+
+/** A word that names no run may be the mistyped end of a finding's name, so the error also lists the findings. */
+function resolveRunBesideFindings(root: string, given: string): string {
+  try {
+    return resolveRun(root, given)
+  } catch (error) {
+    const names = readFindingsIfWhole(root).map(({ signature }) => signature)
+    if (!(error instanceof UsageError) || names.length === 0) throw error
+    const similar = nearest(given, [latest, ...listRuns(root), ...names.map((name) => basename(name))])
+    throw new UsageError({
+      given: error.usage.given,
+      expected: `one of the findings ${names.join(', ')}, or ${error.usage.expected}`,
+      type: names.find((name) => basename(name) === similar) ?? latest,
+    })
+  }
 }
 
 /** The same for a command that describes a finding instead of repeating it. See `shownRunOf`. */
@@ -130,11 +146,11 @@ export function findingCalled(findings: readonly Finding[], name: string): Findi
         ),
   )
   const open = withSymptom.filter((finding) => statusOf(finding) !== 'gone')
-  const latest = withSymptom.filter(({ originalSignature }) => originalSignature === undefined)
+  const newest = withSymptom.filter(({ originalSignature }) => originalSignature === undefined)
   return (
     findingNamed(findings, name) ??
     findings.find((finding) => hasName(name, finding.signature, ...joinedCauses(finding))) ??
-    [open, latest].find(({ length }) => length === 1)?.[0]
+    [open, newest].find(({ length }) => length === 1)?.[0]
   )
 }
 

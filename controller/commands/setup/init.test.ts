@@ -20,6 +20,13 @@ test.each(['my-store.yaml'])('%s can be loaded, and is never overwritten', async
   expect(readFileSync(file, 'utf8')).toBe(before)
 })
 
+test.each(['kv.yaml', 'kv.ts'])('the comment in %s has the command for that file', async (name) => {
+  const file = join(mkdtempSync(join(directory, 'named-')), name)
+  vi.spyOn(console, 'log').mockImplementation(() => undefined)
+  await initCommand().parseAsync([file], { from: 'user' })
+  expect(readFileSync(file, 'utf8')).toContain(`Try it: npx faultline test ${file}\n`)
+})
+
 test('the requests of a .proto file are guessed, and can be loaded', () => {
   const requests = grpcRequests(
     join(import.meta.dirname, '../../../cluster/definitions/clients/grpc/fixtures/kv.proto'),

@@ -36,7 +36,8 @@ function initDefinition(given: string): void {
       type: 'npx faultline init my-other-store.ts',
     })
   }
-  writeFileSync(file, template === code ? template : schemaLine(file) + template)
+  const text = template.replace(tryIt, () => `Try it: ${testCommand(file)}`)
+  writeFileSync(file, template === code ? text : schemaLine(file) + text)
   console.log(`Created ${file}. Adapt it to your system, then run:\n  ${testCommand(file)}`)
 }
 
@@ -85,9 +86,12 @@ function installedSchema(directory: string): string | undefined {
   return dirname(directory) === directory ? undefined : installedSchema(dirname(directory))
 }
 
+/** The place of the command in a template. */
+const tryIt = 'Try it: COMMAND'
+
 const code = `/**
  * How faultline starts your system, and how its clients read and write.
- * Try it: npx faultline test ./my-store.ts
+ * ${tryIt}
  */
 import { defineSystem, http } from 'faultline'
 
@@ -133,7 +137,7 @@ export default defineSystem({
 `
 
 const yamlWith = (requests: string): string => `# How faultline starts your system, and how its clients read and write.
-# Try it: npx faultline test ./my-store.yaml
+# ${tryIt}
 nodes: 3
 
 # The ports of each node, and who connects to them: clients, peers (the other nodes) or both.
