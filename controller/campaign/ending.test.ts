@@ -24,7 +24,7 @@ function finding(at: number, fields: Partial<FindingRow> = {}): FindingRow {
   return { ...seen, ...example, signature: `store/illegal/cause-${at}`, outcome: 'illegal', ...fields }
 }
 
-function linesOf(facts: Partial<CampaignFacts>, columns: number, { gaps }: Partial<Ending> = {}): string[] {
+function linesOf(facts: Partial<CampaignFacts>, columns: number, more: Partial<Ending> = {}): string[] {
   const rows = [
     { kind: 'fault', name: 'kill', times: 7 },
     { kind: 'fault', name: 'pause', times: 0 },
@@ -41,7 +41,7 @@ function linesOf(facts: Partial<CampaignFacts>, columns: number, { gaps }: Parti
     hints: many(9, (at) => ({ name: `hint-${at}`, text: 'Odd.', id: '', runs: 1 })),
     ...facts,
   })
-  const text = endingText({ summary, dir: 'results/campaigns/b', root: 'results/runs', problems: 0, gaps }, columns)
+  const text = endingText({ summary, dir: 'results/campaigns/b', root: 'results/runs', problems: 0, ...more }, columns)
   return stripVTControlCharacters(text).split('\n')
 }
 
@@ -111,6 +111,19 @@ test('a finding does not hide why rules of the audit were off, nor the remedy', 
   const lines = linesOf({ findings: [finding(1)], blindSpots }, 80)
   expect(lines).toContainEqual(expect.stringContaining(`not audited In 2 runs, ${remedy}`))
   expect(lines.reduce((sum, line) => sum + (Math.ceil(line.length / 80) || 1), 0)).toBeLessThanOrEqual(25)
+})
+
+test('beside its finding, the edit loop leaves the names of the unchecked rules to the report', () => {
+  const spots = blindSpots.map((each) => ({ ...each, why: 'no entry had a term', advice: 'Add it' }))
+  expect(linesOf({ findings: [finding(1)], blindSpots: spots }, Infinity, { isLoop: true })).toContain(
+    'not audited In 2 runs, the audit of messages was limited, because no entry had a term. Add it.',
+  )
+})
+
+test('the edit loop does not deny its reruns if no run of the search has finished', () => {
+  expect(linesOf({ onlyCounted: 0 }, 120, { isLoop: true })).toContain(
+    'No run of the search has finished; summaries in results/campaigns/b',
+  )
 })
 
 test.each([0, 1])('a pass of the edit loop lists each gap whole, beside %i known issues', (length) => {

@@ -29,7 +29,7 @@ import { clueLines } from '../../results/headline/clues.ts'
 import { trailLines } from '../../results/headline/trail.ts'
 import { siteFiles } from '../../results/html/campaign/files.ts'
 import { files } from '../../results/store/run.ts'
-import { blindSpotLines } from '../../results/text/campaign/blind-spots.ts'
+import { blindSpotLines, briefBlindSpotLines } from '../../results/text/campaign/blind-spots.ts'
 import { caveatsOf } from '../../results/text/campaign/caveats.ts'
 import { missingText } from '../../results/text/campaign/coverage-table.ts'
 import type { Gap } from '../../results/text/campaign/gaps.ts'
@@ -124,7 +124,7 @@ function linesWithFindings(ending: Ending, layout: Layout): Line[] {
   const open = openFindingsIn(summary)
   const [first] = open
   const closed = findings.filter((row) => !isOpen(row))
-  const uncovered = ending.gaps ? gapLines(ending.gaps, layout) : unauditedLines(summary, layout)
+  const uncovered = ending.gaps ? gapLines(ending.gaps, layout) : unauditedLines(ending, layout)
   const head = [...resultLines(ending, layout), ...uncovered, ...hintLines(summary, layout, true)]
   const foot = [
     { text: '' },
@@ -203,6 +203,11 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
   const { summary, dir, continuation, problems, diskWarning } = ending
   const { finished, outcomes, canary, notSimulated, onlySimulated, mistake, setupWarnings } = summary
   const counts = Object.entries(outcomes).map(([outcome, times]) => `${times} ${outcome}`)
+  // The edit loop lists its reruns that passed above this line.
+  const runs =
+    ending.isLoop && finished === 0 && !mistake
+      ? 'No run of the search has finished'
+      : `${plural(finished, 'run')}: ${counts.join(', ') || (mistake ? 'none counted' : 'none finished')}`
   const missing = missingText(summary)
   const unstored = unstoredText(summary)
   const warnings = [
@@ -224,9 +229,7 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
         : { text: layout.oneLine(text, maxColumns), colour: pc.yellow },
     ),
     ...(continuation === undefined ? [] : [{ text: continuation }]),
-    {
-      text: `${plural(finished, 'run')}: ${counts.join(', ') || (summary.mistake ? 'none counted' : 'none finished')}; summaries in ${dir}`,
-    },
+    { text: `${runs}; summaries in ${dir}` },
     ...warnings.flatMap((text) => (text ? { text: layout.oneLine(text), colour: pc.yellow } : [])),
     ...(summary.findings ?? []).flatMap((row) =>
       row.listedIssue && row.relatedIssue ? { text: relatedIssueText(row), colour: pc.yellow } : [],
@@ -263,8 +266,8 @@ function vacuousLines({ findings = [], runs, tooFewResults }: CampaignSummary, l
 }
 
 /** The rules of the audit that were off might have named the cause of a finding. */
-function unauditedLines({ blindSpots }: CampaignSummary, layout: Layout): Line[] {
-  return blindSpotLines(blindSpots)
+function unauditedLines({ isLoop, summary: { blindSpots } }: Ending, layout: Layout): Line[] {
+  return (isLoop ? briefBlindSpotLines(blindSpots) : blindSpotLines(blindSpots))
     .slice(0, layout.isTerminal ? 1 : maxBlindSpots)
     .map((text, at) => ({
       text: layout.oneLine(labelled(at === 0 ? 'not audited' : '', text), blindSpotLength),

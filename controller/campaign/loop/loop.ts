@@ -32,6 +32,8 @@ export interface Looped {
   /** The latest finding comes first. */
   readonly earlier: readonly Standing[]
   readonly reruns: number
+  /** The time that the search was given. */
+  readonly forMs: number
   /** The number of seeds that a later search can skip. */
   readonly searched: number
   /** A rerun whose nodes could not be started or reached. */
@@ -82,7 +84,7 @@ export async function loop({ forMs, search, ...place }: LoopOptions): Promise<Lo
   const passed = earlier.filter(({ status }) => status === 'passes' || status === 'other failure')
   record(place.root, ...passed.map(({ finding }): FindingEvent => ({ type: 'missed', signature: finding, by })))
   const searched = isSearched ? results.firstOpenIndex : 0
-  return { ending: campaign.close(), earlier, reruns: reruns.done.length, searched, broken: reruns.broken }
+  return { ending: campaign.close(), earlier, reruns: reruns.done.length, forMs, searched, broken: reruns.broken }
 }
 
 function latestFirst(a: Finding, b: Finding): number {

@@ -83,7 +83,12 @@ export function standingOf(earlier: Earlier, done: readonly Reran[], results: Re
   const text = `passes now, in ${runs}`
   return hiddenBy.length === 0
     ? { ...facts, status: 'passes', text }
-    : { ...facts, status: 'passes', hiddenBy, text: `${text}, but the edit of ${hiddenBy.join(', ')} can hide it` }
+    : {
+        ...facts,
+        status: 'passes',
+        hiddenBy,
+        text: `${text}, but the edit of ${hiddenBy.join(', ')} can hide it, unless it made the test stricter`,
+      }
 }
 
 function stillFailing({ finding, rule: before }: Earlier, failed: Reran | undefined): Pick<Standing, 'rules' | 'text'> {

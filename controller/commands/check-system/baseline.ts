@@ -1,6 +1,5 @@
 /** The part of `check-system` that reports which nodes serve requests without faults. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Reply, Request } from '../../../cluster/interfaces/operation.ts'
 import { type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import { type Baseline, baselineNotes, hasTimedOut, unservedNote } from '../../../nemesis/recovery/baseline.ts'
@@ -19,17 +18,6 @@ export function tellBaseline(checklist: Checklist, baseline: Baseline, logged = 
   checklist.fail(
     `${silent.join(', ')} did not respond to reads. A run would be stuck. ${slow}. Exclude an arbiter with \`servesClients\`${logged}`,
   )
-}
-
-/** If no node counts as leader, `leads` probably misreads their responses. */
-export async function quoteRoles(checklist: Checklist, system: System): Promise<void> {
-  const { access } = system
-  if (access?.leadsResponse === undefined || system.leader?.() !== undefined) return
-  const texts = await Promise.all(
-    access.nodes.map((node) => Promise.race([access.leadsResponse?.(node), sleep(cutMs)])),
-  )
-  const lines = access.nodes.map(({ id }, at) => `\n  ${id}: ${texts[at] ?? 'no response'}`)
-  checklist.advise(`no node is the leader according to \`leads\`. Compare it with their responses:${lines.join('')}`)
 }
 
 /** Names each node of a running cluster at which no request succeeds. */

@@ -82,7 +82,7 @@ async function checkSystem(
   await checkReal(checklist, { seed, ...given }, { yes: options.yes, scope: 'all' })
 }
 
-type CheckOptions = Pick<Check, 'scope'> & { readonly yes: boolean }
+type CheckOptions = Pick<Check, 'root' | 'scope'> & { readonly yes: boolean }
 
 export function checkReal(checklist: Checklist, { seed, ...given }: PlanOptions, options: CheckOptions): Promise<void> {
   const plan = planOf({ seed, ...given, faults: [] })
@@ -93,7 +93,7 @@ export function checkReal(checklist: Checklist, { seed, ...given }: PlanOptions,
 async function checkProcesses(
   checklist: Checklist,
   plan: Plan,
-  { given, scope, yes }: CheckOptions & Pick<Check, 'given'>,
+  { given, root, scope, yes }: CheckOptions & Pick<Check, 'given'>,
 ): Promise<void> {
   const { seed } = plan
   const { name } = plan.system
@@ -106,7 +106,7 @@ async function checkProcesses(
   if (runtime.network) checklist.pass(runtime.network([]))
   await requireConsent(name, runtime.consent?.(plan.system.options), { isGiven: yes, mayAsk: true })
   const logDirectory = mkdtempSync(join(tmpdir(), 'faultline-check-'))
-  const { directory, remove } = createNodeDirectory()
+  const { directory, remove } = createNodeDirectory(root)
   const clock = realClock()
   const audit = new MessageAudit(kind.audit || {})
   const system: System = await runtime.create({
@@ -139,6 +139,7 @@ async function checkProcesses(
       clock,
       events,
       audit,
+      root,
       scope,
       judge: new NodeJudge(events, kind, system),
     })

@@ -13,7 +13,7 @@ import { probers } from '../../run/simulate/probers.ts'
 import type { Checklist } from './checklist.ts'
 
 /** The probe starts its own cluster, so no other one may hold the ports of the system. */
-export async function tryPayloads(checklist: Checklist, plan: Plan, mode: Mode): Promise<void> {
+export async function tryPayloads(checklist: Checklist, plan: Plan, mode: Mode, root?: string): Promise<void> {
   const { operations, payloads, vary } = partsOf(plan).system
   if (plan.workload.name !== 'register' || plan.workload.isOwn || !operations.includes('write')) return
   const chosen = [vary?.workloadOptions?.payloads ?? plan.workload.options.payloads ?? (payloads?.isDrawn ? 'all' : [])]
@@ -22,7 +22,7 @@ export async function tryPayloads(checklist: Checklist, plan: Plan, mode: Mode):
     checklist.note('runs write only numbers. If the client takes strings, add --with payloads=all')
   const asking = plans.find(({ workload }) => askedKinds(workload).length > 0)
   if (asking === undefined) return
-  const tried = await probe(asking, { prober: probers[mode] })
+  const tried = await probe(asking, { prober: probers[mode], root })
   const accepted = acceptedOf(tried)
   checklist.acceptedPayloads = accepted
   const { bytes, kinds } = acceptedOf(tried.filter(({ breakdown }) => breakdown === undefined))

@@ -27,9 +27,9 @@ import { partsOf } from '../../planning/inputs/parts.ts'
 import { loopCommand, repeatCommand } from '../../planning/inputs/repeat.ts'
 import { subjectOf, supportOf } from '../../planning/inputs/subject.ts'
 import { fieldsToAdd } from '../../planning/planner/ranges/candidates.ts'
-import { checkHealthy, type Subject } from '../../run/responses/healthy.ts'
+import { checkHealthy, checkRoles, type Subject } from '../../run/responses/healthy.ts'
 import { judgeIsolated } from '../../run/responses/verdicts.ts'
-import { askEach, quoteRoles, tellBaseline } from './baseline.ts'
+import { askEach, tellBaseline } from './baseline.ts'
 import type { Checklist } from './checklist.ts'
 import { type Failover, failoverLimitMs, fittingPace, measureFailover, recommend, restartMsIn } from './failover.ts'
 import { tryCommands } from './fault-commands.ts'
@@ -56,6 +56,8 @@ export interface Check {
   readonly events: readonly SystemEvent[]
   readonly audit: MessageAudit
   readonly judge: NodeJudge
+  /** The directory of the runs, beside which the nodes keep their files. Default: that of the command line. */
+  readonly root?: string | undefined
   /** `responses` ends before the first death of a node. `real processes` leaves out only the simulation. */
   readonly scope: 'all' | 'real processes' | 'responses'
 }
@@ -100,7 +102,7 @@ export async function runSteps(check: Check): Promise<void> {
   for (const note of check.judge.notes()) checklist.note(note)
   if (checklist.exitCode === 0 && check.runtime.startsNodes) {
     await new Promise<void>((done) => system.stop(done))
-    await tryPayloads(checklist, plan, 'real')
+    await tryPayloads(checklist, plan, 'real', check.root)
   }
   const pace = recommend(checklist, fittingPace(failover, restartMs, subjectOf(given).preset), kind)
   if (checklist.exitCode === 0) checklist.conclude(`Run a test: ${loopCommand({ ...given, ...pace })}`)
@@ -146,7 +148,7 @@ async function worksWithoutFaults(check: Check): Promise<boolean> {
   tellBaseline(checklist, baseline, repeatedErrors(system))
   if (baseline.hasProbeTimedOut || baseline.refusals.some(hasTimedOut)) adviseSimulation(checklist, plan)
   if (checklist.exitCode !== 0) return false
-  if (!baseline.hasOneLeader) await quoteRoles(checklist, system)
+  if (!baseline.hasOneLeader) checklist.addFindings(await checkRoles(system))
   const findings = await checkHealthy(system, subjectOfResponses(check))
   if (failsBeforeFaults(check)) return false
   checklist.addFindings(findings)

@@ -193,3 +193,22 @@ test('--watch stops the real nodes of its call at an edit, and Ctrl-C leaves no 
   await eventually('the end of all processes', () => processesOf(cwd).length === 0)
   expect(new Set(readFindings(root).map(({ outcome }) => outcome))).toEqual(new Set(['illegal']))
 })
+
+test('a check on real processes says why, and keeps its nodes beside the runs of --root', {
+  timeout: 400_000,
+}, async () => {
+  const { cwd, edit } = project()
+  edit('store.mjs', () => "console.error('data in', process.argv[3]); process.exit(1)")
+  edit('store.yaml', (text) => text.replace('{listen.http}', '{listen.http} {dir}'))
+  const { exitCode, stdout } = await launch(['test', '--jobs', '1', '--root', 'other/runs'], { cwd })
+  expect(exitCode).toBe(3)
+  expect(stdout).toMatch(/^Using real processes, because .*^Checking \.\/store\.yaml.*data in \S+\/other\/runs\//ms)
+})
+
+test('the simulated check quotes the responses that `leads` misreads', { timeout: 400_000 }, async () => {
+  const { call, edit } = project()
+  edit('store.yaml', (text) => `${text}leads: { request: POST /, body: { key: role }, when: { value: LEADER } }\n`)
+  const { checks, mode } = await call('--for', '0s')
+  expect(mode).toBe('sim')
+  expect(checks?.map(({ text }) => text)).toContainEqual(expect.stringMatching(/^no node is the leader .*\n {2}n1: /))
+})

@@ -21,12 +21,11 @@ import { claimLabel } from '../../planning/inputs/labels.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
 import { firstSeed, seedAfter } from '../../planning/inputs/seed.ts'
 import { withRemedy } from '../../run/simulate/trial.ts'
-import { wrapped } from '../../terminal/display.ts'
 import { unlessInterrupted } from '../../terminal/interrupt.ts'
 import { type CampaignOptions, planOptionsFrom } from '../options.ts'
 import { campaignFrom } from '../run/campaign.ts'
 import { brokenResult, interruptedResult, resultOf } from './result.ts'
-import { obstacleToSimulation, type Setup, type SetupOptions, setUp } from './setup.ts'
+import { obstacleToSimulation, type Setup, type SetupOptions, setUp, tellRealProcesses } from './setup.ts'
 
 export interface TestOptions extends Omit<CampaignOptions, 'database' | 'firstSeed' | 'name' | 'system'> {
   readonly system: string
@@ -54,7 +53,8 @@ export async function testOnce(options: TestOptions, refusal?: string): Promise<
   if (setup === undefined) return interruptedResult(options)
   if (setup.isBroken) return brokenResult(options, setup)
   noteTested(root, label, { checked: setup.checked })
-  if (setup.mode === 'real') console.log(wrapped(`Using real processes, because ${setup.notSimulated}`))
+  // A check has said so before it started its nodes.
+  if (setup.mode === 'real' && setup.checks === undefined) tellRealProcesses(setup.notSimulated)
   if (setup.checked?.result === 'failed')
     console.log(pc.yellow('The check of the definition has failed. A run may show whether the store is at fault.'))
   try {

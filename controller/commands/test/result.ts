@@ -16,7 +16,7 @@ import { writeReport } from '../../../results/html/write-report.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
 import { readRun } from '../../../results/store/store.ts'
-import { blindSpotGaps } from '../../../results/text/campaign/gaps.ts'
+import { blindSpotGaps, gapsBesideBlindSpots } from '../../../results/text/campaign/gaps.ts'
 import { overviewOf } from '../../../results/text/campaign/overview.ts'
 import { type Ending, endingText, openFindingsIn } from '../../campaign/ending.ts'
 import type { Looped } from '../../campaign/loop/loop.ts'
@@ -123,9 +123,9 @@ function factsOf(
 function verdictOf(
   call: Call,
   setup: Setup,
-  { earlier, ending, first }: Looped & { first: FindingRow | undefined },
+  { earlier, ending, first, forMs }: Looped & { first: FindingRow | undefined },
 ): Verdict {
-  const { exitCode, incomplete, mistake, runs, tooFewResults, unrepeatedFailure } = ending.summary
+  const { exitCode, finished, incomplete, mistake, runs, tooFewResults, unrepeatedFailure } = ending.summary
   if (first) return { outcome: 'failed', next: again(call, 'Edit the store, and run') }
   if (exitCode === outcomes.harness.exitCode || mistake !== undefined) {
     const reason = mistake ?? unrepeatedFailure ?? runs.find(({ outcome }) => outcome === 'harness')?.cause
@@ -135,7 +135,8 @@ function verdictOf(
   if (isInterrupted()) return { ...interruptedVerdict(call), conclusion: interrupted }
   if (exitCode !== 0) {
     const reason = tooFewResults ?? 'The runs could not decide whether the store is correct.'
-    return { outcome: 'undecided', reason, next: again(call, 'Change the definition or raise --for, and run') }
+    const purpose = finished === 0 ? 'Search for longer' : 'Change the definition, or search for longer'
+    return { outcome: 'undecided', reason, next: again({ ...call, typed: withMoreTime(call.typed, forMs) }, purpose) }
   }
   if (setup.checked?.result === 'failed') {
     const [conclusion, reason] = ['No run failed, but the check above did.', failedChecks(setup)]
@@ -157,6 +158,12 @@ function verdictOf(
       { purpose: 'If the finding no longer applies, forget it', command: forget },
     ],
   }
+}
+
+/** The same arguments, with at least three times as long a search. */
+export function withMoreTime(typed: readonly string[], forMs: number): string[] {
+  const others = typed.filter((word, at) => word.split('=')[0] !== '--for' && typed[at - 1] !== '--for')
+  return [...others, '--for', `${Math.max(1, Math.ceil((3 * forMs) / 60_000))}m`]
 }
 
 function interruptedVerdict(call: Call): Verdict {
@@ -213,14 +220,14 @@ function failureOf(row: FindingRow): TestFailure {
 }
 
 function coveredIn({ ending: { summary }, reruns }: Looped, { payloadGap }: Setup): Covered {
-  const { faults, gaps } = overviewOf(summary)
+  const { faults } = overviewOf(summary)
   const unwritten = payloadGap && summary.acceptedPayloads === undefined ? [payloadGap] : []
   return {
     reruns,
     runs: summary.finished,
     faults: Object.fromEntries(faults.map(({ times, title }) => [title, times])),
     hints: (summary.hints ?? []).map(({ dir, name, text }) => ({ name, text, ...(dir && { dir }) })),
-    gaps: [...blindSpotGaps(summary.blindSpots), ...unwritten, ...gaps],
+    gaps: [...blindSpotGaps(summary.blindSpots), ...unwritten, ...gapsBesideBlindSpots(summary)],
   }
 }
 

@@ -18,6 +18,7 @@ import { randomSeed } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { checkSimulable } from '../../run/simulate/simulate.ts'
 import { quickTrialOf, trialOf, withRemedy } from '../../run/simulate/trial.ts'
+import { wrapped } from '../../terminal/display.ts'
 import { type CheckLine, Checklist } from '../check-system/checklist.ts'
 import { checkReal } from '../check-system/command.ts'
 import { adviseExclusions } from '../check-system/faults.ts'
@@ -80,13 +81,14 @@ export async function setUp(options: SetupOptions): Promise<Setup> {
   if (endsSimulation || isChecked('real')) return { mode, notSimulated, checked }
   const why =
     checked === undefined ? 'is new' : checked.definition === definition ? 'needs real processes now' : 'has changed'
+  if (mode === 'real' && !isWhole) tellRealProcesses(notSimulated)
   console.log(isWhole ? `No run has failed. Checking all of ${system}.` : `Checking ${system}, because it ${why}.`)
   const checklist = new Checklist(undefined, { hasConclusion: false })
   if (mode === 'sim' && plan && trial) {
     adviseExclusions(checklist, plan, asked)
     await checkServing(checklist, plan, trial)
     if (isWhole && checklist.exitCode === 0) await tryPayloads(checklist, plan, 'sim')
-  } else await checkReal(checklist, asked, { yes: options.yes, scope: isWhole ? 'real processes' : 'responses' })
+  } else await checkReal(checklist, asked, { root, yes: options.yes, scope: isWhole ? 'real processes' : 'responses' })
   const { acceptedPayloads, exitCode, hasServed, lines } = checklist
   noteTested(root, label, { payloadGap: payloadGap(acceptedPayloads) })
   const isBroken = !hasServed && exitCode === outcomes.harness.exitCode
@@ -99,6 +101,10 @@ export async function setUp(options: SetupOptions): Promise<Setup> {
     isStoreAtFault: exitCode === outcomes.illegal.exitCode,
   } as const
   return isBroken ? facts : { ...facts, checked: { definition, mode, result } }
+}
+
+export function tellRealProcesses(notSimulated: string | undefined): void {
+  console.log(wrapped(`Using real processes, because ${notSimulated}`))
 }
 
 /**

@@ -9,11 +9,11 @@ import { type EndlessLoop, type Mode, SimulationRefused } from '../../../cluster
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
+import { type Baseline, measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
 import { setupOf } from '../../../nemesis/setup.ts'
 import { withGuardedResults } from '../../../workloads/definition/guard.ts'
 import { type Parts, partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
-import { checkHealthy } from './healthy.ts'
+import { checkHealthy, checkRoles } from './healthy.ts'
 import { callIsolated } from './isolated.ts'
 import { createNodeDirectory } from './node-directory.ts'
 import { type OwnCluster, type Sample, type TriedSample, trySamples } from './payload-samples.ts'
@@ -128,9 +128,10 @@ export async function inSimulation(
 async function testResponses({ clock, plan, signal, system }: OwnCluster): Promise<Finding[]> {
   const { system: kind, workload } = partsOf(plan)
   const probes = probesOf(plan, workload, kind.operations)
-  await new Promise((done) => measureBaseline({ ...probes, system, clock, done }))
+  const baseline = await new Promise<Baseline>((done) => measureBaseline({ ...probes, system, clock, done }))
+  const roles = baseline.hasOneLeader ? [] : await checkRoles(system)
   const subject = { workload, operations: kind.operations, timeoutMs: probes.timeoutMs, written: kind.written }
-  const findings = await checkHealthy(system, subject)
+  const findings = [...roles, ...(await checkHealthy(system, subject))]
   if (signal?.aborted || findings.some(({ isEvident }) => isEvident)) return findings
   const isolated = judgeIsolated(await callIsolated(system, subject, signal))
   return isolated ? [...findings, isolated] : findings

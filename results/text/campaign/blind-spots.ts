@@ -43,6 +43,14 @@ export function blindSpotLines(rows: readonly BlindSpotRow[] = []): string[] {
   return rows.map(lineOf)
 }
 
+/** Leaves the names of the rules to the report, if the reason is known without its note. */
+export function briefBlindSpotLines(rows: readonly BlindSpotRow[] = []): string[] {
+  return rows.map(({ advice, note, runs, why }) => {
+    const brief = `the audit of messages was limited, because ${why}${advice ? `. ${advice}` : ''}`
+    return lineOf({ note: why === undefined ? note : brief, runs })
+  })
+}
+
 function lineOf({ note, runs }: BlindSpotRow): string {
   return `In ${plural(runs, 'run')}, ${note}.`
 }

@@ -57,6 +57,13 @@ export function gapsOf(summary: CampaignSummary): Gap[] {
   return summary.coverage === undefined ? [] : finders.flatMap((find) => find(summary) ?? [])
 }
 
+/** For a screen that also has `blindSpotGaps`. Leaves out the gap that would repeat the reason of one of them. */
+export function gapsBesideBlindSpots(summary: CampaignSummary): Gap[] {
+  const isTold = summary.blindSpots?.some(({ why }) => why !== undefined)
+  const repeated = isTold ? (noRuleChecked(summary) ?? rulesUnchecked(summary, () => true)) : undefined
+  return gapsOf(summary).filter(({ text }) => text !== repeated?.text)
+}
+
 const list = new Intl.ListFormat('en-GB')
 const alternatives = new Intl.ListFormat('en-GB', { type: 'disjunction' })
 
@@ -117,7 +124,7 @@ function scopeOf(rows: readonly CoverageRow[], { coverage }: CampaignSummary): s
   const isInChecks = rows.some(
     (row) => row.isInExaminations || Object.hasOwn(coverage?.checkFaults ?? {}, nameIn(row.name)),
   )
-  return isInChecks ? ' outside of liveness checks' : ''
+  return isInChecks ? ' outside of liveness checks, so none hit working clients' : ''
 }
 
 function unavailableFault(summary: CampaignSummary, isMeant: (row: CoverageRow) => boolean): Gap | undefined {

@@ -5,6 +5,7 @@ import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
 import { freshRoot } from '../../catalog/runs.fixture.ts'
 import { campaignMarkdown } from './campaign-markdown.ts'
 import { comparedCampaigns, earlierCampaigns } from './earlier.ts'
+import { gapsBesideBlindSpots } from './gaps.ts'
 import { type CampaignFacts, campaignSummary } from './of-campaign.ts'
 import { withFieldsOfSentences } from './older-sentences.ts'
 import { overviewOf } from './overview.ts'
@@ -80,7 +81,7 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
     'a pause that was cut short',
     {},
     { rows: basic.with(2, fault('pause', 0, { isCutOff: true })), checkFaults: { pause: 3 } },
-    'No process pauses took effect outside of liveness checks',
+    'No process pauses took effect outside of liveness checks, so none hit working clients',
     '--faults pause',
   ],
   [
@@ -223,4 +224,11 @@ test.each([
   const checkedRules = Array.from({ length: 14 }, (_none, at) => `rule-${at}`)
   const summary = summaryOf({ coverage: { operations: 9, rows: basic, checkedRules, ...stored } })
   expect(overviewOf(withFieldsOfSentences(summary)).gaps.some(({ text }) => text.includes('only 14'))).toBe(isGap)
+})
+
+test('beside the blind spots, no gap repeats their reason', () => {
+  const blindSpots = [{ note: 'a note', why: 'no append was recognized', runs: 3 }]
+  const ofAudit = (facts: Partial<CampaignFacts>) =>
+    gapsBesideBlindSpots(summaryOf(facts, { checkedRules: ['two-votes'] })).filter(({ text }) => text.includes('audit'))
+  expect([ofAudit({}).length, ofAudit({ blindSpots }).length]).toEqual([1, 0])
 })
