@@ -548,7 +548,7 @@ test('a conversion says if it orders operations without a client that touch', as
 
 test('the report ends with the mapping, which --fields takes back', async () => {
   const table = file('mapped.csv', 'op,value,start,end\nstore,1,1,2\nload,1,3,4\n')
-  const mapping = 'f=op,value=value,begin_ns=start,end_ns=end,f:store=write,f:load=read'
+  const mapping = 'mapping:version=2,f=op,value=value,begin_ns=start,end_ns=end,f:store=write,f:load=read'
   const wanted = { code: 0, out: expect.stringContaining(`\n  read as: --fields ${mapping}\n`) }
   expect(await run('--fields', 'f:store=write', '--fields', 'f:load=read', table)).toMatchObject(wanted)
   expect(await run('--fields', mapping, table)).toMatchObject(wanted)

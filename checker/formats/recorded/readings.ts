@@ -22,7 +22,7 @@ import { type Choice, type OpenItem, subjectsOf } from './names/open-items.ts'
 import { type Read, refusalOf } from './refusal.ts'
 
 /** Reads the file with these further entries. */
-type Reread = (entries: Entries) => Read
+export type Reread = (entries: Entries) => Read
 
 /** The result of one reading, or of all readings of some items. */
 interface Checked {
@@ -173,16 +173,21 @@ class Readings {
     return { ...joined([...all.values()], group), entries: {} }
   }
 
-  #checkOne({ history }: Read, entries: Entries): Checked | undefined {
-    if (history instanceof Error) return undefined
-    try {
-      const verdict = verdictOf(history, this.#options)
-      const illegalKeys = verdict === 'illegal' ? illegalKeysIn(history, this.#options) : 0
-      return { entries, verdict, illegalKeys, deciding: [] }
-    } catch (error) {
-      if (error instanceof FormatError || error instanceof HistoryError || error instanceof ModelError) return undefined
-      throw error
-    }
+  #checkOne(read: Read, entries: Entries): Checked | undefined {
+    return checkOne(read, entries, this.#options)
+  }
+}
+
+/** Returns `undefined` if the reading does not fit the model. */
+export function checkOne({ history }: Read, entries: Entries, options: ReadOptions): Checked | undefined {
+  if (history instanceof Error) return undefined
+  try {
+    const verdict = verdictOf(history, options)
+    const illegalKeys = verdict === 'illegal' ? illegalKeysIn(history, options) : 0
+    return { entries, verdict, illegalKeys, deciding: [] }
+  } catch (error) {
+    if (error instanceof FormatError || error instanceof HistoryError || error instanceof ModelError) return undefined
+    throw error
   }
 }
 

@@ -196,7 +196,8 @@ test('the only entry about reads is read:empty', () => {
 test('the mapping names each field, function and status', () => {
   const { mapping = {} } = readHistory(lines(created, get(null, { status: 503, node: 'n1' })))
   expect(optionFor(mapping)).toBe(
-    '--fields client=client,key=key,begin_ns=start,end_ns=end,f=op,value=value,field:status=status,field:etag=tag,' +
+    '--fields mapping:version=2,' +
+      'client=client,key=key,begin_ns=start,end_ns=end,f=op,value=value,field:status=status,field:etag=tag,' +
       'field:if_none_match=if-none-match,field:node=unused,f:put=write,f:get=read,status:200=ok,status:503=info',
   )
   const odd = { "status:can't, a=1%": 'fail' }

@@ -3,7 +3,7 @@
 import type { ReadOptions } from '../../../base/history/history.ts'
 import { plainName } from '../../events/functions.ts'
 import { functionIn, kindOf, nameOfKind } from '../names/conditions.ts'
-import { type Entries, statedAs } from '../names/entries.ts'
+import { type Entries, statedAs, versionEntry } from '../names/entries.ts'
 import { OpenItems } from '../names/open-items.ts'
 import { roles, timeRoles, units } from '../names/roles.ts'
 import { hasParts } from '../names/shapes.ts'
@@ -50,6 +50,7 @@ export function mappingOf(
   const found = withStatedFlags(others, options)
   const { columns, further } = found
   const entriesWith = (times?: Times) => ({
+    ...versionEntry,
     ...fieldEntries(table, found, { times, taken }),
     ...Object.fromEntries(Array.from(functions.values(), ({ name, f }) => [`f:${name}`, f])),
     ...stated,

@@ -10,7 +10,9 @@ import { plainName, remembered } from '../../events/functions.ts'
 export type Entries = Readonly<Record<string, string>>
 
 /** The meanings that each topic allows. The topic `f` allows the functions of any model. */
-export const meanings: Readonly<Record<'field' | 'status' | 'result' | 'read' | 'lock' | 'cell', readonly string[]>> = {
+export const meanings: Readonly<
+  Record<'field' | 'status' | 'result' | 'read' | 'lock' | 'cell' | 'mapping', readonly string[]>
+> = {
   field: [
     'if-match',
     'if-none-match',
@@ -37,7 +39,12 @@ export const meanings: Readonly<Record<'field' | 'status' | 'result' | 'read' | 
   lock: ['holder', 'anyone'],
   /** `cell:spellings` says whether 1.10 and 1.1 in a table, or "1" and 1, are the same value. */
   cell: ['same', 'different'],
+  /** See `versionEntry`. */
+  mapping: ['2'],
 }
+
+/** Begins each printed mapping, and tells it from those of 0.8.0 and earlier (`earlier-mappings.ts`). */
+export const versionEntry: Entries = { 'mapping:version': '2' }
 
 /** Marks an open item in a printed mapping. Such an entry states nothing. */
 export const openMark = '?'

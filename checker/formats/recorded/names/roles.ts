@@ -170,6 +170,7 @@ export function problemWithEntry(subject: string, meaning: string): string | und
     return `expected read:empty instead of ${subject}; another word for an absent key is status:WORD=missing`
   if (/^cell:(?!spellings$)/i.test(subject)) return `expected cell:spellings instead of ${subject}`
   if (/^lock:(?!release$)/i.test(subject)) return `expected lock:release instead of ${subject}`
+  if (/^mapping:(?!version$)/i.test(subject)) return `expected mapping:version instead of ${subject}`
   const expected = Object.entries(meanings).find(([topic]) => subject.startsWith(`${topic}:`))?.[1]
   const isOfField = subject.startsWith('field:')
   if (expected !== undefined) {
