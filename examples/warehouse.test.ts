@@ -41,7 +41,9 @@ test.concurrent(
   'an unsafe compaction loses changes',
   async ({ expect, signal }) => {
     const systemOptions = { compaction: 'unsafe' }
-    const result = await run({ system: warehouse, systemOptions, faults: [compact], durationMs: 6_000, signal })
+    // A compaction loses nothing unless a change arrives during it, so the run has many.
+    const timing = { durationMs: 8_000, faultLengthMs: 500, calmMs: 300 }
+    const result = await run({ system: warehouse, systemOptions, faults: [compact], ...timing, signal })
     expect(result.outcome, result.text).toBe('illegal')
     expect(result.why).toContain('compact')
   },
