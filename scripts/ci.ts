@@ -158,7 +158,9 @@ async function installPackageManagers(): Promise<void> {
 async function testSimulationOn(major: number): Promise<Step> {
   const node = await installNode(major).catch(console.log)
   if (node === undefined) return { name: `the installation of Node.js ${major}`, ok: false }
-  const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--project=guests', '--reporter=dot', ...tagsFilter]
+  // The slow tests repeat what the pinned Node.js has just passed.
+  const filter = isAll ? [] : ['--tags-filter=!slow', ...tagsFilter]
+  const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--project=guests', '--reporter=dot', ...filter]
   return step(['nice', node, ...vitest])
 }
 

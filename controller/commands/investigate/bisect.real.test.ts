@@ -56,7 +56,7 @@ describe('a store that is built, and older than its definition', { tags: ['slow'
     expect(all).not.toContain('warning')
   })
 
-  test('has no commit blamed if its build does not run', async () => {
+  test('has no commit blamed if its build does not run', { tags: ['long'] }, async () => {
     const all = await bisected('.git/bisect.sh true')
     expect(all).toMatch(/^warning: all steps have run the same journal\.mjs.*^stop: /ms)
     expect(all).not.toContain('first bad commit')

@@ -64,7 +64,7 @@ test.each([
   expect(await finish()).toContain('identical')
 })
 
-test('a debugger stops in the callback that sends the message which breaks a rule', async () => {
+test('a debugger stops in the callback that sends the message which breaks a rule', { tags: ['long'] }, async () => {
   const usurper = `setTimeout(function usurp() {
     const append = { term, prevLogIndex: 0, prevLogTerm: 0, entries: [], leaderCommit: 0 }
     if (role === 'follower') call(peers[0], '/append', append)
@@ -75,14 +75,16 @@ test('a debugger stops in the callback that sends the message which breaks a rul
   expect(await finish()).toMatch(new RegExp(`stops in ${readRun(dir).outcome?.invariant?.node} .*identical`, 's'))
 })
 
-test("a debugger stops earlier if the crashing callback has none of the user's code", async () => {
+test("a debugger stops earlier if the crashing callback has none of the user's code", { tags: ['long'] }, async () => {
   const dir = await runOf((code) => `setTimeout(() => leads && setTimeout(JSON.parse, 5, '{'), 2000)\n${code}`)
   const { frame, finish } = await inspect(dir)
   expect(await frame.evaluate('leads')).toBe(true)
   expect(await finish()).toMatch(/stops earlier, in n1.*identical/s)
 })
 
-test('--at and --node choose the stop, and the work at a breakpoint is no endless loop', async () => {
+test('--at and --node choose the stop, and the work at a breakpoint is no endless loop', {
+  tags: ['long'],
+}, async () => {
   const dir = await runOf((code) => `${code}setInterval(() => {}, 100)`)
   vi.stubEnv('FAULTLINE_LOOP_LIMIT', '2')
   const { client, frame, finish } = await inspect(dir, '--at', '1', '--node', 'n2')

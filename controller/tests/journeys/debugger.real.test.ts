@@ -1,13 +1,18 @@
 /** docs/node-simulation.md, "Attach a debugger", with the bug of the README. */
 import { readFileSync } from 'node:fs'
-import { expect, test } from 'vitest'
+import { expect, type TestContext, test } from 'vitest'
 import { simulatingMajors } from '../../../scripts/node-versions.ts'
 import { attachDebugger } from '../fixtures/debugger.ts'
 import { processesOf } from '../fixtures/launch.ts'
 import { describeStore } from './fixtures/readme-store.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
-test.for(simulatingMajors)('on Node.js %i, a debugger stops just before the stale read', async (major, context) => {
+for (const major of simulatingMajors) {
+  const options = { tags: major === 26 ? [] : ['long'] }
+  test(`on Node.js ${major}, a debugger stops just before the stale read`, options, (context) => follow(major, context))
+}
+
+async function follow(major: number, context: TestContext): Promise<void> {
   const user = await Terminal.inNewProject(context, major)
   await describeStore(user)
   const found = await user.type('npx faultline simulate --system ./my-store.yaml --runs 1', 1)
@@ -37,7 +42,7 @@ test.for(simulatingMajors)('on Node.js %i, a debugger stops just before the stal
   const ratio = ticksUntilReady / plainTicks
   console.log(`The debugger was ready after ${ratio.toFixed(2)} times the CPU time of a plain replay.`)
   expect(ratio).toBeLessThan(3)
-})
+}
 
 /** Samples the CPU time of each of the user's processes. A shell's `time` would miss those that no parent waits for. */
 async function cpuTicksUntil(end: Promise<unknown>, { home }: Terminal): Promise<number> {

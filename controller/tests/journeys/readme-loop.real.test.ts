@@ -1,5 +1,5 @@
 /** README, "Find a bug in your own store": from `init` to `fixed`. */
-import { expect, test } from 'vitest'
+import { expect, type TestContext, test } from 'vitest'
 import { simulatingMajors } from '../../../scripts/node-versions.ts'
 import { describeStore, fixStore, passedTest, servedPage, shrink, verified } from './fixtures/readme-store.ts'
 import { Terminal } from './fixtures/terminal.ts'
@@ -8,7 +8,14 @@ const finding = 'my-store/illegal/stale-read-from-deposed-leader'
 /** A rate of 3 in 5 needs 42 passes. The rest is for 30 nearby plans, the stored runs and the old code. */
 const mostTries = 100
 
-test.concurrent.for(simulatingMajors)('on Node.js %i, the bug is found, shrunk and fixed', async (major, context) => {
+for (const major of simulatingMajors) {
+  const options = { tags: major === 24 ? [] : ['long'] }
+  test.concurrent(`on Node.js ${major}, the bug is found, shrunk and fixed`, options, (context) =>
+    follow(major, context),
+  )
+}
+
+async function follow(major: number, context: TestContext): Promise<void> {
   const user = await Terminal.inNewProject(context, major)
   const loop = await describeStore(user)
   // The journey of the workflow runs `nightly`.
@@ -31,4 +38,4 @@ test.concurrent.for(simulatingMajors)('on Node.js %i, the bug is found, shrunk a
   expect(passed).toContain('✔ it takes payloads')
   expect(passed).toContain(`${finding} passes now`)
   expect(await verified(user, verify!, mostTries)).toMatch(new RegExp(`^fixed:? +${finding}`, 'm'))
-})
+}
