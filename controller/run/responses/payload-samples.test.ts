@@ -35,3 +35,29 @@ test.for<[string, Create, string | undefined]>([
   const sample = { kind: 'letters', bytes: 60 } as const
   expect(await trySamples(clusterWith(create), [sample])).toEqual([{ ...sample, refusal }])
 })
+
+test.for<[string, boolean, string | undefined]>([
+  ['takes strings', true, undefined],
+  ['cannot read strings', false, 'a read failed with status 500'],
+])('the probe reads at the leader of a store that %s, if a follower only forwards writes', async (row) => {
+  const [, readsStrings, refusal] = row
+  const data = new Map<string, Json>()
+  const replyTo = (node: string, { f, key, value = null }: Request): Reply => {
+    if (f === 'write') data.set(key, value)
+    else if (node !== 'n3') return { type: 'fail', error: 'status 503', contact: 'responded' }
+    else if (!readsStrings && typeof data.get(key) === 'string')
+      return { type: 'fail', error: 'status 500', contact: 'responded' }
+    return { type: 'ok', output: { value: data.get(key) ?? null } }
+  }
+  const connect = (node: string): Connection => ({
+    call: (request, _ms, done) => done(replyTo(node, request)),
+    close: () => undefined,
+  })
+  const cluster = {
+    ...clusterWith(undefined),
+    plan: { opTimeoutMs: 1000, workload: { options: { cas: 0 } } },
+    system: { nodes: ['n1', 'n2', 'n3'], connect },
+  } as unknown as OwnCluster
+  const sample = { kind: 'letters', bytes: 60 } as const
+  expect(await trySamples(cluster, [sample])).toEqual([{ ...sample, refusal }])
+})

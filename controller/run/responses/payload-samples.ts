@@ -77,6 +77,8 @@ export async function trySamples(
   return tried
 }
 
+/** Only numbers are written to this key. */
+const numberKey = 'faultline-check'
 /** A store may flush or compact a value some time after its write. */
 const lastWatchMs = 1200
 const pauseMs = 200
@@ -109,7 +111,7 @@ class SampleClient {
     const untilUs = clock.monotonicUs() + electionTimeouts * plan.opTimeoutMs * 1000
     for (; clock.monotonicUs() < untilUs && !signal?.aborted && !this.crash; await sleep(pauseMs)) {
       for (const node of new Set([likely ?? [], servingNodesOf(system)].flat())) {
-        const reply = await this.#call(node, { f: 'write', key: 'faultline-check', value: this.#number++ })
+        const reply = await this.#call(node, { f: 'write', key: numberKey, value: this.#number++ })
         if (reply.type === 'ok') return this.crash ? undefined : node
       }
     }
@@ -157,13 +159,24 @@ class SampleClient {
 
   async #whyUnread(node: NodeId, { key, value }: Record<'key' | 'value', string>): Promise<string | undefined> {
     for (let reads = 1; ; reads++) {
-      const reply = await this.#call(node, { f: 'read', key })
+      const reply = await this.#read(node, key)
       if (reply.type !== 'ok') return `a read failed with ${readable(reply.error, 80)}`
       const result = resultOf(reply.output) ?? null
       if (result === value) return undefined
       if (reads === mostReads) return `a read returned ${result === null ? 'no' : 'another'} value`
       await sleep(pauseMs)
     }
+  }
+
+  /** A follower may forward writes and refuse all reads. So a failed read counts at a node that can read a number. */
+  async #read(likely: NodeId, key: string): Promise<Reply> {
+    const first = await this.#call(likely, { f: 'read', key })
+    if (first.type === 'ok') return first
+    for (const node of new Set([likely, ...servingNodesOf(this.#cluster.system)])) {
+      const ofNumber = await this.#call(node, { f: 'read', key: numberKey })
+      if (ofNumber.type === 'ok') return node === likely ? first : this.#call(node, { f: 'read', key })
+    }
+    return first
   }
 
   async #call(node: NodeId, request: Request): Promise<Reply> {
