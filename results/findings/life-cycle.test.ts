@@ -63,6 +63,8 @@ test.each<[string, FindingEvent[], string]>([
     [filed('#1'), fixedAtNight('a'), unfixed],
     'new, gone, back',
   ],
+  ['a failed proof ends a miss, once', [missed('b'), unfixed, unfixed], 'new, not seen, known'],
+  ['a fix after a miss can be taken back', [missed('b'), fixed, unfixed], 'new, not seen, known'],
   ['a fix by the options of a campaign stays', [fixedAtNight(undefined), unfixed], 'new, gone'],
   ['a deleted finding stays deleted', [deleted, missed('b'), reproduced('late', 9)], ''],
   ['a deleted finding returns as new', [filed('#1'), deleted, failed('b')], 'new'],

@@ -122,7 +122,7 @@ function changed(finding: Finding, event: Change & { readonly signature: string 
     }
     case 'unfixed': {
       const { definition } = event
-      return { ...reopened(finding, event.by), ...(definition && { definition }) }
+      return { ...seenAgain(reopened(finding, event.by), event.by), ...(definition && { definition }) }
     }
     case 'illustrated':
       return { ...finding, otherRuns: { ...finding.otherRuns, [event.kind]: event.run } }
@@ -166,4 +166,9 @@ function reopened(finding: Finding, by: Observer): Finding {
   if (last.isFromCommand) return { ...finding, sightings: sightings.slice(0, -1) }
   if (last.provedCode === undefined) return finding
   return { ...open, sightings: [...sightings, { ...withoutHits(by, 'back'), hits: 1, runs: 1 }] }
+}
+
+/** The sighting has no hits, because the ledger has counted the failed try, and a second failure would lengthen the proof. */
+function seenAgain(finding: Finding, by: Observer): Finding {
+  return finding.sightings.at(-1)?.status === 'not seen' ? withSighting(finding, withoutHits(by, 'known')) : finding
 }

@@ -69,7 +69,7 @@ function listed(finding: Finding, root: string): ListedFinding {
   if (row.issue !== undefined && row.unexplained === undefined) return { ...facts, standing: 'known issue', next: [] }
   const aside = setAside(finding, root)
   if (aside) return { ...facts, standing: 'set aside', excludedFaults: aside.faults, next: [] }
-  const standing = row.hits > 0 ? 'fails' : row.hasSameCode ? 'same code' : 'passes'
+  const standing = row.hits > 0 || row.status === 'known' ? 'fails' : row.hasSameCode ? 'same code' : 'passes'
   return { ...facts, standing, next: nextSteps(row, root) }
 }
 
@@ -91,6 +91,8 @@ function findingText(finding: ListedFinding): string {
 
 function lastCallText(row: FindingRow): string {
   if (row.hits > 0) return row.isFromReruns ? 'still fails' : `fails in ${seenText(row)}`
+  // `verify` or `shrink` has repeated the failure since the last campaign.
+  if (row.status === 'known') return 'still fails'
   const retest = retestText(row) && `: ${retestText(row)}`
   return `${row.hasSameCode ? 'did not fail' : 'passes now, without a proof'}${retest}`
 }
