@@ -11,8 +11,9 @@ import type { Finding } from '../../results/findings/finding.ts'
 import { statusOf } from '../../results/findings/findings.ts'
 import { rowOf } from '../../results/findings/rows.ts'
 import { originalSignatureOf } from '../../results/findings/signatures.ts'
-import { readFindings } from '../../results/findings/store.ts'
+import { readFindings, record } from '../../results/findings/store.ts'
 import { defaultRoot } from '../../results/store/run.ts'
+import { openFindings } from '../commands/results/findings.ts'
 import { readReproducer } from '../investigate/verify/reproducer-file.ts'
 import { bugs, type Printed, ScriptedProject } from './findings-model.fixture.ts'
 
@@ -26,6 +27,37 @@ const otherSeeds = Array.from({ length: 40 }, (_none, at) => at + 1).filter((see
 
 test.for(usualSeeds)('all commands agree, and their advice leads to an end, with the seed %i', play)
 test.for(otherSeeds)('the same with the seed %i', { tags: ['long'] }, play)
+
+test('findings agrees with a verify that fails after a call has missed the finding', async () => {
+  const project = new ScriptedProject(seededRandom('missed'))
+  onTestFinished(assumeMachine({}))
+  onTestFinished(() => project.remove())
+  const signature = 'kv/node-crash/torn-log'
+  project.edit(signature, 1)
+  await project.campaign(1)
+  record(defaultRoot, { type: 'missed', signature, by: { campaign: 'test with other options', runs: 2 } })
+  expect(openFindings(defaultRoot)).toMatchObject([{ standing: 'passes' }])
+  expect((await project.command('verify')).exitCode).toBe(1)
+  expect(openFindings(defaultRoot)).toMatchObject([
+    { status: 'known', standing: 'fails', next: [{ purpose: 'Edit the store, and run' }, expect.anything()] },
+  ])
+})
+
+test('verify shows another failure in its tries, and does not say that it is still failing', async () => {
+  const project = new ScriptedProject(seededRandom('another'))
+  onTestFinished(assumeMachine({}))
+  onTestFinished(() => project.remove())
+  const [old, other] = ['kv/illegal/stale-read', 'kv/node-crash/torn-log']
+  project.edit(old, 1)
+  await project.campaign(1)
+  await project.command(`shrink ${old}`)
+  project.edit(old, 0)
+  project.edit(other, 0.3)
+  const { exitCode, text } = await project.command('verify')
+  expect(exitCode).toBe(1)
+  expect(text).toContain(`also found: ${other} (report: npx faultline report ${other})`)
+  expect(text).not.toContain(`still failing: ${other}`)
+})
 
 async function play(seed: number): Promise<void> {
   const random = seededRandom(`findings ${seed}`)

@@ -7,6 +7,7 @@ import { storedOptions } from '../../../cluster/base/secrets.ts'
 import type { NextStep } from '../../../results/findings/advice.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
+import { statusOf } from '../../../results/findings/findings.ts'
 import { runOrFinding } from '../../../results/findings/resolve.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { plural } from '../../../results/format/figures.ts'
@@ -119,6 +120,7 @@ function timer({ forMs, trials }: Call): () => number {
 async function verifyOpen(call: Call): Promise<Answered> {
   const leftMs = timer(call)
   const proofs = new Map<string, Answered>()
+  const open = readFindings(call.trials.root).filter((finding) => statusOf(finding) !== 'gone')
   const all = await verifyAll({
     ...call,
     leftMs,
@@ -129,8 +131,11 @@ async function verifyOpen(call: Call): Promise<Answered> {
     },
   })
   if (proofs.size > 0) console.log()
-  for (const [name, answer] of proofs.size > 0 ? all : [])
-    console.log(answers[answer].colour(visible(`${answer}: ${name}`)))
+  for (const [name, answer] of proofs.size > 0 ? all : []) {
+    const report = commandOn('report', name, call.trials.root)
+    const line = findingNamed(open, name) ? `${answer}: ${name}` : `also found: ${name} (report: ${report})`
+    console.log(answers[answer].colour(visible(line)))
+  }
   const facts = { findings: [...all].map(([finding, answer]) => ({ ...proofs.get(finding)?.facts, finding, answer })) }
   const firstWith = (answer: Answer): string | undefined => [...all.keys()].find((name) => all.get(name) === answer)
   const [failing, undecided] = [firstWith('still failing'), firstWith('undecided')]

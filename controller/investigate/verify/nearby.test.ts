@@ -21,9 +21,10 @@ import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
 import { judgedNearby } from './judged.ts'
 import { isNearby, nearbyPlan, nearbySeed } from './nearby/nearby.ts'
 import { withProbes } from './nearby/probes.ts'
+import { stateOf } from './next.ts'
 import type { Reproducer } from './reproducer.ts'
 import { readReproducer, reproducerText } from './reproducer-file.ts'
-import { verificationText } from './text.ts'
+import { tryText, verificationText } from './text.ts'
 import { verify } from './verify.ts'
 
 let root = ''
@@ -132,6 +133,21 @@ test('another bug that only a nearby plan shows is reported, and does not preven
   const { answer, text } = await verified(hasPause, { outcome: 'node-crash' })
   expect(answer).toBe('fixed')
   expect(text).toContain('in a nearby plan: raft-kv/node-crash')
+})
+
+test('the progress line of a try that passes names its other failure', async () => {
+  const lines: string[] = []
+  const system = fakeSystem((plan) => (hasPause(plan) ? { outcome: 'node-crash' } : {}))
+  await verify(reproducer, {
+    trials: { root, signal: new AbortController().signal, ...system },
+    refutes: true,
+    forMs: 300_000,
+    onTry: (made, evidence) => lines.push(tryText(made, stateOf(evidence))),
+  })
+  expect(lines).toContainEqual(
+    expect.stringMatching(/^passed .* a nearby plan, but it has another failure: \S+node-crash/),
+  )
+  expect(lines[0]).not.toContain('failure')
 })
 
 test('a saved reproducer keeps the other plans, and a file without them runs as before', async () => {

@@ -129,9 +129,11 @@ export function tryText(made: Made, standing: State): string {
     : code === 'current' && standing.passes > 0
       ? passesText(standing)
       : ''
+  // A try passes if it lacks the named failure.
+  const [other] = run.failures
   const detail =
     result === 'passed'
-      ? progress
+      ? [progress, other && `but it has another failure: ${other.signature}`].filter(Boolean).join(', ')
       : (reason ?? headlineOf(withProblemNamed(labelOf(plan), outcome, standing.named)).title)
   return `${result.padEnd(7)} ${run.seconds.toFixed(1).padStart(5)} s  ${detail}`.trimEnd()
 }
