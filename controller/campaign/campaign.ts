@@ -16,6 +16,7 @@ import { findingOf } from '../../results/findings/grouping.ts'
 import { isExplained } from '../../results/findings/known-issues.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { cluesOf, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
+import { newestRunOf, shownRunOf } from '../../results/findings/shown-run.ts'
 import { failureNamed } from '../../results/findings/signatures.ts'
 import { count } from '../../results/format/figures.ts'
 import { visible } from '../../results/format/html.ts'
@@ -223,7 +224,8 @@ export class Campaign {
     const rest = signal.aborted ? 'interrupted' : 'later seeds were not run'
     const unfinished = Number.isFinite(left) ? `${count(left)} more were not run` : rest
     const summary = this.#files.write({ isOver: true })
-    const findings = this.results.findings().map((finding) => rowOf(finding, root))
+    const runOf = this.#options.storesNewest ? newestRunOf : shownRunOf
+    const findings = this.results.findings().map((finding) => rowOf(finding, root, runOf(finding, root)))
     for (const row of findings.filter(({ hits }) => hits > 0 && isOnGitHub()))
       annotate(isOpen(row) ? 'error' : 'notice', row.signature, `${statusText(row)}: ${row.cause}`, cluesOf(row))
     for (const { cause, title = '' } of setupErrorRuns(summary)) annotate('error', title, cause)

@@ -74,12 +74,12 @@ export function isOpen({ hits, issue, unexplained = [] }: FindingRow): boolean {
   return hits > 0 && (issue === undefined || unexplained.length > 0)
 }
 
-export function rowOf(finding: Finding, root: string): FindingRow {
+/** `shown` is the run that describes the finding. */
+export function rowOf(finding: Finding, root: string, shown = shownRunOf(finding, root)): FindingRow {
   const { signature, outcome, sightings, example, confirmation, otherRuns } = finding
   const issue = issueOf(finding)
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
-  const shown = shownRunOf(finding, root)
   const { title, cause, details, problemName } = ownHeadline({ ...finding, example: shown }, root)
   const { run, rate, isShrunk } = example
   const environmentOf = (name: string) => storedRun(join(root, name))?.environment

@@ -19,6 +19,12 @@ export function shownRunOf({ example, recent = [], sightings }: Finding, root: s
   return !isOldCode && own.startedAt > ofNewest.startedAt ? example : newest
 }
 
+/** The edit loop shows the run that it has just made, also if a shrunk reproducer has the same code. */
+export function newestRunOf(finding: Finding, root: string): Example {
+  const [newest] = finding.recent ?? []
+  return newest && runOf(newest, root) ? newest : shownRunOf(finding, root)
+}
+
 /** Whether a failure with this code would describe the finding better than the run that does so now. */
 export function showsOtherCode(finding: Finding, root: string, code: string | undefined): boolean {
   const shown = runOf(shownRunOf(finding, root), root)?.environment.codeFingerprint

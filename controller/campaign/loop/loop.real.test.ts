@@ -6,7 +6,8 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
-import { readFindings } from '../../../results/findings/store.ts'
+import { storeFindings } from '../../../results/findings/findings.fixture.ts'
+import { readFindings, record } from '../../../results/findings/store.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { resultOf } from '../../commands/test/result.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -52,7 +53,7 @@ function project() {
     root,
     options,
     edit: (afterLie?: string) => writeFileSync(join(cwd, 'store.cjs'), storeWith(afterLie)),
-    async call(mode: Mode, plan?: Plan) {
+    async call(mode: Mode, plan?: Plan, searchMs = forMs) {
       const runs = simulatedRuns(
         { ...options, faults: [], isSimulated: true, durationMs: 1000 },
         Number.POSITIVE_INFINITY,
@@ -62,7 +63,7 @@ function project() {
       return resultOf(
         { system, root, set: {}, typed: [], isWatched: false },
         { mode },
-        await loop({ ...place, search, forMs }),
+        await loop({ ...place, search, forMs: searchMs }),
       )
     },
   }
@@ -96,13 +97,14 @@ test.for(['sim', 'real'] as const)(
     const [second] = await Promise.all([call(mode), ended])
 
     const finding = first.failure?.finding
+    const unchanged = ', and the store is unchanged since it last failed'
     expect(second).toMatchObject({
       exitCode: 1,
       failure: {
         finding,
         ...(mode === 'sim' && { trail: expect.arrayContaining([expect.stringContaining('store.cjs')]) }),
       },
-      earlier: [{ finding, status: 'fails', text: 'still fails, with a new seed' }],
+      earlier: [{ finding, status: 'fails', text: `still fails, with a new seed${mode === 'sim' ? unchanged : ''}` }],
     })
     const dir = second.failure?.dir ?? ''
     expect(dir).not.toBe(first.failure?.dir)
@@ -114,6 +116,32 @@ test.for(['sim', 'real'] as const)(
   },
 )
 
+test('a call shows its own run, also if a shrunk reproducer has the same code', { timeout: 200_000 }, async () => {
+  const { call, edit, root } = project()
+  edit('')
+  const first = await call('sim')
+  expect(first.text).not.toContain('shrink')
+  const { example, signature } = readFindings(root)[0]!
+  record(root, { type: 'reproduced', signature, example: { ...example, isShrunk: true }, replaces: true })
+  const { failure, text } = await call('sim')
+  expect(failure?.dir).not.toBe(first.failure?.dir)
+  expect(failure?.dir).toContain(readFindings(root)[0]?.recent?.[0]?.run)
+  expect(text).toContain(`${failure?.dir}/report.html`)
+})
+
+test('a pass names its findings for verify if another system has an open one', { timeout: 200_000 }, async () => {
+  const { call, edit, options, root } = project()
+  options.workloadOptions.rate = 300 // With fewer operations, a run without a failure is vacuous.
+  edit('')
+  await call('sim')
+  const own = readFindings(root)[0]!
+  edit()
+  const advised = async () => (await call('sim', undefined, 0)).next[0]?.command
+  expect(await advised()).toBe(`npx faultline verify --root ${root}`)
+  storeFindings(root, [own, { ...own, signature: 'tutorial/illegal/stale-read' }])
+  expect(await advised()).toBe(`npx faultline verify ${own.signature} --root ${root}`)
+})
+
 test('a real run of the search ends its faults at its anomaly, also before a final restart', {
   timeout: 200_000,
 }, async () => {
@@ -121,7 +149,8 @@ test('a real run of the search ends its faults at its anomaly, also before a fin
   edit('')
   const plan = planOf({ ...options, seed: 'v3-plain-1', scenarios: ['hiccup'], durationMs: 120_000 })
   expect(plan).toMatchObject({ scenarios: expect.anything(), faults: [{ fault: 'kill' }] })
-  const { failure } = await call('real', plan)
+  const { failure, text } = await call('real', plan)
+  expect(text).toContain(`first run: npx faultline shrink ${failure?.finding} --root`)
   const { evidence, outcome } = readWithoutHistory(failure?.dir ?? '')
   expect(outcome?.outcome).toBe('illegal')
   expect(evidence.filter(({ beganUs, planned }) => planned.id === 'f1' && beganUs !== undefined)).toEqual([])

@@ -66,6 +66,11 @@ export function wasEdited({ run }: FinishedRun, print: (line: string) => void): 
   return isEdited
 }
 
+export function progressText(finished: number): string {
+  const state = finished === 0 ? 'the first is still running' : `${plural(finished, 'run')} finished`
+  return `rerunning the plans that failed before: ${state}`
+}
+
 class Runner implements Reruns {
   readonly done: Reran[] = []
   isOver = false
@@ -83,7 +88,7 @@ class Runner implements Reruns {
     const options = { ...this.#options, ...part }
     const signal = AbortSignal.any([options.signal, this.#stop.signal])
     const left = reruns[Symbol.iterator]()
-    const progress = showProgress(() => `rerunning the plans that failed before: ${plural(this.done.length, 'run')}`)
+    const progress = showProgress(() => progressText(this.done.length))
     let isAnnounced = this.#options.campaign.hasKnownIssues
     await doRuns({
       ...options,

@@ -34,6 +34,17 @@ test.each<[string, string[][], boolean, string]>([
   ['its plan shows only a known issue on unchanged code', [[known]], false, 'same code'],
   ['it is a symptom of a known issue', [[known, own]], true, 'known issue'],
 ])('the standing of a finding if %s', (_title, reruns, isEdited, status) => {
+  expect(standingAfter(reruns, isEdited).status).toBe(status)
+})
+
+test.each([
+  [true, 'still fails'],
+  [false, 'still fails, and the store is unchanged since it last failed'],
+])('a finding that fails again says whether the store was edited: %s', (isEdited, text) => {
+  expect(standingAfter([[own]], isEdited)).toMatchObject({ status: 'fails', text })
+})
+
+function standingAfter(reruns: readonly string[][], isEdited: boolean) {
   const finding = findingOf(own, 0)
   const codeFingerprint = isEdited ? 'old' : codeFingerprintOf(plan.system, 'sim')
   const earlier = {
@@ -48,5 +59,5 @@ test.each<[string, string[][], boolean, string]>([
   }))
   const seen = reruns.flatMap(([name = '']) => ([own, known, other].includes(name) ? findingOf(name, 1) : []))
   const results = { findings: () => seen, setAside: () => undefined }
-  expect(standingOf(earlier as never, done as never, results as never).status).toBe(status)
-})
+  return standingOf(earlier as never, done as never, results as never)
+}

@@ -50,7 +50,11 @@ export function standingOf(earlier: Earlier, done: readonly Reran[], results: Re
   if (again && isSeen(again) && !again.sightings.at(-1)?.hasOnlyJoined) {
     const issue = exemptingIssue(again)
     if (issue) return { ...facts, status: 'known issue', text: `is known issue ${issue.name}` }
-    return { ...facts, status: 'fails', ...stillFailing(earlier, failed) }
+    const how = stillFailing(earlier, failed)
+    if (!hasSameCode(earlier)) return { ...facts, status: 'fails', ...how }
+    // The user may have forgotten to build. Without an edit, another rule is no sign of a fix.
+    const text = `${how.rules ? 'still fails' : how.text}, and the store is unchanged since it last failed`
+    return { ...facts, status: 'fails', ...how, text }
   }
   // Its reruns had none of the excluded faults.
   const aside = results.setAside(finding)

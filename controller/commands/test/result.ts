@@ -4,8 +4,12 @@ import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import pc from 'picocolors'
 import { findingTitle, type NextStep } from '../../../results/findings/advice.ts'
+import type { FindingName } from '../../../results/findings/finding.ts'
+import { statusOf } from '../../../results/findings/findings.ts'
 import { cluesOf, detailsOf, type FindingRow, shownDir } from '../../../results/findings/rows.ts'
 import { storedRun } from '../../../results/findings/shown-run.ts'
+import { failureNamed } from '../../../results/findings/signatures.ts'
+import { readFindings } from '../../../results/findings/store.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { commandOn } from '../../../results/format/shell.ts'
@@ -87,6 +91,7 @@ export async function resultOf(call: Call, setup: Setup, looped: Looped): Promis
       ...earlier.map(standingLine),
       endingText({ ...ending, summary, isLoop: true, gaps: covered?.gaps, ...options }),
       ...(conclusion ? [(covered ? pc.green : pc.yellow)(wrapped(conclusion))] : []),
+      ...shrinkLines(call, setup, first),
       ...stepLines(verdict.next),
     ].join('\n')
   console.log(screen({}))
@@ -182,15 +187,31 @@ function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Stan
     ...(root === defaultRoot ? [] : ['--root', root]),
   ]
   const command = (...words: readonly string[]): string => typedCommand([...words, ...flags])
-  const fixes = earlier.filter(({ status }) => status === 'passes').length
+  const fixes = earlier.flatMap(({ finding, status }) => (status === 'passes' ? finding : []))
   // The findings share the time of `verify`.
-  const limit = fixes > 1 ? ['--for', `${(fixes * usualVerifyMs) / 60_000}m`] : []
-  const proof = { purpose: 'Prove the fixes', command: command('verify', ...limit) }
+  const limit = fixes.length > 1 ? ['--for', `${(fixes.length * usualVerifyMs) / 60_000}m`] : []
+  // Without a name, `verify` also takes the findings of other systems.
+  const hasOthers = readFindings(root).some(
+    (finding) => statusOf(finding) !== 'gone' && !fixes.some((signature) => haveSameSystem(finding, { signature })),
+  )
+  const proofs = hasOthers
+    ? fixes.map((name) => ({ purpose: 'Prove the fix', command: command('verify', name) }))
+    : [{ purpose: 'Prove the fixes', command: command('verify', ...limit) }]
   const night = {
     purpose: 'Search for longer, such as each night',
     command: command('nightly', '--system', system, ...(bug ? ['--bug', bug] : [])),
   }
-  return fixes > 0 ? [proof, night] : [night]
+  return fixes.length > 0 ? [...proofs, night] : [night]
+}
+
+function haveSameSystem(a: FindingName, b: FindingName): boolean {
+  return failureNamed(a).system === failureNamed(b).system
+}
+
+/** A proof needs the failure rate of the unfixed code. Only a simulation keeps that code. */
+function shrinkLines({ root }: Call, { mode }: Setup, row: FindingRow | undefined): string[] {
+  if (mode !== 'real' || row?.dir === undefined || row.keepsCode || row.rate?.hits) return []
+  return [`If you want to prove the fix later, first run: ${visible(commandOn('shrink', row.signature, root))}`]
 }
 
 function again({ isWatched, system, typed }: Call, purpose: string): NextStep[] {
