@@ -134,7 +134,7 @@ export function baselineNotes({ behind, hasOneLeader, refusals, unserved }: Base
   if (!hasOneLeader) {
     notes.push(
       'the nodes did not agree on one leader before any fault, so recovery was checked by requests alone. ' +
-        'If each shard has a leader, define `group`; if a node is an arbiter, define `servesClients`',
+        'Check `leads`. If each shard has a leader, define `group`; if a node is an arbiter, define `servesClients`',
     )
   } else if (behind.length > 0) {
     notes.push(

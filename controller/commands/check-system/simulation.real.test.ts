@@ -9,7 +9,8 @@ const calibration = join(import.meta.dirname, '../../../calibration')
 test('a node that runs wild in the simulated trial is shown with its failure', { tags: ['long'] }, async () => {
   const { checklist, lines } = recordingChecklist()
   const system = join(calibration, 'runaway/store.yaml')
-  await trySimulation(checklist, planOf({ seed: 'v4-plain-1', system, systemOptions: { bug: 'timers' }, faults: [] }))
+  const given = { system, systemOptions: { bug: 'timers' } }
+  await trySimulation(checklist, planOf({ ...given, seed: 'v4-plain-1', faults: [] }), given)
   expect(lines).toEqual([expect.stringMatching(/^! in simulation, n\d kept scheduling callbacks at poll/)])
 })
 
@@ -18,6 +19,17 @@ test.each([
   ['systems/disk-store.yaml', []],
 ])('after timeouts, only a Node.js store gets the advice to simulate: %s', (name, advice) => {
   const { checklist, lines } = recordingChecklist()
-  adviseSimulation(checklist, planOf({ seed: 'v4-plain-1', system: join(calibration, name), faults: [] }))
+  const given = { system: join(calibration, name) }
+  adviseSimulation(checklist, planOf({ ...given, seed: 'v4-plain-1', faults: [] }), given)
   expect(lines).toEqual(advice)
+})
+
+test('the advised simulation has the options of the check, but not its seed', () => {
+  const { checklist, lines } = recordingChecklist()
+  const system = join(calibration, 'runaway/store.yaml')
+  const given = { system, seed: 'v4-plain-1', workload: 'register', systemOptions: { bug: 'timers' } }
+  adviseSimulation(checklist, planOf({ ...given, faults: [] }), given)
+  expect(lines.join().split('npx faultline ')[1]).toBe(
+    `simulate --system ${system} --workload register --set bug=timers`,
+  )
 })

@@ -36,7 +36,7 @@ import { tryCommands } from './fault-commands.ts'
 import { cutLinks, isRuledOut, restart, tryFaults } from './faults.ts'
 import { grpcAdvice } from './grpc.ts'
 import { awaitVoters, tryMembers } from './members.ts'
-import { judgeMessages } from './messages.ts'
+import { judgeMessages, missingTermNote } from './messages.ts'
 import { type NodeJudge, repeatedErrors } from './nodes.ts'
 import { tryPayloads } from './payloads.ts'
 import { adviseSimulation, trySimulation } from './simulation.ts'
@@ -95,7 +95,7 @@ export async function runSteps(check: Check): Promise<void> {
   const fields = fieldsToAdd(subjectOf(given), plan.system.nodes)
   if (Object.keys(fields).length > 0) checklist.note(`runs leave out these faults: ${fieldsText(fields)}`)
   const isOver = testbed.isBroken && checklist.exitCode !== 0
-  if (kind.runtimes.sim?.isolation && !isOver && check.scope === 'all') await trySimulation(checklist, plan)
+  if (kind.runtimes.sim?.isolation && !isOver && check.scope === 'all') await trySimulation(checklist, plan, given)
   testbed.reportNodes()
   for (const note of check.judge.notes()) checklist.note(note)
   if (checklist.exitCode === 0 && check.runtime.startsNodes) {
@@ -117,7 +117,7 @@ async function start(check: Check): Promise<number | undefined> {
   if (error) {
     const hasStarted = error instanceof TrialError || error instanceof DefinitionError
     checklist.fail(`${hasStarted ? '' : 'the system did not start: '}${error.message}${repeatedErrors(system)}`)
-    if (error instanceof TrialTimeout) adviseSimulation(checklist, plan)
+    if (error instanceof TrialTimeout) adviseSimulation(checklist, plan, check.given)
     const advice = await grpcAdvice(plan.system.name, system.access?.nodes[0])
     if (advice) checklist.advise(advice)
     return undefined
@@ -144,7 +144,7 @@ async function worksWithoutFaults(check: Check): Promise<boolean> {
   const baseline = await new Promise<Baseline>((done) => measureBaseline({ ...probes, done }))
   if (failsBeforeFaults(check)) return false
   tellBaseline(checklist, baseline, repeatedErrors(system))
-  if (baseline.hasProbeTimedOut || baseline.refusals.some(hasTimedOut)) adviseSimulation(checklist, plan)
+  if (baseline.hasProbeTimedOut || baseline.refusals.some(hasTimedOut)) adviseSimulation(checklist, plan, check.given)
   if (checklist.exitCode !== 0) return false
   if (!baseline.hasOneLeader) await quoteRoles(checklist, system)
   const findings = await checkHealthy(system, subjectOfResponses(check))
@@ -154,6 +154,8 @@ async function worksWithoutFaults(check: Check): Promise<boolean> {
     tellMisread(check, [])
     return false
   }
+  const termNote = missingTermNote(check.events, kind)
+  if (termNote) checklist.advise(termNote)
   const { change, read } = scratchOf(check)
   const requests = [read, change].filter((each) => each !== undefined)
   if (!runtime.startsNodes && requests.length > 0) await askEach(checklist, system, requests, probes.timeoutMs)

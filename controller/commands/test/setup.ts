@@ -84,7 +84,7 @@ export async function setUp(options: SetupOptions): Promise<Setup> {
   const checklist = new Checklist(undefined, { hasConclusion: false })
   if (mode === 'sim' && plan && trial) {
     adviseExclusions(checklist, plan, asked)
-    await checkServing(checklist, plan, trial)
+    await checkServing(checklist, plan, trial, asked)
     if (isWhole && checklist.exitCode === 0) await tryPayloads(checklist, plan, 'sim')
   } else await checkReal(checklist, asked, { yes: options.yes, scope: isWhole ? 'real processes' : 'responses' })
   const { acceptedPayloads, exitCode, hasServed, lines } = checklist

@@ -189,7 +189,7 @@ export class Assumptions {
         return unless(
           habits.agreesOnLast && (habits.hasLastIndex || !habits.lacksLastIndex),
           habits.hasLastTerm
-            ? 'no leader continued its log at the last position of its vote request'
+            ? `no leader continued its log at the last position of its vote request${habits.hasLastIndex ? ', so the store may send a wrong position' : ''}`
             : 'no last entry was recognized in the vote requests',
           'lastIndex',
           'lastTerm',
