@@ -24,5 +24,6 @@ test('a context has the placeholders of its node and of the request, and suggest
   const context = contextOf({ address: 'a:1' }, { key: 'k' })
   expect(fill('{address}/{key}', context)).toBe('a:1/k')
   expect(() => fill('{adress}', context)).toThrow('did you mean {address}?')
+  expect(() => fill('{peers}', context)).toThrow('{peers} is unknown; see docs/definitions.md#placeholders')
   expect(() => fill('{keys}', context)).toThrow('did you mean {key}?')
 })

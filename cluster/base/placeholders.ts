@@ -8,7 +8,7 @@ import { DefinitionError } from './definition-error.ts'
 import { parseExact, stringifyExact } from './exact-json.ts'
 import { isObject } from './schema.ts'
 import { addSecret, environmentVariable } from './secrets.ts'
-import { nearest } from './usage.ts'
+import { distance, nearest } from './usage.ts'
 
 /** The value of a placeholder that stands for several words of a command, or for no word. */
 export class Words {
@@ -144,8 +144,10 @@ function lookUp(placeholder: string, context: object): unknown {
       )
     const names = [...namesIn({ ...Object.getPrototypeOf(context), ...context }), 'env.NAME']
     const inside = names.filter((name) => name.startsWith(`${path}.`))
-    const similar = nearest(path, inside.length > 0 ? inside : names)
-    throw new DefinitionError(`{${placeholder}} is unknown; did you mean {${similar}}?`)
+    const similar = nearest(path, inside.length > 0 ? inside : names) ?? ''
+    const isNear = inside.length > 0 || 2 * distance(path, similar) <= path.length
+    const advice = isNear ? `did you mean {${similar}}?` : 'see docs/definitions.md#placeholders'
+    throw new DefinitionError(`{${placeholder}} is unknown; ${advice}`)
   }
   return applyFilters(Array.isArray(found) ? found.join(',') : found, names)
 }

@@ -85,7 +85,7 @@ export function nearest(typed: string, names: readonly string[]): string | undef
 }
 
 /** Levenshtein's edit distance. */
-function distance(a: string, b: string): number {
+export function distance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_none, at) => at)
   for (const [i, letter] of [...a].entries()) {
     const next = [i + 1]

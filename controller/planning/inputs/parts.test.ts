@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { defineSystem, defineWorkload } from '../../../index.ts'
 import { redisSentinel } from '../../library/systems.ts'
-import { systemOfDefinition } from './parts.ts'
+import { systemNamed, systemOfDefinition } from './parts.ts'
 
 test.each([
   ['append', 'first'],
@@ -20,4 +20,8 @@ test.each([
     '.',
   )
   expect(system.defaults).toEqual({ ...defaults, workload: expected })
+})
+
+test('a mistyped file name is not blamed on the fields of a definition', () => {
+  expect(() => systemNamed('my-stor.yaml')).toThrow(/there is no file.*expected:? the path of a definition/s)
 })

@@ -289,6 +289,8 @@ export function asUsage<Result>(name: string, run: () => Result): Result {
   } catch (cause) {
     if (!(cause instanceof DefinitionError)) throw cause
     const given = `the system ${name}: ${cause.message}`
+    if (isDefinitionFile(name) && !existsSync(name))
+      throw new UsageError({ given, expected: 'the path of a definition, or the name of a built-in system' }, { cause })
     const usage =
       isDefinitionFile(name) || name === inlineSystem
         ? { given, expected: 'a definition as described in docs/definitions.md and docs/fields.md' }
