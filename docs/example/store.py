@@ -70,6 +70,12 @@ class Handler(BaseHTTPRequestHandler):
             data[key] = value
         self.respond(200, {})
 
+    def handle(self):
+        try:
+            super().handle()
+        except ConnectionError:
+            pass  # The client has hung up.
+
     def log_message(self, *_):
         pass
 
