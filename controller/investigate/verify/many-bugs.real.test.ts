@@ -107,7 +107,7 @@ test('another failure gets its trail when a report asks for it, and all open fin
   expect(await typed('verify')).toEqual(said(1, new RegExp(`^${termOrWorse}: The stored run still fails\\.$`, 'm')))
   edit('mjs', "keepsTerm === 'kept' && ", '')
   expect(await typed('verify --for 10m')).toEqual(
-    said(1, new RegExp(`One pass is no proof.*^fixed: ${termOrWorse}$.*^still failing: ${writes}$`, 'ms')),
+    said(1, new RegExp(`One pass is no proof.*^fixed: ${termOrWorse}$.*^also found: ${writes} .report: `, 'ms')),
   )
   const run = join(root, findingNamed(readFindings(root), writes)!.example.run!)
   expect(readWithoutHistory(run)).toMatchObject({ outcome: { lacksTrail: true }, environment: { keepsCode: true } })
