@@ -41,7 +41,7 @@ test.each([
   'a simulated store with the Redis protocol on LevelDB, with sync: %s under %s, is %s',
   async (sync, fault, outcome) => {
     const cwd = projectWith({
-      'redis.mjs': redis.replace(/\['redis-server'.*\]/, `['node', 'store.mjs', port.redis, '${sync}']`),
+      'redis.mjs': redis.replace(/\[\s*'redis-server'.*?\]/s, `['node', 'store.mjs', port.redis, '${sync}']`),
       'store.mjs': recipe('node-simulation.md', 'LevelDB') + read(`${stores}/level-redis.mjs`),
       'level.cjs': read('docs/example/level.cjs'),
     })
