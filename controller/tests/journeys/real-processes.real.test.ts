@@ -1,4 +1,6 @@
 /** The store of the README, with the steps of docs/reproducing.md, for a user whose Node.js is too old for the simulation. */
+// Its commands take five minutes on an idle machine.
+// @module-tag long
 import { expect, test } from 'vitest'
 import { oldestMajor } from '../../../scripts/node-versions.ts'
 import { describeStore, fixStore, shrink, verified } from './fixtures/readme-store.ts'
