@@ -1,6 +1,7 @@
 /**
- * Suggests meanings for each field or function that the reader does not know. The suggestions only appear in a refusal, and
- * never decide a verdict. Users copy them, so `unused` is not suggested for a field that seems to matter.
+ * Suggests meanings for each field or function that the reader does not know. The suggestions appear in a refusal, and
+ * never pass a history. With the mapping of an earlier release, they are checked too, and can only withhold its verdict.
+ * Users copy them, so `unused` is not suggested for a field that seems to matter.
  */
 
 import { isFields, type Json } from '../../../base/data/json.ts'
