@@ -61,6 +61,14 @@ const cases: readonly Case[] = [
     releases: ['0.8.0'],
   },
   {
+    // The probe of 0.8.0 takes the refused reads for a limit of the store, so only later versions write payloads.
+    title: 'a store whose followers forward writes and refuse reads',
+    project: 'forwarding',
+    command: 'simulate --system ./kv.yaml --first-seed v6-1 --runs 3 --with payloads=all --jobs 1',
+    exitCode: 0,
+    releases: ['0.8.0'],
+  },
+  {
     title: 'a reproducer that 0.7.0 saved for a bug that is fixed',
     project: 'integers',
     command: 'verify lost-write.yaml --jobs 1',
