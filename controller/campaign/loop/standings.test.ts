@@ -44,12 +44,22 @@ test.each([
   expect(standingAfter([[own]], isEdited)).toMatchObject({ status: 'fails', text })
 })
 
-function standingAfter(reruns: readonly string[][], isEdited: boolean) {
+test('a pass names the edits of the definition that can hide the failure, and no harmless one', () => {
+  const standing = standingAfter([['valid']], true, { surelyFailed: 'old', summary: 'old' })
+  expect(standing).toMatchObject({ status: 'passes', hiddenBy: ['surelyFailed'] })
+  expect(standing.text).toBe(
+    'passes now, in 1 run, but the edit of surelyFailed can hide it, unless it made the test stricter',
+  )
+  expect(standingAfter([['valid']], true, { summary: 'old' })).not.toHaveProperty('hiddenBy')
+})
+
+/** `definition` has the hashes of the fields with which the finding failed last. */
+function standingAfter(reruns: readonly string[][], isEdited: boolean, definition?: Record<string, string>) {
   const finding = findingOf(own, 0)
   const codeFingerprint = isEdited ? 'old' : codeFingerprintOf(plan.system, 'sim')
   const earlier = {
     finding,
-    reproducer: { finding, mode: 'sim', plan },
+    reproducer: { finding, mode: 'sim', plan, definition },
     failed: { system: plan.system, codeFingerprint },
   }
   const done = reruns.map((each) => ({
