@@ -43,7 +43,7 @@ export function obstacleToNodeSimulation({ os, nodeVersion, hasModuleHooks } = t
   if (os === 'win32') return { why: 'Node.js programs cannot be simulated on Windows', remedy: useWsl }
   if (testedVersions.map(majorOf).includes(majorOf(nodeVersion)) && hasModuleHooks) return undefined
   return {
-    why: `the simulation needs Node.js 22.15 or later, 24 or 26, and this is ${nodeVersion}`,
+    why: `the simulation needs Node.js 22 (from 22.15), 24 or 26, and this is ${nodeVersion}`,
     remedy: 'install Node.js 24 from https://nodejs.org, or with `nvm install 24`',
   }
 }

@@ -38,7 +38,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       load: async () => (await import('./run/nightly.ts')).nightlyCommand(),
     },
     report: {
-      summary: 'regenerate the report of a run',
+      summary: 'show the report of a run or a finding',
       printsData: true,
       hasJsonErrors: true,
       load: async () => (await import('./results/report.ts')).reportCommand(),

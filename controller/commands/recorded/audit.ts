@@ -29,17 +29,22 @@ interface AuditOptions {
   readonly root: string
 }
 
+const formatsPage = 'cluster/raft-kv/traces.md'
+
 export function auditCommand(print: (text: string) => void = console.log): Command {
   return new Command('audit')
     .description(
       "Check Raft's invariants in the traces or logs of any Raft implementation, and diagnose common mistakes.",
     )
-    .argument('<file...>', 'one trace (docs/audit.md) or log of etcd or hashicorp/raft per node; or a run or a finding')
+    .argument(
+      '<file...>',
+      `one trace (${formatsPage}) or log of etcd or hashicorp/raft per node; or a run or a finding`,
+    )
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .addOption(
       new Option(
         '--log-event <name=pattern>',
-        'regular expression that finds an event in your own log format; repeatable, see docs/audit.md',
+        `regular expression that finds an event in your own log format; repeatable, see ${formatsPage}`,
       )
         .argParser(logEventOption)
         .default([], 'none'),
@@ -64,7 +69,7 @@ function logEventOption(text: string, before: readonly LineReader[]): readonly L
 
 function read(files: readonly string[], { logEvent: logEvents, root }: AuditOptions): AuditedFiles {
   const usage = {
-    expected: 'traces, logs of etcd or hashicorp/raft, or patterns that find the events in other logs (docs/audit.md)',
+    expected: `traces, logs of etcd or hashicorp/raft, or patterns that find the events in other logs (${formatsPage})`,
     type: "npx faultline audit --log-event 'leader-elected=became leader at term (?<term>\\d+)' n1.log n2.log n3.log",
   }
   let audited: AuditedFiles
