@@ -8,7 +8,7 @@ test('the definition works, the store is illegal, and its fix passes (needs pyth
   skip: !existsSync('/usr/bin/python3'),
 }, async (context) => {
   const user = await Terminal.inNewProject(context, oldestMajor)
-  const [broken, fixed, init, ...others] = user
+  const [broken, fixed, forget, init, ...others] = user
     .page('docs/your-system.md')
     .commands()
     .map(({ command }) => command.replace(' docs/', ' node_modules/faultline/docs/')) // As the page says.
@@ -22,6 +22,8 @@ test('the definition works, the store is illegal, and its fix passes (needs pyth
   const killed =
     'npx faultline run node_modules/faultline/docs/example/store.yaml --set reads=primary --faults kill:all'
   expect(await user.type(`${killed} --time 10`, 1)).toMatch(/^ILLEGAL/m)
+  await user.type(forget!)
+  expect(await user.type('npx faultline findings')).toMatch(/^No finding is open/m)
   await user.type(init!)
   expect(user.read('my-store.yaml')).toMatch(/^start: /m)
 })
