@@ -13,7 +13,7 @@ test(`on Node.js ${oldestMajor}, real processes find the bug and prove the fix`,
   const user = await Terminal.inNewProject(context, oldestMajor)
   await describeStore(user)
   expect(await user.type('npx faultline check-system ./my-store.yaml')).toContain('✔ a failover took')
-  expect(await user.type('npx faultline simulate ./my-store.yaml', 254)).toMatch(/Node\.js 22\.15/)
+  expect(await user.type('npx faultline simulate ./my-store.yaml', 254)).toMatch(/Node\.js 22 \(from 22\.15\)/)
   // The guide's campaign takes six minutes. This scenario reads from the deposed leader, which shows the bug at once.
   const sleeper = '--scenario sleeper --time 10 --with rate=10 --clients 3'
   expect(await user.type(`npx faultline run --system ./my-store.yaml ${sleeper}`, 1)).toMatch(/^ILLEGAL: /m)
