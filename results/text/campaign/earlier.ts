@@ -34,9 +34,18 @@ function newestBeside(dir: string): string[] {
   return (existsSync(parent) ? readdirSync(parent, { withFileTypes: true }) : [])
     .filter((entry) => entry.isDirectory() && entry.name !== basename(dir))
     .map(({ name }) => join(parent, name))
-    .map((other) => ({ other, ms: statSync(join(other, summaryFiles.json), { throwIfNoEntry: false })?.mtimeMs ?? 0 }))
+    .map((other) => ({ other, ms: writtenMs(other) }))
     .sort((a, b) => b.ms - a.ms || (a.other < b.other ? 1 : -1))
     .map(({ other }) => other)
+}
+
+/** Returns 0 for a directory without a summary, or one that this user cannot read, such as `lost+found`. */
+function writtenMs(dir: string): number {
+  try {
+    return statSync(join(dir, summaryFiles.json)).mtimeMs
+  } catch {
+    return 0
+  }
 }
 
 /** A store with a planted bug is another system. */

@@ -143,11 +143,11 @@ export interface CampaignSummary extends CampaignOrigin {
 /** What a summary does not compute itself. */
 export type CampaignFacts = Omit<CampaignSummary, 'faultline-campaign-summary' | 'passed' | 'finished' | 'outcomes'>
 
-/** Returns `undefined` if the campaign has just started, or its summary is damaged. */
+/** Returns `undefined` if the campaign has just started, or its summary is damaged or unreadable. */
 export function readCampaign(dir: string): CampaignSummary | undefined {
   const file = join(dir, summaryFiles.json)
-  if (lstatSync(file, { throwIfNoEntry: false })?.isFile() !== true) return undefined
   try {
+    if (!lstatSync(file).isFile()) return undefined
     const summary: CampaignSummary = JSON.parse(readFileSync(file, 'utf8'))
     if (summary['faultline-campaign-summary'] !== 1) return undefined
     const { findings, runs, startedAt = '', endedAt = '', setupWarnings = [] } = summary

@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
@@ -208,6 +208,18 @@ test('earlier campaigns are those of the same system and command, also of older 
   }
   const earlier = earlierCampaigns(join(top, 'new'), { command, system: 'my kv.yaml' })
   expect(earlier.map(({ name, exitCode }) => `${name} ${exitCode}`)).toEqual(['n1 0', 'old 0', 'older_release 1'])
+})
+
+test('a directory that cannot be read is no earlier campaign', () => {
+  const top = freshRoot()
+  onTestFinished(() => rmSync(top, { recursive: true }))
+  mkdirSync(join(top, 'private'), { mode: 0 })
+  onTestFinished(() => rmdirSync(join(top, 'private')))
+  // Root can read any directory, but cannot follow a cycle of links either.
+  for (const name of ['cycle', 'old']) mkdirSync(join(top, name))
+  symlinkSync('summary.json', join(top, 'cycle/summary.json'))
+  writeFileSync(join(top, 'old/summary.json'), JSON.stringify(summaryOf({ name: 'old' })))
+  expect(earlierCampaigns(join(top, 'new'), { command, system: 'my kv.yaml' })).toMatchObject([{ name: 'old' }])
 })
 
 test('`summary.md` has the four answers in order, and describes each scenario that it names', () => {
