@@ -4,6 +4,7 @@
  */
 
 import { type ChildProcess, fork } from 'node:child_process'
+import { setMaxListeners } from 'node:events'
 import { rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { scratchVariables } from '../../../cluster/base/scratch.ts'
@@ -119,6 +120,8 @@ async function inChild(planned: PlannedRun, options: RealOptions): Promise<Finis
   const abort = (): unknown => send('abort')
   send({ planned, options: { root, removesInterrupted } })
   if (signal.aborted) abort()
+  // Each cluster adds a listener, and Node.js 20 would warn of a leak from the eleventh on.
+  setMaxListeners(0, signal)
   signal.addEventListener('abort', abort)
   const response = await responseOf(child).finally(() => signal.removeEventListener('abort', abort))
   if (response === undefined) {
