@@ -57,7 +57,8 @@ export function readReproducer(file: string, text?: string): Reproducer {
   } catch (error) {
     throw wrong(reasonOf(error))
   }
-  if (!isFields(value) || !(marker in value)) throw wrong(`it has no field ${marker}`)
+  if (!isFields(value) || !(marker in value))
+    throw wrong(`it has no field ${marker}. If it is a definition, name one of its findings instead`)
   const { success, output, issues } = v.safeParse(schema, value)
   if (!success) throw wrong([v.getDotPath(issues[0]) ?? [], issues[0].message].flat().join(': '))
   const { finding, title, mode, failedBefore, mustTakeEffect, operations, keepsSeed, otherPlans } = output

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { thirdPartySystem } from '../../../cluster/runtimes/third-party/system.ts'
 import { systems } from '../../../cluster/systems/index.ts'
@@ -22,7 +23,7 @@ const full = supported(systems.etcd)
 /** A run in which nothing happened. Its faults are only in the evidence. */
 function quiet(
   kind: SystemKind,
-  { name = './store.yaml', nodes = 3, options = {}, faults = [] as string[] } = {},
+  { name = './store.yaml', nodes = 3, options = {}, faults = [] as string[], events = [] as SystemEvent[] } = {},
 ): RunCoveragePoints {
   const evidence = faults.map((fault) => ({ planned: { ...plan.faults[0]!, fault }, beganUs: 1 }))
   const system = { name, nodes, options }
@@ -31,7 +32,7 @@ function quiet(
     kind,
     plan: { ...plan, system, faults: [] },
     evidence,
-    events: [],
+    events,
     history: [],
   })
 }
@@ -43,6 +44,7 @@ function rowOf(name: CoveragePointName, ...runs: RunCoveragePoints[]): string {
 }
 
 const elections = supported(thirdPartySystem({ ...bare, logEvents: { 'leader-elected': /leads/ } }))
+const elected: SystemEvent = { type: 'trace', node: 'n1', timeUs: 0, event: { type: 'role', role: 'leader', term: 1 } }
 
 test.each<[CoveragePointName, RunCoveragePoints, RegExp]>([
   ['leader-change', quiet(thirdPartySystem(bare)), /^cannot be observed \| Add `leads` to the definition\.$/],
@@ -52,6 +54,8 @@ test.each<[CoveragePointName, RunCoveragePoints, RegExp]>([
   ['leader-change', quiet(elections), /^never.*`campaign --faults kill:leader`/],
   ['leader-change', quiet(supported(full, { crash: 'no' })), /--faults partition:isolate-leader/],
   ['leader-change', quiet(systems['single-copy'], { name: 'single-copy', nodes: 1 }), /only one node/],
+  ['leader-change', quiet(full, { faults: ['kill'] }), /^never.*no leader at all. Compare `leads`/],
+  ['leader-change', quiet(full, { faults: ['kill'], events: [elected] }), /^never.*a longer `--fault-length`/],
   ['deposed-leader', quiet(elections), /^cannot be observed.*`leads`/],
   ['lagging-restart', quiet(full, { faults: ['kill'] }), /^never.*No write was acknowledged/],
   ['snapshot-taken', quiet(thirdPartySystem(bare)), /^cannot be observed.*`logEvents.snapshot-taken`/],

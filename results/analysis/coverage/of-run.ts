@@ -6,7 +6,7 @@ import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import type { FaultEvidence, Plan } from '../../../nemesis/plan/plan.ts'
 import { whyNotInjected } from '../../../nemesis/registry.ts'
 import type { Outcome } from '../../store/outcome.ts'
-import { pollLagUs } from '../timeline/leaderships.ts'
+import { leadershipsOf, pollLagUs } from '../timeline/leaderships.ts'
 import {
   type CoveragePointName,
   countCoveragePoints,
@@ -230,6 +230,9 @@ function harderFault(name: GeneralCoveragePoint, fault: string, run: RecordedRun
     const more = Number(rate) > 0 && Number(rate) < 200 ? '`--with rate=200`' : 'more runs'
     return `The power cuts found no unsynced data, which is normal if the system syncs each write. Use ${more}, so that a cut falls between a write and its sync.`
   }
+  const mayHaveWrongLeads = run.kind.reportingFields?.includes('leads') && isDefinitionFile(run.plan.system.name)
+  if (abilities[name] === 'failover' && mayHaveWrongLeads && leadershipsOf(run.events).length === 0)
+    return 'A run saw no leader at all. Compare `leads` with the responses that `check-system` prints.'
   const longer = `use \`${commandWith(fault, run)}\` with a longer \`--fault-length\`.`
   return name === 'lagging-restart'
     ? `No write was acknowledged while a node was down. If the other nodes can accept writes, ${longer}`
