@@ -74,7 +74,7 @@ test.each<[string, Call[], RegExp]>([
   [
     'matches only refusals',
     [failed('n1', refused), failed('n2', {}, { status: 409 })],
-    /all nodes\. .* 15 s, raise defaults.recoveryMs$/,
+    /all nodes\. Read the nodes' logs, and check the peers .* 15 s, raise defaults.recoveryMs$/,
   ],
   [
     'matches a follower with the status 400',

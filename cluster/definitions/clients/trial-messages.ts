@@ -90,7 +90,7 @@ export function failuresAdvice(failures: readonly Call[], limitMs: number): stri
   const served = matched.filter((call) => hasSuccessStatus(call) && !isRefusal(call))
   const refusals = failures.filter((call) => call.response?.last && !served.includes(call))
   const matches = `\n  surelyFailed matches the responses of ${matched.length === failures.length ? 'all nodes' : namesOf(matched)}.`
-  const slow = `Read the nodes' logs, and check their peers in \`start\`. If the first election takes longer than ${limitMs / 1000} s, raise defaults.recoveryMs`
+  const slow = `Read the nodes' logs, and check the peers that each was given. If the first election takes longer than ${limitMs / 1000} s, raise defaults.recoveryMs`
   const [first] = served
   if (first === undefined) {
     const isWaiting = matched.length > 0 && !failures.some(isBadRequest)

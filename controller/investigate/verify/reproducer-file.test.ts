@@ -54,7 +54,7 @@ test('the library finds the bug of a saved reproducer, and confirms its fix', { 
 
 test.each([
   ['faultline-reproducer: 1', 'faultline-reproducer: 2', 'faultline-reproducer: '],
-  ['faultline-reproducer: 1', 'nodes: 3', 'it has no field faultline-reproducer'],
+  ['faultline-reproducer: 1', 'nodes: 3', 'it has no field faultline-reproducer. If it is a definition'],
   ['hits: 20', 'hits: 21', 'more hits than tries'],
   ['hits: 20', 'hits: 0', 'failedBefore.hits'],
   ['mustTakeEffect', 'mustTakeAffect', 'mustTake'],

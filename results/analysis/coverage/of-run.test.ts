@@ -54,7 +54,7 @@ test.each<[CoveragePointName, RunCoveragePoints, RegExp]>([
   ['leader-change', quiet(elections), /^never.*`campaign --faults kill:leader`/],
   ['leader-change', quiet(supported(full, { crash: 'no' })), /--faults partition:isolate-leader/],
   ['leader-change', quiet(systems['single-copy'], { name: 'single-copy', nodes: 1 }), /only one node/],
-  ['leader-change', quiet(full, { faults: ['kill'] }), /^never.*no leader at all. Compare `leads`/],
+  ['leader-change', quiet(full, { faults: ['kill'] }), /^never.*no leader at all. Try the `leads`/],
   ['leader-change', quiet(full, { faults: ['kill'], events: [elected] }), /^never.*a longer `--fault-length`/],
   ['deposed-leader', quiet(elections), /^cannot be observed.*`leads`/],
   ['lagging-restart', quiet(full, { faults: ['kill'] }), /^never.*No write was acknowledged/],

@@ -232,7 +232,7 @@ function harderFault(name: GeneralCoveragePoint, fault: string, run: RecordedRun
   }
   const mayHaveWrongLeads = run.kind.reportingFields?.includes('leads') && isDefinitionFile(run.plan.system.name)
   if (abilities[name] === 'failover' && mayHaveWrongLeads && leadershipsOf(run.events).length === 0)
-    return 'A run saw no leader at all. Compare `leads` with the responses that `check-system` prints.'
+    return 'A run saw no leader at all. Try the `leads` or `logEvents` of the definition with `check-system`.'
   const longer = `use \`${commandWith(fault, run)}\` with a longer \`--fault-length\`.`
   return name === 'lagging-restart'
     ? `No write was acknowledged while a node was down. If the other nodes can accept writes, ${longer}`
