@@ -7,7 +7,7 @@ import { launch } from '../controller/tests/fixtures/launch.ts'
 import { type OutcomeName, outcomes } from '../results/store/outcome.ts'
 
 const system = join(import.meta.dirname, 'systems/outcomes.yaml')
-const common = '--seed v3-plain-1 --faults kill:all --time 6 --fault-length 0.2 --calm 3 --with rate=10'
+const common = '--seed v6-plain-1 --faults kill:all --time 6 --fault-length 0.2 --calm 3 --with rate=10'
 
 const twins: Record<Exclude<OutcomeName, 'valid'>, string> = {
   illegal: '--set bug=forgets',

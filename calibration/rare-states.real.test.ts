@@ -20,16 +20,16 @@ async function resultOf(system: string, words: string): Promise<string> {
 }
 
 test.for([
-  ['a slow sync of the log', 'pipelined', 'leader-counts-unsynced-entries', '--seed v5-206', 'illegal/missing-write'],
-  ['a slow sync of a snapshot', 'pipelined', 'truncation-lost-during-snapshot', '--seed v5-17', 'node-crash/'],
+  ['a slow sync of the log', 'pipelined', 'leader-counts-unsynced-entries', '--seed v6-206', 'illegal/missing-write'],
+  ['a slow sync of a snapshot', 'pipelined', 'truncation-lost-during-snapshot', '--seed v6-17', 'node-crash/'],
   [
     'a write that is replicated but not acknowledged',
     'pipelined',
     'removed-entry-says-not-leader',
-    '--seed v5-1029',
+    '--seed v6-1029',
     'illegal/value-of-a-failed-write',
   ],
-  ['a restart of bare majorities', 'library', 'pre-vote-drops-lower-term', '--seed v5-201', 'illegal/no-progress'],
+  ['a restart of bare majorities', 'library', 'pre-vote-drops-lower-term', '--seed v6-201', 'illegal/no-progress'],
 ])('%s shows the bug', { tags: ['long'] }, async ([_draw, store, bug, words, failure]) => {
   const system = join(import.meta.dirname, store!, 'kv.yaml')
   expect(await resultOf(system, `${words} --set bug=${bug}`)).toContain(failure)
@@ -42,14 +42,14 @@ test.for([
     'configuration.ts',
     'voters.length / 2) + 1',
     'voters.length / 2) + Number(configuration.voters.length !== 2)',
-    'v5-1',
+    'v6-1',
   ],
   [
     'a single voter waits for a reply',
     'leader.ts',
     'function advance(): void {',
     'function advance(): void {\n  if (followers.length === 0) return',
-    'v5-1',
+    'v6-1',
   ],
 ])('dwindle shows a store in which %s', { tags: ['long'] }, async ([_mistake, file, correct, wrong, seed]) => {
   const copy = mkdtempSync(join(root, 'library-'))
@@ -66,7 +66,7 @@ test('slow syncs do not make the run of a store that never syncs vacuous', { tag
   const system = writeStores(mkdtempSync(join(root, 'beginner-')))
   const words = '--set bug=no-sync --faults partition,disk:slow --scenario handover --nodes 3 --with rate=2 --seed'
   const planFor = (seed: string) => plansOfCommand(['simulate', '--system', system, ...words.split(' '), seed])[0]!
-  const seeds = Array.from({ length: 20 }, (_none, at) => `v5-${at}`)
+  const seeds = Array.from({ length: 20 }, (_none, at) => `v6-${at}`)
   const seed = seeds.find((each) => faultsOf(planFor(each)).some(({ target }) => target.isOfSyncs))
   expect(await resultOf(system, `${words} ${seed}`)).toBe('valid')
 })

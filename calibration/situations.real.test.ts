@@ -38,6 +38,6 @@ test.for(cases)('$scenario shows its situation at once, with $name', async ({ st
 })
 
 test('a run says that a scenario has missed its situation', async () => {
-  const { notes } = await play(stores['calls and no pre-vote'], 'after-vote', 'v5-plain-1')
+  const { notes } = await play(stores['calls and no pre-vote'], 'after-vote', 'v6-plain-1')
   expect(notes.join('\n')).toMatch(/the scenario after-vote had no effect in .*: the messages did not show a voter/)
 })

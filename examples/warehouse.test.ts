@@ -16,7 +16,7 @@ test.concurrent(
       workload: inventory,
       faults,
       // This seed compacts first, so the restart reads the compacted log. A server that is still starting cannot compact.
-      seed: 'v5-plain-2',
+      seed: 'v6-plain-2',
       durationMs: 6_000,
       calmMs: 1_000,
       signal,
@@ -31,7 +31,7 @@ test.concurrent(
   async ({ expect, signal }) => {
     // The simulation runs in another process, so it takes the path of the definition.
     const system = join(import.meta.dirname, 'warehouse.ts')
-    const result = await run({ system, isSimulated: true, seed: 'v2-plain-1', faults: ['power'], signal })
+    const result = await run({ system, isSimulated: true, seed: 'v6-plain-1', faults: ['power'], signal })
     expect(result.outcome, result.text).toBe('valid')
   },
   timeoutMs,

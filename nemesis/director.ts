@@ -33,8 +33,6 @@ export interface DirectorOptions {
   /** See `Plan`. Default: 0. */
   readonly rotation?: number | undefined
   readonly cues?: Cues | undefined
-  /** Default: false. */
-  readonly isSimulated?: boolean | undefined
   /** The time of the plan. */
   readonly clock: Pick<Clock, 'after' | 'monotonicUs'>
   /** Length of the main phase. */
@@ -113,12 +111,9 @@ export class Director {
     this.#coroutine.wake()
   }
 
-  /**
-   * Adds the time of a failover that a liveness check has measured. Its fault has hit the leader, so a very short one counts
-   * too. Simulations ignore such a failover, as they must repeat the runs of earlier releases.
-   */
+  /** Adds the time of a failover that a liveness check has measured. Its fault has hit the leader, so a very short one counts too. */
   measured(failoverMs: number): void {
-    this.#failoversMs.push(this.#options.isSimulated ? failoverMs : Math.max(failoverMs, shortestFailoverMs))
+    this.#failoversMs.push(Math.max(failoverMs, shortestFailoverMs))
     this.#hasAwaitedFailover = true
   }
 
@@ -251,9 +246,9 @@ export class Director {
   *#failover({ outside, sendsWrites }: FailoverStep, play: Play): Waiting<boolean> {
     const fromMs = this.#nowMs
     // The first wait is long, because the guess may be far too short. Later ones are not, as some systems never fail over.
-    const { durationMs, isSimulated, scenarios } = this.#options
+    const { durationMs, scenarios } = this.#options
     // A store may replace a dead leader much faster than an isolated one.
-    const usualMs = Math.max(this.#failoverMs, isSimulated ? 0 : scenarios.failoverMs)
+    const usualMs = Math.max(this.#failoverMs, scenarios.failoverMs)
     const ms = Math.max(timeLimits * usualMs, this.#hasAwaitedFailover ? 0 : durationMs / 3)
     this.#hasAwaitedFailover ||= this.#mayHaveQuorum(outside, play)
     yield { ms: settleMs }

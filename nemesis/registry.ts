@@ -40,15 +40,13 @@ export const builtInFaults = byName([
   hold,
 ])
 
-// Released seeds draw from the next three groups, so no fault may be added to them.
-
 /** The steps of scenarios name these faults, so an own fault cannot take their names. */
 export const basicFaults = { partition, kill, pause, power, weather, clock, disk, 'crash-point': crashPoint }
 
-/** Varied plans draw these with `--changes`, if they draw `kill`. */
+/** Varied plans that change the cluster draw these, if they draw `kill`. */
 export const restartFaults = { restart, upgrade }
 
-/** These change a cluster as an operator does. Plans draw them only if they are named, or with `--changes`. */
+/** These change a cluster as an operator does. Only some varied plans draw them. */
 export const changes = { membership, 'move-leader': moveLeader, wipe }
 
 /** What the fault of this name declares. An own fault declares nothing, also if it has replaced a built-in one. */

@@ -27,8 +27,6 @@ export interface ScheduleOptions extends InjectorOptions {
   readonly opening?: { readonly livenessCheck: LivenessCheck; readonly atMs: number } | undefined
   /** See `Plan`. Default: false. */
   readonly hasOpenPace?: boolean | undefined
-  /** Default: false. */
-  readonly isSimulated?: boolean | undefined
   /** Called when a liveness check is due. */
   readonly checkLiveness?: (livenessCheck: LivenessCheck, aftermath: Aftermath) => void
   /** The clients, for the steps of scenarios. */
@@ -90,7 +88,6 @@ export class Schedule {
         durationMs: scenarios.durationMs,
         clock: { after: (delayUs, run) => this.after(delayUs, run), monotonicUs: () => this.#planClock.nowUs() },
         cues: options.cues,
-        isSimulated: options.isSimulated,
         begin: (fault) => this.beginNow(fault),
         opening: opening?.livenessCheck,
         checkLiveness: (livenessCheck) =>

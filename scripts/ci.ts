@@ -82,14 +82,14 @@ async function waitingSteps(): Promise<Step[]> {
 
 async function longSteps(): Promise<Step[]> {
   const bugs = ['vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote']
-  const correct = step(`${zoo} --runs 3 --at-least 2 --first-seed v2-1 none`)
+  const correct = step(`${zoo} --runs 3 --at-least 2 --first-seed v6-1 none`)
   return Promise.all([correct, ...bugs.map(findInTwoOfThree)])
 }
 
 /** Two of three real runs must find the bug. The third run is left out if it cannot change that result. */
 async function findInTwoOfThree(bug: string): Promise<Step> {
   let found = 0
-  for (const seed of ['v2-1', 'v2-2', 'v2-3']) {
+  for (const seed of ['v6-1', 'v6-2', 'v6-3']) {
     if ((await step(`${zoo} --runs 1 --at-least 1 --first-seed ${seed} ${bug}`)).ok) found++
     if (found === 2) break
   }

@@ -48,7 +48,7 @@ export const workloads = {
   watch,
 } satisfies Record<string, Workload>
 
-/** A campaign that names no workload runs these. Released seeds draw from them, so none may be added. */
+/** A campaign that names no workload runs these. */
 const usualNames = [...Object.keys(basicWorkloads), txnRwRegister.name, watch.name]
 
 /** Returns the workload of this name. Throws a `UsageError` if there is no such workload. */

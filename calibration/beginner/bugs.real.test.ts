@@ -13,7 +13,7 @@ afterAll(() => rmSync(directory, { recursive: true }))
 test('the fixed example passes, and fails with its first bug', { tags: ['slow'] }, async () => {
   const system = writeStores(directory)
   const outcomeOf = async (bug: string) => {
-    const flags = `--set bug=${bug} --seed v4-plain-1 --scenario sleeper --time 8 --clients 3 --with rate=5`
+    const flags = `--set bug=${bug} --seed v6-plain-1 --scenario sleeper --time 8 --clients 3 --with rate=5`
     const [plan] = plansOfCommand(['simulate', '--system', system, ...flags.split(' ')])
     return (await runSimulated(plan!, { repeats: 'never' })).outcome.outcome
   }

@@ -19,7 +19,7 @@ test('an assertion turns a bug that harms no client into a finding', { tags: ['l
   applyEdits(copy, [{ file: 'store/storage.ts', from: anchor, to: `  ${assertion}\n${anchor}` }], 'the assertion')
 
   const outcomeOf = async (folder: string, bug: string) => {
-    const flags = `--seed v2-plain-1 --clients 3 --with rate=10 --time 6 --scenario split-vote --set bug=${bug}`
+    const flags = `--seed v6-plain-1 --clients 3 --with rate=10 --time 6 --scenario split-vote --set bug=${bug}`
     const [plan] = plansOfCommand(['simulate', '--system', join(folder, 'kv.yaml'), ...flags.split(' ')])
     return (await runSimulated(plan!, { repeats: 'never' })).outcome
   }

@@ -10,7 +10,7 @@ async function simulated(words: string) {
   return runSimulated(plan!, { repeats: 'never' })
 }
 
-const changes = '--nodes 3 --clients 3 --with rate=5 --time 20 --fault-length 5 --calm 1 --seed v2-plain-1'
+const changes = '--nodes 3 --clients 3 --with rate=5 --time 20 --fault-length 5 --calm 1 --seed v6-plain-1'
 
 test.each([
   ['replace', ['leaving', 'removed', 'wiped', 'joining', 'learner', 'member']],
@@ -24,7 +24,7 @@ test.each([
 test('a predecessor that a late request has added again does not keep the new node out', {
   tags: ['long'],
 }, async () => {
-  const { events, outcome } = await simulated('--faults membership,partition,kill,pause,power --seed v4-1090')
+  const { events, outcome } = await simulated('--faults membership,partition,kill,pause,power --seed v6-1090')
   const reasons = events.flatMap((event) => (event.type === 'member' ? event.why : []))
   expect([outcome.outcome, reasons]).toEqual(['valid', expect.arrayContaining([expect.stringContaining('a new id')])])
 })
@@ -37,7 +37,7 @@ test.each([
   { tags: ['long'] },
   async (bug, expected) => {
     const { outcome } = await simulated(
-      `--set joinedBug=${bug} --faults membership,partition --scenario newcomer --time 20 --seed v4-2`,
+      `--set joinedBug=${bug} --faults membership,partition --scenario newcomer --time 20 --seed v6-2`,
     )
     expect(outcome.outcome).toBe(expected)
   },

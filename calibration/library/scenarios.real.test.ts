@@ -4,7 +4,7 @@ import { plansOfCommand } from '../../controller/planning/planner/commands.fixtu
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 
 const system = join(import.meta.dirname, 'kv.yaml')
-const flags = '--seed v2-plain-1 --clients 3 --with rate=10 --set snapshotEvery=10'
+const flags = '--seed v6-plain-1 --clients 3 --with rate=10 --set snapshotEvery=10'
 
 test.for([
   ['late-ack', 'read-counts-old-heartbeat', '--nodes 3 --time 4', 'illegal'],
@@ -13,11 +13,11 @@ test.for([
   ['late-vote', 'vote-of-old-term-counts', '--nodes 3 --time 4', 'invariant'],
   ['second-term', 'reply-of-old-term-counts', '--nodes 5 --time 6', 'invariant'],
   ['between-votes', 'vote-and-term-apart', '--nodes 5 --time 14', 'invariant'],
-  ['after-snapshot', 'chunk-without-start', '--seed v2-plain-4 --nodes 3 --time 12 --set chunks=3', 'illegal'],
+  ['after-snapshot', 'chunk-without-start', '--seed v6-plain-4 --nodes 3 --time 12 --set chunks=3', 'illegal'],
   [
     'hiccup',
     'unwritten-entries-acknowledged',
-    '--seed v2-plain-2 --nodes 3 --time 8 --set snapshotEvery=100',
+    '--seed v6-plain-2 --nodes 3 --time 8 --set snapshotEvery=100',
     'illegal',
   ],
 ])('%s finds %s, and the correct store passes', { tags: ['long'] }, async ([scenario, bug, more, failure]) => {

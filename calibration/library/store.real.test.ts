@@ -28,14 +28,14 @@ test('the benchmark refuses an unknown set, and lists the known ones', { tags: [
 
 test('the correct store survives the loss of its leader', { tags: ['long'] }, async () => {
   const system = join(import.meta.dirname, 'kv.yaml')
-  const [plan] = plansOfCommand(['simulate', '--system', system, '--seed', 'v2-plain-1', ...flags.split(' ')])
+  const [plan] = plansOfCommand(['simulate', '--system', system, '--seed', 'v6-plain-1', ...flags.split(' ')])
   const { outcome } = await runSimulated(plan!, { repeats: 'never' })
   expect(outcome.outcome, outcome.cause).toBe('valid')
 })
 
 test('the benchmark finds a bug with the same faults', { tags: ['long'] }, async () => {
-  const words = ['commit-stops-at-old-term', '--first-seeds=v2-plain-1', `--flags=${flags} --recovery 3000`]
+  const words = ['commit-stops-at-old-term', '--first-seeds=v6-plain-1', `--flags=${flags} --recovery 3000`]
   const { stdout } = await execaNode(bench, words)
-  expect(stdout).toMatch(/^commit-stops-at-old-term +v2-plain-1 +\d+ +[\d.]+ +kv\//m)
+  expect(stdout).toMatch(/^commit-stops-at-old-term +v6-plain-1 +\d+ +[\d.]+ +kv\//m)
   expect(stdout).toContain('median: 1 of 1 found')
 })

@@ -36,13 +36,13 @@ test.for(names)('the plan of bug %$ fails with it, and passes without it', { tag
 
 test('a message that arrives after the end of a run does not crash the simulation', { tags: ['long'] }, async () => {
   const system = join(import.meta.dirname, 'kv.yaml')
-  const [plan] = plansOfCommand(['simulate', '--system', system, '--seed', 'v4-20679'])
+  const [plan] = plansOfCommand(['simulate', '--system', system, '--seed', 'v6-20679'])
   expect((await runSimulated(plan!, { repeats: 'never' })).outcome.outcome).toBe('valid')
 })
 
 test.for([
-  ['backtrack', 'truncation-leaves-gap', '--seed v4-109 --with rate=3', 'node-crash'],
-  ['rounds', 'leader-counts-unsynced-entries', '--seed v4-101 --with rate=2', 'illegal'],
+  ['backtrack', 'truncation-leaves-gap', '--seed v6-109 --with rate=3', 'node-crash'],
+  ['rounds', 'leader-counts-unsynced-entries', '--seed v6-101 --with rate=2', 'illegal'],
 ])('%s finds %s, and the correct store passes', { tags: ['long'] }, async ([scenario, bug, more, failure]) => {
   const outcomeWith = async (name = 'none') => {
     const words = `${more} --nodes 3 --time 20 --scenario ${scenario} --set bug=${name}`.split(' ')

@@ -11,20 +11,20 @@ const exile = '--nodes 5 --scenario exile --faults partition --clients 5 --time 
 
 /** The options, the only problem of the run, and its tag. */
 const cases = [
-  ['kv.yaml --set traits=elect --nodes 3 --seed v4-1', 'no progress', 'slow'],
-  [`bare.yaml --set traits=resets ${restartOfAll} --seed v3-1`, 'hung node', 'slow'],
-  [`kv.yaml --set traits=priority ${exile} --seed v3-4`, undefined, 'slow'],
-  ['kv.yaml --set traits=spares+no-failover --nodes 3 --seed v4-3', 'no progress', 'long'],
-  ['kv.yaml --set traits=commit --seed v4-2', 'no progress', 'long'],
-  ['kv.yaml --set traits=no-failover --seed v4-3', 'no progress', 'long'],
-  ['bare.yaml --set traits=no-failover+forward --seed v4-4', 'no progress', 'long'],
-  [`kv.yaml --set traits=commit ${longKill} --seed v3-1`, 'no progress', 'long'],
-  [`kv.yaml --set traits=no-failover ${longKill} --seed v3-1`, 'no progress', 'long'],
-  [`kv.yaml --set traits=refuses+forward ${restartOfAll} --seed v3-1`, 'hung node', 'long'],
-  ['kv.yaml --set traits=priority+backoff --seed v4-1', undefined, 'long'],
-  ['kv.yaml --set traits=witness+reconnect+lazy-commit --seed v4-2', undefined, 'long'],
-  ['bare.yaml --set traits=forward+witness --seed v4-3', undefined, 'long'],
-  ['kv.yaml --set electionMs=30000 --seed v4-4', undefined, 'long'],
+  ['kv.yaml --set traits=elect --nodes 3 --seed v6-1', 'no progress', 'slow'],
+  [`bare.yaml --set traits=resets ${restartOfAll} --seed v6-1`, 'hung node', 'slow'],
+  [`kv.yaml --set traits=priority ${exile} --seed v6-4`, undefined, 'slow'],
+  ['kv.yaml --set traits=spares+no-failover --nodes 3 --seed v6-3', 'no progress', 'long'],
+  ['kv.yaml --set traits=commit --seed v6-2', 'no progress', 'long'],
+  ['kv.yaml --set traits=no-failover --seed v6-3', 'no progress', 'long'],
+  ['bare.yaml --set traits=no-failover+forward --seed v6-4', 'no progress', 'long'],
+  [`kv.yaml --set traits=commit ${longKill} --seed v6-1`, 'no progress', 'long'],
+  [`kv.yaml --set traits=no-failover ${longKill} --seed v6-1`, 'no progress', 'long'],
+  [`kv.yaml --set traits=refuses+forward ${restartOfAll} --seed v6-1`, 'hung node', 'long'],
+  ['kv.yaml --set traits=priority+backoff --seed v6-1', undefined, 'long'],
+  ['kv.yaml --set traits=witness+reconnect+lazy-commit --seed v6-2', undefined, 'long'],
+  ['bare.yaml --set traits=forward+witness --seed v6-3', undefined, 'long'],
+  ['kv.yaml --set electionMs=30000 --seed v6-4', undefined, 'long'],
 ] as const
 
 for (const [options, problem, tag] of cases) {
@@ -39,7 +39,7 @@ test.each(['--audit', '--no-audit'])(
   'nodes that never joined are no majority, with %s',
   { tags: ['slow'] },
   async (flag) => {
-    const [plan] = plansOf(`kv.yaml --set traits=spares --nodes 5 --faults none --time 2 --seed v4-plain-1 ${flag}`)
+    const [plan] = plansOf(`kv.yaml --set traits=spares --nodes 5 --faults none --time 2 --seed v6-plain-1 ${flag}`)
     const examination = [{ task: 'followers-away', fault: 'kill', draw: 0, nodes: ['n2', 'n3'] }] as const
     const { outcome } = await runSimulated(
       { ...plan!, examination, hasBriefWaits: true },
@@ -52,18 +52,10 @@ test.each(['--audit', '--no-audit'])(
 
 test('a leader without heartbeats gives a hint', { tags: ['long'] }, async () => {
   const [plan] = plansOf(
-    'kv.yaml --set traits=no-heartbeats --nodes 3 --faults pause:follower --time 5 --seed v4-plain-1',
+    'kv.yaml --set traits=no-heartbeats --nodes 3 --faults pause:follower --time 5 --seed v6-plain-1',
   )
   const { outcome } = await runSimulated({ ...plan!, examination: [{ task: 'idle' }] }, { repeats: 'never' })
   expect(explanationOf(outcome)).toContain('a leader that sends no heartbeats')
-})
-
-test('watching for stalls changes no byte of a run without one', { tags: ['slow'] }, async () => {
-  const [plan] = plansOf('kv.yaml --nodes 3 --faults partition --time 6 --seed v3-2')
-  const digestOf = async (ignoresStalls: boolean) =>
-    (await runSimulated(plan!, { repeats: 'never', isDiscarded: true, ending: { checksStalls: !ignoresStalls } }))
-      .digest
-  expect(await digestOf(false)).toBe(await digestOf(true))
 })
 
 function plansOf(options: string) {

@@ -18,7 +18,7 @@ const source = readFileSync(join(import.meta.dirname, 'store.mjs'), 'utf8')
 const lineOf = (part: string) => source.split('\n').findIndex((line) => line.includes(part)) + 1
 
 function planFor(options: Partial<PlanOptions>) {
-  const short = { seed: 'v4-plain-1', clients: 3, durationMs: 8000, workloadOptions: { rate: 10 }, faults: [] }
+  const short = { seed: 'v6-plain-1', clients: 3, durationMs: 8000, workloadOptions: { rate: 10 }, faults: [] }
   return planOf({ ...short, system, isSimulated: true, ...options })
 }
 
@@ -275,7 +275,7 @@ describe('a run that would take hours', () => {
     expect([exitCode, all]).toEqual([2, expect.stringMatching(/was stopped at [\d.]+ s of .* A longer --for/)])
   })
 
-  test.each(['--seed v4-1', '--jobs 1'])('keeps its anomaly after Ctrl-C with %s', { tags: ['long'] }, async (more) => {
+  test.each(['--seed v6-1', '--jobs 1'])('keeps its anomaly after Ctrl-C with %s', { tags: ['long'] }, async (more) => {
     const directory = lyingStore()
     const child = faultline(directory, `${endless} ${more}`)
     for await (const line of child) if (/at [1-9][\d.]+ s of simulated time/.test(line)) child.kill('SIGINT')

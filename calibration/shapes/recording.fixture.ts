@@ -31,7 +31,7 @@ export async function record(seed: number, { bug = '', group = 0 } = {}): Promis
     faultLengthMs: 800,
     calmMs: 400,
     opTimeoutMs: 150,
-    seed: `v2-plain-${seed}`,
+    seed: `v6-plain-${seed}`,
     isSimulated: true,
     nodes: 3,
     clients: 3,

@@ -10,7 +10,7 @@ const showing = (bug: string): Plan =>
 const faults = 'partition kill pause power weather clock disk crash-point membership move-leader hold'.split(' ')
 const plans: Record<string, () => Plan> = {
   'no bug': () =>
-    planOf({ seed: 'v2-1', system: 'raft-kv', isSimulated: true, faults, clients: 3, durationMs: 15_000 }),
+    planOf({ seed: 'v6-1', system: 'raft-kv', isSimulated: true, faults, clients: 3, durationMs: 15_000 }),
   'false acknowledgements': () => showing('append-no-prev-check'),
   'entries that a crash loses': () => showing('ack-before-fsync'),
   'two leaders in a term': () => showing('double-vote'),

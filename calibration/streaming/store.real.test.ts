@@ -39,7 +39,7 @@ test.for([
       'simulate',
       '--system',
       system,
-      ...`--seed v2-1 --nodes 3 --time 10 ${flags}`.split(' '),
+      ...`--seed v6-1 --nodes 3 --time 10 ${flags}`.split(' '),
     ])
     expect([await outcomeOf(plan!, bug), await outcomeOf(plan!, 'none')]).toEqual([failure, 'valid'])
   },

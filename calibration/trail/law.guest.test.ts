@@ -23,7 +23,7 @@ function stored(pattern: string): Plan[] {
 
 /** This store blocks in its syncs, and sends its messages over HTTP. */
 function ofLibrary(bug: string, flags: string): Plan[] {
-  const words = `--seed v2-plain-1 --nodes 3 --clients 3 --with rate=10 --set snapshotEvery=10 --set bug=${bug} ${flags}`
+  const words = `--seed v6-plain-1 --nodes 3 --clients 3 --with rate=10 --set snapshotEvery=10 --set bug=${bug} ${flags}`
   return plansOfCommand(['simulate', '--system', join(repository, 'calibration/library/kv.yaml'), ...words.split(' ')])
 }
 
@@ -99,10 +99,10 @@ test('the trails of 200 failed runs are true', { tags: ['long'], timeout: 3_000_
       ...ofLibrary('read-counts-old-heartbeat', '--scenario late-ack --time 4'),
       ...ofLibrary('lease-on-wall-clock', '--scenario rewind --time 6 --set reads=lease'),
       ...ofLibrary('vote-of-old-term-counts', '--scenario late-vote --time 4'),
-      ...ofLibrary('chunk-without-start', '--scenario after-snapshot --seed v2-plain-4 --time 12 --set chunks=3'),
+      ...ofLibrary('chunk-without-start', '--scenario after-snapshot --seed v6-plain-4 --time 12 --set chunks=3'),
       ...ofLibrary(
         'unwritten-entries-acknowledged',
-        '--scenario hiccup --seed v2-plain-2 --time 8 --set snapshotEvery=100',
+        '--scenario hiccup --seed v6-plain-2 --time 8 --set snapshotEvery=100',
       ),
     ]),
     ...inWorlds(12, stored('regressions/bug-!(slow-*).json')),

@@ -11,18 +11,12 @@ export type EventWithoutTime = WithoutTime<SystemEvent>
 export class SystemEvents {
   readonly #clock: Clock
   readonly #listeners = new Set<(event: SystemEvent) => void>()
-  readonly #leaders = new LeaderTracker()
   readonly #lastTerms = new Map<NodeId, LastTerm>()
   readonly #memberStates = new Map<NodeId, MemberState>()
 
   /** `clock` is that of the tester. */
   constructor(clock: Clock) {
     this.#clock = clock
-  }
-
-  /** The newest leader, even if it has stepped down. Stored simulations depend on that. */
-  get leader(): NodeId | undefined {
-    return this.#leaders.newest
   }
 
   /** The newest leader that has not stepped down, unless it has died. `draw` chooses among the groups that have one. */
@@ -49,7 +43,6 @@ export class SystemEvents {
 
   emit(event: EventWithoutTime): void {
     const stamped: SystemEvent = { timeUs: this.#clock.monotonicUs(), ...event }
-    this.#leaders.observe(stamped)
     this.#followRoles(stamped)
     if (event.type === 'member') this.#memberStates.set(event.node, event.state)
     for (const listener of [...this.#listeners]) listener(stamped)

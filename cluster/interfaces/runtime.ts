@@ -171,14 +171,12 @@ export interface Cutoff {
   readonly leaker?: NodeId
   /** The step from which the memory of that node was measured. */
   readonly measuredFrom?: number | undefined
-  /** The description of the limit that it exceeded. Absent in runs of 0.5.0, whose limit was lower. */
+  /** The description of the limit that it exceeded. */
   readonly limit?: string | undefined
   /** A sentence about the node whose callback had not returned when the run was interrupted. */
   readonly inCallback?: string
   /** The run had failed, and its wait for the store was slow to simulate. */
   readonly isInStall?: true
-  /** 0.5.0 has ended the run when the callbacks of all nodes together reached the limit of one. Its `step` is -1. */
-  readonly sharesCallbacks?: boolean
 }
 
 /** Observers of a simulation, with times on its clock. They must not change the run. */
@@ -286,7 +284,7 @@ export interface SearchRanges {
 
 /**
  * Why controls do not work. A function is a trial on this machine, which runs only if its control is wanted. All other
- * reasons must hold on every machine. Plans store them, so those of a release keep their words.
+ * reasons must hold on every machine.
  */
 export type Reasons = { readonly [need in Need]?: string | undefined | (() => string | undefined) }
 

@@ -21,7 +21,7 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true }))
 
 const bug = 'append-no-prev-check'
-const planned = simulatedRuns({ isVaried: true, bug, seed: '3' }, 1)
+const planned = simulatedRuns({ bug, seed: 'v6-3' }, 1)
 
 async function campaign(name: string, onRun = (): void => undefined): Promise<number> {
   const dir = join(root, name)
@@ -125,7 +125,7 @@ test('junit.xml has a failure while the first run is in progress, and after its 
 /** The timeouts that a campaign uses for a system that responds after 200 ms. */
 async function timeoutsOfSlowSystem(common: { opTimeoutMs?: number }) {
   const timeouts: { ms: number; isInCommand: boolean | undefined }[] = []
-  const sample = await simulate(simulatedRuns({ isVaried: false, durationMs: 1000, faults: [], seed: '1' }, 1).at(0))
+  const sample = await simulate(simulatedRuns({ durationMs: 1000, faults: [], seed: '1' }, 1).at(0))
   const vacuous = { ...sample.outcome, outcome: 'vacuous', counts: { ...sample.outcome.counts, info: 900 } } as const
   const doRuns = async ({ next, onFinished }: RunsOptions): Promise<void> => {
     while (timeouts.length < 9) {
@@ -137,7 +137,7 @@ async function timeoutsOfSlowSystem(common: { opTimeoutMs?: number }) {
   }
   const { signal } = new AbortController()
   const running = new Campaign({ dir: root, root, signal, system: 'etcd', bug: undefined, doRuns, modes: ['real'] })
-  await running.run(realRuns({ campaign: 1, runs: [], open: { firstSeed: 3, common: { system: 'etcd', ...common } } }))
+  await running.run(realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v6-3', common: { system: 'etcd', ...common } } }))
   running.end()
   return timeouts
 }

@@ -12,7 +12,7 @@ import { Campaign } from './campaign.ts'
 import { simulatedRuns } from './schedule/planned-runs.ts'
 
 const system = 'single-copy'
-const seeds = simulatedRuns({ system, seed: 'v2-plain-1', isVaried: false, durationMs: 2000, faults: [] }, 1)
+const seeds = simulatedRuns({ system, seed: 'v6-plain-1', durationMs: 2000, faults: [] }, 1)
 const valid = await simulate(seeds.at(0))
 const unrepeatedFailure = 'seed 7 was illegal: a lost write'
 

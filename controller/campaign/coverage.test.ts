@@ -59,7 +59,7 @@ function imagined(
   count: number,
   { dir = newDir(), idle = '', understood = 100 } = {},
 ) {
-  const planned = realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v2-1', for: 1000, ...options }))
+  const planned = realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v6-1', for: 1000, ...options }))
   const results = new CampaignResults({ dir, root, system: planned.system, known: () => [], modes: ['real'] })
   results.begin(planned, { isTimed: true })
   const runs = Array.from({ length: count }, () => {
@@ -78,7 +78,7 @@ test('later runs get what earlier ones have missed, and their commands repeat th
     expect.stringMatching(/^never: upgrade \| Not supported/),
     expect.stringMatching(/^never: wipe \| Not supported/),
   ])
-  expect(runs[0]?.repeat).toBe('npx faultline run --seed v2-1')
+  expect(runs[0]?.repeat).toBe('npx faultline run --seed v6-1')
   expect(runs[1]?.repeat).toContain('--start-with')
   for (const { plan, repeat = '' } of runs) expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
 })
@@ -93,7 +93,7 @@ test('a resumed campaign keeps its counts, and does not ask again for what it ha
   const dir = newDir()
   imagined({}, 14, { dir })
   const { runs, summary } = imagined({}, 1, { dir })
-  expect(runs[0]?.repeat).toBe('npx faultline run --start-with backlog,rivals,relapse --seed v2-15') // These are rare.
+  expect(runs[0]?.repeat).toBe('npx faultline run --start-with backlog,rivals,relapse --seed v6-15') // These are rare.
   expect(summary.coverage?.operations).toBe(1500)
 })
 
@@ -104,7 +104,7 @@ test('with --scenario, later runs get no other scenario or fault', { tags: ['slo
 })
 
 test('a named fault is in the first run', { tags: ['slow'] }, () => {
-  for (const firstSeed of ['v2-1', 'v2-2', 'v2-3', 'v2-4'])
+  for (const firstSeed of ['v6-1', 'v6-2', 'v6-3', 'v6-4'])
     expect(imagined({ firstSeed, faults: [['disk', 'kill:leader', 'partition']] }, 1).summary.exitCode).toBe(0)
 })
 
@@ -143,7 +143,7 @@ test('a campaign passes if a fault that was only drawn never took effect, and so
 
 const holdsOf = ({ plan }: PlannedRun) =>
   faultsOf(plan).flatMap(({ fault, target }) => (fault === 'hold' ? target.pick : []))
-const raftStore = { system: 'calibration/library/kv.yaml', firstSeed: 'v4-1' }
+const raftStore = { system: 'calibration/library/kv.yaml', firstSeed: 'v6-1' }
 
 test('a hold that never catches its message is reported, and no longer drawn', { tags: ['long'] }, () => {
   const { runs, table } = imagined({ ...raftStore, scenario: ['rounds', 'figure-8'] }, 24, { idle: 'hold:commit' })
@@ -177,7 +177,7 @@ start: 'true'
 operations: { read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}' } }
 faults: { hold: { begin: { request: POST /hold } } }`,
     )
-    const { runs, table } = imagined({ system, firstSeed: 'v5-1' }, 40, { idle: 'hold', understood })
+    const { runs, table } = imagined({ system, firstSeed: 'v6-1' }, 40, { idle: 'hold', understood })
     expect(runs.slice(-8).flatMap(holdsOf)).not.toEqual([])
     expect(table.filter((row) => row.includes('hold |') || row.includes('hold:'))).toEqual([
       expect.stringMatching(/^never: hold \| No effect in \d+ attempts: it was busy/),
@@ -224,7 +224,7 @@ test('a scenario counts only if it got to its last fault', () => {
 })
 
 test('clusters that run side by side share their minutes', () => {
-  const run = resultOf(realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v2-1', for: 1 })).at(0))
+  const run = resultOf(realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v6-1', for: 1 })).at(0))
   const coverage = new CampaignCoverage()
   for (const [at, endMs] of [30_000, 30_000, 60_000].entries()) coverage.add({ ...run, id: `run ${at}` }, endMs)
   const { faults = 0, ...pace } = coverage.tested().coverage?.real ?? {}
@@ -235,7 +235,7 @@ test('clusters that run side by side share their minutes', () => {
 })
 
 test('a long run also counts for the time before the short ones that ended earlier', () => {
-  const run = resultOf(realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v2-1', for: 1 })).at(0))
+  const run = resultOf(realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v6-1', for: 1 })).at(0))
   const coverage = new CampaignCoverage()
   coverage.add({ ...run, id: 'short', seconds: 20 }, 50_000)
   coverage.add({ ...run, id: 'long', seconds: 60 }, 60_000)
@@ -246,14 +246,14 @@ test('a long run also counts for the time before the short ones that ended earli
 test('a simulation of one run plays all named faults', { tags: ['slow'] }, async () => {
   const faults = ['disk', 'kill', 'partition']
   const results = new CampaignResults({ dir: newDir(), root, system: 'raft-kv-blind', known: () => [], modes: ['sim'] })
-  results.begin(simulatedRuns({ system: 'raft-kv-blind', seed: 'v2-1', faults, durationMs: 10_000, clients: 3 }, 1))
+  results.begin(simulatedRuns({ system: 'raft-kv-blind', seed: 'v6-1', faults, durationMs: 10_000, clients: 3 }, 1))
   results.add((await simulate(results.next()!)).run)
   const { coverage, exitCode } = results.summary({ isCutShort: false })
   expect([exitCode, coverage?.rows.filter(({ isRequired, times }) => isRequired && times > 0).length]).toEqual([0, 3])
 })
 
 test('a scenario does not count if the message that it waits for was never sent', () => {
-  const [plan] = plansOfCommand(['simulate', '--seed', 'v2-plain-1', '--scenario', 'after-snapshot'])
+  const [plan] = plansOfCommand(['simulate', '--seed', 'v6-plain-1', '--scenario', 'after-snapshot'])
   const counted = (idle?: string) => resultOf({ plan } as PlannedRun, idle).tally?.scenarios['after-snapshot']
   expect(counted()).toMatchObject({ effects: 4 })
   expect(counted('hold')).toMatchObject({ effects: 0, why: 'the message that it waits for was not sent' })

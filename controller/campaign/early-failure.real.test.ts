@@ -44,7 +44,7 @@ require('node:http').createServer((request, response) => {
 
 function optionsWith(bugs: string) {
   const load = { clients: 2, durationMs: 10_000, workloadOptions: { keys: 1, rate: 10 } }
-  return { ...load, system, seed: 'v5-plain-1', isSimulated: true, faults: [], systemOptions: { bugs } }
+  return { ...load, system, seed: 'v6-plain-1', isSimulated: true, faults: [], systemOptions: { bugs } }
 }
 
 async function campaignWith(bugs: string, options: Partial<CampaignOptions> = {}) {

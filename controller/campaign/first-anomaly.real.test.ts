@@ -46,7 +46,7 @@ operations:
 )
 
 function optionsOf(quirk: string) {
-  return { system, seed: 'v2-plain-1', isSimulated: true, faults: [], durationMs: 1000, systemOptions: { quirk } }
+  return { system, seed: 'v6-plain-1', isSimulated: true, faults: [], durationMs: 1000, systemOptions: { quirk } }
 }
 
 test.for([true, false])(

@@ -13,7 +13,7 @@ const raft = 'calibration/progress/kv.yaml'
 const other = 'docs/example/store.yaml'
 
 function planned(system: string, id: string, mode: PlannedRun['mode'] = 'real'): PlannedRun {
-  return { id, mode, group: '', plan: planOf({ system, seed: 'v4-1', faults: ['kill'] }) }
+  return { id, mode, group: '', plan: planOf({ system, seed: 'v6-1', faults: ['kill'] }) }
 }
 
 /** A run in which the majority was without its leader for so many seconds. */

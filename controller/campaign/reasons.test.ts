@@ -12,7 +12,7 @@ import { doRunsHere } from '../run/parallel/do-runs.ts'
 import { Campaign } from './campaign.ts'
 import { simulatedRuns } from './schedule/planned-runs.ts'
 
-const small = { seed: 'v4-plain-1', nodes: 3, clients: 2, durationMs: 1_000, faults: [] }
+const small = { seed: 'v6-plain-1', nodes: 3, clients: 2, durationMs: 1_000, faults: [] }
 
 /** As `simulate --runs COUNT`. The clock of its budget stands still, so a search gets no time. */
 async function simulated(given: Partial<PlanOptions>, count: number, { keepGoing = true } = {}) {
@@ -36,13 +36,13 @@ async function simulated(given: Partial<PlanOptions>, count: number, { keepGoing
 
 test('a campaign with too many vacuous runs says so, with the whole command of one', async () => {
   const { exitCode, out, read, summary } = await simulated(
-    { seed: 'v4-1', faults: ['kill', 'pause'], workloadOptions: { rate: 1 } },
+    { seed: 'v6-1', faults: ['kill', 'pause'], workloadOptions: { rate: 1 } },
     1,
   )
   const { repeat = '' } = summary.runs[0]!
   expect([exitCode, repeat]).toEqual([2, expect.stringContaining('--start-with')])
   expect(out).toContain('The campaign has not passed: 1 of 1 simulated run was vacuous, which is more than a tenth')
-  expect(out).toMatch(/^vacuous +seed v4-1 \(steered\): .*too few/im)
+  expect(out).toMatch(/^vacuous +seed v6-1 \(steered\): .*too few/im)
   for (const text of [out, read('summary.md'), read('junit.xml')]) expect(text).toContain(repeat)
   for (const file of ['summary.md', 'index.html']) expect(read(file)).toContain('1 of 1 simulated run was vacuous')
 })
@@ -59,7 +59,7 @@ test('the failed runs that are not stored are counted, and each has its command'
   expect(out).toMatch(/^2 of 3 failed runs are not stored; .*summary\.md$/m)
   const [, commands = ''] = read('summary.md').split('2 of 3 failed runs are not stored')
   const others = [...commands.matchAll(/^npx faultline (.*)/gm)].flatMap(([, line]) => plansOfCommand(line!.split(' ')))
-  expect([...stored, ...others].map(({ seed }) => seed).sort()).toEqual(['v4-plain-1', 'v4-plain-2', 'v4-plain-3'])
+  expect([...stored, ...others].map(({ seed }) => seed).sort()).toEqual(['v6-plain-1', 'v6-plain-2', 'v6-plain-3'])
   expect(out).toMatch(/^stale-replica\/illegal\/\S+ is not shrunk: no time was left\. With --for/m)
 })
 
@@ -74,7 +74,7 @@ test('a campaign that does not search never says that it is shrinking', async ()
 })
 
 test('a named fault that took effect only in liveness checks is not said to have had none', async () => {
-  const given = { system: 'raft-kv-blind', seed: 'v4-3', faults: ['partition', 'kill'], durationMs: 2_000 }
+  const given = { system: 'raft-kv-blind', seed: 'v6-3', faults: ['partition', 'kill'], durationMs: 2_000 }
   const { exitCode, out, read } = await simulated(given, 1)
   expect([exitCode, out]).toEqual([
     2,

@@ -48,7 +48,7 @@ function finished(id: string, outcome: OutcomeName = 'valid', mode: 'real' | 'si
 
 test('a failed retest is a run of the campaign, but takes the place of no seed', () => {
   const results = resultsOf({ modes: ['sim'] })
-  results.begin(simulatedRuns({ seed: '2', isVaried: true }, 3))
+  results.begin(simulatedRuns({ seed: 'v6-2' }, 3))
   const { seedNumber: _number, ...retest } = finished('retest 1', 'illegal', 'sim')
   for (const run of [retest, finished('seed 2', 'illegal', 'sim')]) results.add(run)
   expect([results.finished, results.left, results.firstOpenIndex]).toEqual([2, 2, 1])
@@ -57,7 +57,7 @@ test('a failed retest is a run of the campaign, but takes the place of no seed',
 
 test('a seed that was cut short stays open, although a later one has ended', () => {
   const results = resultsOf({ modes: ['sim'] })
-  results.begin(simulatedRuns({ seed: '1', isVaried: true }, 5))
+  results.begin(simulatedRuns({ seed: 'v6-1' }, 5))
   for (const id of ['seed 1', 'seed 3']) results.add(finished(id, 'valid', 'sim'))
   expect([results.firstOpenIndex, results.firstOpenId]).toEqual([1, 'seed 2'])
 })
@@ -112,7 +112,7 @@ describe('a campaign on real processes', () => {
 
   test('keeps its coverage points when it continues, and counts a repeated run once', async () => {
     const { situations: coveragePoints } = (
-      await simulate(simulatedRuns({ isVaried: false, faults: [], durationMs: 1000, seed: '1' }, 1).at(0))
+      await simulate(simulatedRuns({ faults: [], durationMs: 1000, seed: '1' }, 1).at(0))
     ).run
     const reached = (id: string, outcome: OutcomeName, times: number): CampaignRun => ({
       ...finished(id, outcome),
@@ -191,7 +191,7 @@ describe('a campaign on real processes', () => {
 
   test('without an end, repeats a failure of the tester at once, and passes if it does not recur', () => {
     const results = resultsOf()
-    results.begin(realRuns({ campaign: 1, runs: [], open: { firstSeed: 1, common: {} } }), { isTimed: true })
+    results.begin(realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v6-1', common: {} } }), { isTimed: true })
     const done = (outcome: OutcomeName): string => {
       const { id } = results.next()!
       results.add(finished(id, outcome))
@@ -268,7 +268,7 @@ describe('a usage error is thrown for', () => {
 describe('a simulated campaign', () => {
   const begun = (count: number, validListed = 2, firstSeed = 1): CampaignResults => {
     const results = resultsOf({ modes: ['sim'], validListed })
-    results.begin(simulatedRuns({ isVaried: true, seed: String(firstSeed) }, count))
+    results.begin(simulatedRuns({ seed: `v6-${firstSeed}` }, count))
     return results
   }
 
@@ -324,7 +324,7 @@ describe('a simulated campaign', () => {
 describe('a night', () => {
   test('has one finding for what both the simulation and the real runs have seen, and begins with the worst', () => {
     const results = resultsOf({ modes: ['sim', 'real'] })
-    results.begin(simulatedRuns({ isVaried: true, seed: '1' }, Number.POSITIVE_INFINITY), { isTimed: true })
+    results.begin(simulatedRuns({ seed: 'v6-1' }, Number.POSITIVE_INFINITY), { isTimed: true })
     for (const [at, outcome] of (['stuck', 'illegal', 'valid'] as const).entries())
       results.add(finished(`seed ${at}`, outcome, 'sim'))
     results.begin(realRuns(planCampaign({ workloads: ['register'], faultSets: [[]], seeds: ['1'], common: {} })))
@@ -391,7 +391,7 @@ test('simulated runs reach all coverage points, also those runs that the summary
 }, async () => {
   const systemOptions = { snapshotEvery: 20, keepEntries: 0 }
   const faults = ['pause:leader', 'power', 'disk:slow', 'crash-point']
-  const planned = simulatedRuns({ isVaried: false, nodes: 3, faults, systemOptions, seed: '1' }, 3)
+  const planned = simulatedRuns({ nodes: 3, faults, systemOptions, seed: '1' }, 3)
   const results = resultsOf({ modes: ['sim'], validListed: 1 })
   results.begin(planned)
   for (let run = results.next(); run !== undefined; run = results.next()) results.add((await simulate(run)).run)

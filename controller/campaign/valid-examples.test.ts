@@ -16,7 +16,7 @@ test('each hint keeps the run with its lowest seed, unless it is an error of a h
 }, async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
-  const planned = simulatedRuns({ isVaried: false, faults: [], durationMs: 300, seed: '9' }, 3)
+  const planned = simulatedRuns({ faults: [], durationMs: 300, seed: '9' }, 3)
   const lag = { name: 'commit-lags', text: 'n1 lags.' }
   const shown = [
     { hints: [lag], usualLogErrors: ['ERROR #'] },
@@ -40,7 +40,7 @@ test('each hint keeps the run with its lowest seed, unless it is an error of a h
 test('`latest` stays on the run that was stored before the example of a hint', async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
-  const planned = simulatedRuns({ isVaried: false, faults: [], durationMs: 300, seed: '9' }, 2)
+  const planned = simulatedRuns({ faults: [], durationMs: 300, seed: '9' }, 2)
   const { plan } = planned.at(1)
   const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })
   const finished = await simulate(planned.at(0))
@@ -63,7 +63,7 @@ test.each([
   async (runs, wantsPassedRun, seeds) => {
     const root = mkdtempSync(join(tmpdir(), 'faultline-'))
     onTestFinished(() => rmSync(root, { recursive: true }))
-    const planned = simulatedRuns({ isVaried: false, faults: [], durationMs: 300, seed: '9' }, runs)
+    const planned = simulatedRuns({ faults: [], durationMs: 300, seed: '9' }, runs)
     const passedRuns: PassedRun[] = []
     const examples = new ValidExamples({ hints: new HintTally(), passedRuns }, root)
     for (let at = runs - 1; at >= 0; at--) {

@@ -55,10 +55,9 @@ describe('--help', () => {
     }
   })
 
-  test('of a command with many options shows the common ones, then topics, and no superseded one', async () => {
+  test('of a command with many options shows the common ones, and then topics', async () => {
     const { out } = await typed(['run', '--help'])
     expect(out).toMatch(/^Common options:\n {2}--system .*^Workload:\n {2}--with .*^Faults:\n {2}--without /ms)
-    expect(out).not.toMatch(/--scenarios|--no-scenarios|--vary|--changes/)
   })
 
   test.each(['run', 'simulate', 'replay', 'campaign', 'report', 'zoo', 'node'])(

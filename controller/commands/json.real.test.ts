@@ -18,7 +18,7 @@ const slow = { tags: ['slow'] }
 const bug = '--plain --bug follower-local-read --faults none --time 2 --with rate=100 --with keys=1 --with anyReads=0.6'
 
 test('simulate and report print the summary of one run', slow, async () => {
-  const simulated = await printed(`simulate raft-kv ${bug} --seed v2-1 --jobs 1`)
+  const simulated = await printed(`simulate raft-kv ${bug} --seed v6-1 --jobs 1`)
   const summary = JSON.parse(readFileSync(resolve(cwd, simulated.dir, 'summary.json'), 'utf8'))
   expect(summary).toMatchObject({ outcome: 'illegal', exitCode: 1 })
   expect(simulated).toEqual({ ...summary, dir: simulated.dir })
@@ -27,7 +27,7 @@ test('simulate and report print the summary of one run', slow, async () => {
 })
 
 test('simulate prints the summary of a campaign', slow, async () => {
-  expect(await printed(`simulate ${bug} --first-seed v2-1 --runs 1 --jobs 1 --name first`)).toMatchObject({
+  expect(await printed(`simulate ${bug} --first-seed v6-1 --runs 1 --jobs 1 --name first`)).toMatchObject({
     exitCode: 1,
     dir: 'results/campaigns/first',
     findings: [{ signature: expect.stringContaining('raft-kv/illegal/stale-read') }],

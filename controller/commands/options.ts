@@ -11,7 +11,7 @@ import { defaultRoot } from '../../results/store/store.ts'
 import { firstRunMs } from '../campaign/work/budget.ts'
 import { bareDurations, type DurationFlag } from '../planning/inputs/durations.ts'
 import { defaults, type PlanOptions } from '../planning/inputs/options.ts'
-import { firstSeed, parseSeed, randomSeed } from '../planning/inputs/seed.ts'
+import { firstSeed, parseSeed, randomSeed, seedText } from '../planning/inputs/seed.ts'
 
 /** The settings of a run as they were typed. */
 export interface SetupOptions {
@@ -38,7 +38,6 @@ export interface SetupOptions {
   readonly scenario?: readonly string[] | 'all'
   readonly startWith?: readonly string[]
   readonly changes?: boolean
-  readonly vary?: boolean
   readonly root: string
 }
 
@@ -137,15 +136,13 @@ export function jsonOption(what: string): Option {
   return new Option('--json', `print ${what} as JSON, and all other output to standard error`).default(false)
 }
 
-/** A flag of an earlier release, which still works but is not in the help. */
-export function superseded(flag: string): Option {
-  return new Option(flag).hideHelp()
-}
-
 /** `usually` says when the command draws changes without the flag. */
 export function addChanges(command: Command, usually: string): Command {
   return command
-    .addOption(superseded('--changes'))
+    .option(
+      '--changes',
+      'add the faults that change the cluster to those that a plain seed draws (default: see --no-changes)',
+    )
     .option(
       '--no-changes',
       `do not draw the faults membership, move-leader, wipe, restart and upgrade; ignored with --faults (default: drawn ${usually})`,
@@ -156,6 +153,11 @@ export function addChanges(command: Command, usually: string): Command {
 export function scenarioOption(usually: string): Option {
   const text = `comma-separated scenarios, which trigger faults on events, such as straggler; or all; or none, for faults at fixed times (default: ${usually})`
   return new Option('--scenario <names>', text).argParser((names) => (names === 'all' ? names : nameList(names)))
+}
+
+export function generalScenariosOption(): Option {
+  const text = 'play the general scenarios that the faults allow, also with --faults or --bug (default: see --scenario)'
+  return new Option('--scenarios', text)
 }
 
 export function startWithOption(): Option {
@@ -244,13 +246,10 @@ function numberIf(isValid: (value: number, text: string) => boolean, expected: s
   }
 }
 
-/** Seeds are counted up from this one, so its number must be far below 2^53, where a double skips whole numbers. */
+/** Returns the seed with its prefix. Seeds are counted up from it, so its number must be far below 2^53. */
 export function countedSeed(text: string): string {
-  if (parseSeed(text) !== undefined) return text
-  const isValid = (value: number): boolean => /^\d+$/.test(text) && value <= 1e15
-  return String(
-    numberIf(isValid, `seed such as ${firstSeed} or v6-plain-1, or a whole number of at most ${1e15}`)(text),
-  )
+  if (/^(v\d+-)?(plain-)?\d{1,15}$/.test(text)) return seedText(parseSeed(text, true))
+  throw new InvalidArgumentError(`expected a seed such as 1, plain-1 or ${firstSeed}, with at most 15 digits.`)
 }
 
 /** The number of runs at once. */
@@ -315,11 +314,9 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...scenariosFrom(options),
     ...(options.startWith && { startsWith: options.startWith.map(storedScenarioName) }),
     ...(options.changes !== undefined && { hasChanges: options.changes }),
-    ...(options.vary && { isVaried: true }),
   }
 }
 
-/** `--scenario all` and `--scenario none` supersede `--scenarios` and `--no-scenarios`. */
 function scenariosFrom({
   scenario,
   scenarios,
@@ -327,7 +324,7 @@ function scenariosFrom({
   if (scenario === 'all') return { hasScenarios: true, hasAllScenarios: true }
   if (scenario?.length === 0) return { hasScenarios: false }
   return {
-    ...(scenarios !== undefined && { hasScenarios: scenarios }),
+    ...(scenarios && { hasScenarios: true }),
     ...(scenario && { scenarios: scenario.map(storedScenarioName) }),
   }
 }
@@ -336,18 +333,7 @@ function scenariosFrom({
 export const settings = [
   ...['seed', 'system', 'bug', 'nodes', 'workload', 'faults', 'clients', 'time', 'faultLength', 'calm'],
   ...['scenario', 'startWith'],
-  ...[
-    'with',
-    'opTimeout',
-    'sessions',
-    'availability',
-    'recovery',
-    'preferLeader',
-    'audit',
-    'scenarios',
-    'vary',
-    'changes',
-  ],
+  ...['with', 'opTimeout', 'sessions', 'availability', 'recovery', 'preferLeader', 'audit', 'scenarios', 'changes'],
 ]
 
 /** What may exceed the `--for` of a campaign. */

@@ -32,7 +32,7 @@ describe('outside Linux', { tags: ['slow'] }, () => {
     ],
     ['darwin', 'nightly --system ./store.yaml', 254, /try: .*Linux virtual machine/],
     ['win32', 'run', 254, /try: .*WSL/],
-    ['win32', 'simulate --system ./raft.yaml --seed v2-1', 254, /try: .*WSL/],
+    ['win32', 'simulate --system ./raft.yaml --seed v6-1', 254, /try: .*WSL/],
   ])('on %s, %s names a way that works', async (platform, command, code, advice) => {
     const { all, exitCode } = await typedOn(platform, command)
     expect(all).toMatch(advice)

@@ -40,12 +40,12 @@ describe('the command line', { tags: ['long'] }, () => {
 
   const builtIn = 'simulate --bug follower-local-read --workload register --time 3'
   const forgetful = (file: string) =>
-    `simulate --system ${file} --faults clock:fast,kill --time 4 --fault-length 0.5 --calm 0.5 --clients 2 --with rate=10 --seed v2-plain-2`
+    `simulate --system ${file} --faults clock:fast,kill --time 4 --fault-length 0.5 --calm 0.5 --clients 2 --with rate=10 --seed v6-plain-2`
 
   test.each([
     `${builtIn} --seed 1 --fail-fast`,
-    `${builtIn} --seed v2-1 --nodes 3`,
-    'simulate --system stale-replica --time 2 --faults none --seed v2-plain-3',
+    `${builtIn} --seed v6-1 --nodes 3`,
+    'simulate --system stale-replica --time 2 --faults none --seed v6-plain-3',
     forgetful('forgetful.yaml'),
   ])('accepts the run of `%s`, and its reproducer', async (line) => {
     const root = mkdtempSync(join(cwd, 'runs '))

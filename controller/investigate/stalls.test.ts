@@ -23,7 +23,7 @@ afterEach(() => rmSync(root, { recursive: true }))
 
 const target = { pick: 'these', draw: 0, nodes: ['n3'] }
 const plan: Plan = {
-  ...planOf({ seed: 'v3-plain-1', faults: [], nodes: 3, clients: 4, durationMs: 5000, bug: 'leader-local-read' }),
+  ...planOf({ seed: 'v6-plain-1', faults: [], nodes: 3, clients: 4, durationMs: 5000, bug: 'leader-local-read' }),
   examination: [{ task: 'leader-away', fault: 'pause', draw: 1 }],
   faults: [{ id: 'f1', fault: 'kill', target, begin: { atMs: 3000 }, forMs: 500 }],
   hasOpenRecovery: true,

@@ -11,7 +11,7 @@ import { trialsWith } from './trials.fixture.ts'
 import { keepingOthers, type Trials, tryPlans } from './try-plans.ts'
 
 const names: readonly OutcomeName[] = ['valid', 'stuck', 'vacuous', 'node-crash', 'harness', 'node-crash', 'stuck']
-const plans = names.map((_name, at) => planOf({ isVaried: false, seed: String(at), isSimulated: true }))
+const plans = names.map((_name, at) => planOf({ seed: String(at), isSimulated: true }))
 
 test('of real runs, only the first hit and the first run that fails in an unknown way keep their files', async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-tries-'))
@@ -89,7 +89,7 @@ test.each([
 ])('a try that is stuck after %s adds %i findings', async (fault, count) => {
   const others: object[] = []
   const isKept = keepingOthers([], ({ run }) => others.push(run))
-  const plan = planOf({ seed: 'v2-plain-1', isSimulated: true, faults: [fault] })
+  const plan = planOf({ seed: 'v6-plain-1', isSimulated: true, faults: [fault] })
   await tryPlans([plan], { ...trialsWith(() => 'stuck'), isKept }, { isHit: () => false })
   expect(others).toHaveLength(count)
 })

@@ -68,8 +68,8 @@ test('a built-in definition keeps its name, and a changed one makes the plan inl
 
 test('a workload that the definition lists is the default, and comes before a built-in one of its name', () => {
   const { inline, ...names } = named({ system: { ...etcd, workloads: [notes], defaults: {} } })
-  for (const isVaried of [false, true]) {
-    const drawn = planOf({ seed: '1', ...names, inline, isVaried })
+  for (const seed of ['v6-plain-1', 'v6-1']) {
+    const drawn = planOf({ seed, ...names, inline })
     expect(drawn.workload).toMatchObject({ name: 'register', isOwn: true, options: { isFussy: false } })
     expect(partsOf(drawn, inline).workload.check).toBe(notes.check)
   }

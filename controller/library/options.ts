@@ -85,7 +85,6 @@ export const schemas = {
   scenarios: names,
   startsWith: names,
   hasChanges: flag,
-  isVaried: flag,
   isSimulated: flag,
 } satisfies Record<keyof Given, readonly [v.GenericSchema, string]>
 
@@ -101,7 +100,6 @@ const optionOfFlag: Readonly<Record<string, keyof Given>> = {
   scenario: 'scenarios',
   'start-with': 'startsWith',
   changes: 'hasChanges',
-  vary: 'isVaried',
   'fail-fast': 'failFast',
 }
 

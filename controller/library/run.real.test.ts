@@ -62,7 +62,7 @@ test.concurrent('commands load the file of a workload, and a report needs no cod
   const file = './my notes.ts'
   writeFileSync(join(cwd, file), `export { default } from '${join(import.meta.dirname, 'fixtures/notes.ts')}'`)
   const simulate =
-    'simulate --system single-copy --faults none --time 1 --runs 1 --first-seed v2-1 --with isFussy=true --workload'
+    'simulate --system single-copy --faults none --time 1 --runs 1 --first-seed v6-1 --with isFussy=true --workload'
   expect(await typed(simulate, file)).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('illegal/fuss') })
   const dir = join(cwd, 'results/runs/latest')
   expect(stored(dir, 'summary.json')).toMatchObject({ workload: file, name: expect.stringContaining('-my_notes-') })

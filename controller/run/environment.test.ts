@@ -52,10 +52,10 @@ test('the command that repeats a real run has all of its options and its seed', 
 })
 
 test.each<[string, Omit<PlanOptions, 'seed'>, string]>([
-  ['with drawn settings', { isVaried: true }, '--seed 7'],
-  ['without faults', { isVaried: true, faults: [] }, '--faults none --seed 7'],
-  ['with default settings', { isVaried: false, clients: 3 }, '--plain --clients 3 --seed 7'],
-  ['with another world seed', { isVaried: true, worldSeed: '7/2' }, '--seed 7 --world 7/2'],
+  ['with drawn settings', {}, '--seed 7'],
+  ['without faults', { faults: [] }, '--faults none --seed 7'],
+  ['with a given setting', { clients: 3 }, '--clients 3 --seed 7'],
+  ['with another world seed', { worldSeed: '7/2' }, '--seed 7 --world 7/2'],
 ])('the command that repeats a simulated run %s has its seed', (_title, planOptions, words) => {
   expect(repeatCommand({ ...planOptions, seed: '7', isSimulated: true })).toBe(`${simulate} ${words}`)
 })

@@ -1,6 +1,6 @@
 /**
  * Advice for a definition that does not claim to survive the death of a node. Several faults end a process, and
- * `vary.exclude` leaves out only those that it names. The planner cannot leave out the others, as seeds keep their plans.
+ * `vary.exclude` leaves out only those that it names.
  */
 import { exclusionLine } from '../../cluster/definitions/clients/advice.ts'
 import { killsNodes } from '../../cluster/interfaces/fault.ts'

@@ -18,7 +18,7 @@ test('the directory of a run is unlocked if its system cannot be created', async
     controls: [],
     create: () => Promise.reject(new Error(`no nodes in a directory that is ${isLocked(dir) ? 'locked' : 'free'}`)),
   }
-  const plan = planOf({ system: 'raft-kv', seed: 'v2-plain-1', faults: [] })
+  const plan = planOf({ system: 'raft-kv', seed: 'v6-plain-1', faults: [] })
   const parts = partsOf(plan)
   const system = { ...parts.system, runtimes: { real } }
   const prepared = prepareRun(plan, { root, parts: { ...parts, system }, signal: new AbortController().signal })

@@ -63,7 +63,6 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     ending,
     audit: run.audit,
     participants: run.participants,
-    comparesReplicas: true,
     onHistory: (event) => {
       recorder.addToHistory(event)
       limitHistory(session, event, recorder.historyBytes, limits)

@@ -42,7 +42,7 @@ const timesIn = (dir: string, files: readonly string[]): number[] =>
   files.map((file) => times(readFileSync(join(dir, file), 'utf8')))
 
 test('each run of a process stores the warnings about its definition', { tags: ['slow'] }, async () => {
-  const options = { root: join(directory, 'runs'), faults: [], durationMs: 1000, seed: 'v5-plain-1' }
+  const options = { root: join(directory, 'runs'), faults: [], durationMs: 1000, seed: 'v6-plain-1' }
   for (const isSimulated of [true, true, false]) {
     const { dir, notes, setupWarnings, text } = await run({ ...options, system: sloppy, isSimulated })
     expect(setupWarnings).toEqual([warning])
@@ -60,7 +60,7 @@ async function faultline(...words: string[]): Promise<string> {
 }
 
 test('a command prints a warning once', { tags: ['long'] }, async () => {
-  expect(times(await faultline('simulate', '--seed', 'v5-plain-1'))).toBe(1)
+  expect(times(await faultline('simulate', '--seed', 'v6-plain-1'))).toBe(1)
   expect(timesIn(join(directory, 'results/runs/latest'), ['report.txt'])).toEqual([1])
 })
 

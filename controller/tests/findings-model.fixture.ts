@@ -110,7 +110,7 @@ export class ScriptedProject {
       inCampaign({ root: defaultRoot, system, name, jobs: 1 }, async (place) => {
         const options = { ...place, ...this.#trials, doTries: this.#trials.doRuns, system, bug: undefined }
         const campaign = new Campaign({ ...options, modes: ['real'] })
-        const open = { firstSeed: `v5-plain-${this.#runs + 1}`, common: { system } }
+        const open = { firstSeed: `v6-plain-${this.#runs + 1}`, common: { system } }
         await campaign.run(realRuns({ campaign: 1, runs: [], open }), { forMs: (tries + 0.5) * trySeconds * 1000 })
         return campaign.end()
       }),

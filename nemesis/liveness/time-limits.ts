@@ -13,8 +13,6 @@ export interface Waits {
   readonly majorityMs?: number | undefined
   /** Replaces the whole bound, in a try of a known stall. A slow failover lengthens it. */
   readonly boundMs?: number | undefined
-  /** Whether a stall gets a liveness check. Runs of versions up to 0.3.0 repeat exactly only without one. Default: true. */
-  readonly checksStalls?: boolean | undefined
 }
 
 export interface TimeLimitsOptions extends Waits {
@@ -91,10 +89,6 @@ export class TimeLimits {
   /** Whether the campaign expects no failover any more. */
   get hasGivenUp(): boolean {
     return this.#options.majorityMs === 0
-  }
-
-  get checksStalls(): boolean {
-    return this.#options.checksStalls !== false && !this.hasGivenUp
   }
 
   /** Whether a failed wait may be only a slow one. */

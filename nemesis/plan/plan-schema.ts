@@ -15,7 +15,7 @@ import { payloadLimit } from '../../cluster/definitions/schema.ts'
 import { directions, places } from '../../cluster/interfaces/fault-target.ts'
 import { holdExtents } from '../../cluster/interfaces/hold.ts'
 import { payloadKinds } from '../../cluster/interfaces/payloads.ts'
-import { type Plan, planVersion, type TriggerEvent } from './plan.ts'
+import { openSettings, type Plan, planVersion, type TriggerEvent } from './plan.ts'
 import { labelsOf, type PlannedScenario, type Step } from './scenario.ts'
 
 /** Upper bound on all times in a plan. Without it, a simulated run could take forever. */
@@ -190,6 +190,7 @@ const plan = object({
     }),
   ),
   hasDrawnFaults: v.optional(v.boolean()),
+  openSettings: v.optional(v.array(v.picklist(openSettings))),
   without: v.optional(v.array(v.string())),
   leftOut: v.optional(v.unknown()),
   inline: v.optional(v.array(oneOf(['system', 'workload', 'faults']))),

@@ -47,6 +47,9 @@ export interface PlannedFault {
   readonly examination?: LivenessCheck
 }
 
+export const openSettings = ['nodes', 'workload', 'clients'] as const
+export type OpenSetting = (typeof openSettings)[number]
+
 export interface Plan {
   readonly plan: typeof planVersion
   readonly seed: string
@@ -105,6 +108,8 @@ export interface Plan {
   readonly scenarios?: Scenarios
   /** The seed has chosen the kinds of faults, and not the user. The run then does not depend on each having an effect. */
   readonly hasDrawnFaults?: boolean
+  /** The settings that the user left to the seed in such a plan. `verify` keeps all others. Default: none. */
+  readonly openSettings?: readonly OpenSetting[]
   /** The faults that the user has ruled out with `--without`. `verify` does not add them. Default: none. */
   readonly without?: readonly string[]
   /** The default faults that are not in the plan because the system does not support them, with the reasons. */

@@ -18,7 +18,7 @@ export interface Baseline {
   readonly behind: readonly string[]
   /** The nodes that did not serve the read, each with its last error. Empty if no read was given. */
   readonly refusals: readonly Refusal[]
-  /** The nodes that responded, or may have, to one request. Absent without `greetsNodes`. */
+  /** The nodes that responded, or may have, to one request. Absent for a single node. */
   readonly responding?: readonly NodeId[]
   /** Why no node served the probe. Absent if one did. */
   readonly unserved?: string
@@ -32,11 +32,6 @@ export interface BaselineOptions extends Omit<RecoveryOptions, 'boundMs' | 'base
   /** A request that changes nothing, for workloads that read every node at the end. */
   readonly read: Request | undefined
   readonly timeoutMs: number
-  /**
-   * Sends one request to each node, because the first fault may come before a client has reached it. Not in simulations,
-   * whose released histories must repeat exactly.
-   */
-  readonly greetsNodes?: boolean
   readonly done: (baseline: Baseline) => void
 }
 
@@ -85,7 +80,8 @@ export function measureBaseline({ done, read, ...options }: BaselineOptions): Ca
     const hasOneLeader = system.hasOneLeader?.() ?? true
     const end = (refusals: readonly Refusal[]): void => {
       const baseline = { hasOneLeader, behind, refusals }
-      const greeting = options.greetsNodes ? options.probes(1).at(-1) : undefined
+      // The first fault may come before a client has reached each node.
+      const greeting = system.nodes.length > 1 ? options.probes(1).at(-1) : undefined
       if (greeting === undefined) done(baseline)
       else cancel = greetEachNode(options, greeting, (responding) => done({ ...baseline, responding }))
     }

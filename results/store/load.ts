@@ -19,7 +19,6 @@ import {
   withFailFast,
   withFreeze,
   withNamedRoles,
-  withSharedCallbacks,
 } from './older-releases.ts'
 import { matchedOperations } from './operations.ts'
 import { isOutcome, type Outcome } from './outcome.ts'
@@ -69,7 +68,7 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
     dir: path,
     name: basename(path),
     plan,
-    environment: withSharedCallbacks(withFailFast(environment, outcome), events),
+    environment: withFailFast(environment, outcome),
     events,
     evidence: evidence ?? [],
     ...(messages === undefined ? {} : { messages }),

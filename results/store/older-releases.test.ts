@@ -4,7 +4,7 @@ import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { translatedCampaignRun } from '../findings/older-releases.ts'
 import { headlineOf } from '../headline/headline.ts'
 import { validRun } from './examples.fixture.ts'
-import { translatedEvent, translatedEvidence, translatedOutcome, withSharedCallbacks } from './older-releases.ts'
+import { translatedEvent, translatedEvidence, translatedOutcome } from './older-releases.ts'
 import type { Outcome } from './outcome.ts'
 
 const log = 'panic - It did not lead, 12 ops were answered: it had been cut off from the answering node'
@@ -84,13 +84,4 @@ test.each([
   const target = { pick: 'one', draw: 0 }
   const cut: FaultEvidence = { planned: { id: 'f1', fault: 'power', target, begin: { atMs: 0 }, forMs: 1 }, effect }
   expect(translatedEvidence(cut).loss).toEqual(loss)
-})
-
-test.each([
-  ['The nodes scheduled over 200,000 within a second.', true],
-  ['The limit is 200,000 callbacks of one node in a second.', undefined],
-])('a storm of callbacks repeats with the count that has found it: %s', (sentence, isShared) => {
-  const what = `kept scheduling callbacks at poll (store.mjs:9). ${sentence}`
-  const death = { type: 'node-dead', timeUs: 1, node: 'n1', wanted: false, how: '', cause: 'runaway', what } as const
-  expect(withSharedCallbacks(validRun().environment, [death]).cutoff?.sharesCallbacks).toBe(isShared)
 })

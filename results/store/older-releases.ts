@@ -37,17 +37,6 @@ export function withFailFast(environment: Environment, outcome: Outcome | undefi
   return isNoted ? { ...environment, hasFailedFast: true } : environment
 }
 
-/** 0.5.0 counted the callbacks of all nodes together, which only the sentence about its storm says. */
-export function withSharedCallbacks(environment: Environment, events: readonly SystemEvent[]): Environment {
-  const isShared = events.some(
-    (event) =>
-      event.type === 'node-dead' &&
-      event.cause === 'runaway' &&
-      /^kept scheduling callbacks.*\. The nodes scheduled over /.test(event.what ?? ''),
-  )
-  return isShared ? { ...environment, cutoff: { step: -1, sharesCallbacks: true } } : environment
-}
-
 /** Earlier releases had the time of the freeze only in a note, rounded to milliseconds. This takes the earliest that fits. */
 export function withFreeze(outcome: Outcome): Outcome {
   const [, seconds] = /^--fail-fast: .* frozen at ([\d.]+) s/m.exec(outcome.notes.join('\n')) ?? []

@@ -9,6 +9,7 @@ import { Command } from 'commander'
 import { execa } from 'execa'
 import { fieldsOf, processTree } from '../../cluster/machine/processes/process-tree.ts'
 import { duration } from '../../controller/commands/options.ts'
+import { seedText } from '../../controller/planning/inputs/seed.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { wholeNumber } from './contenders.ts'
 
@@ -34,7 +35,7 @@ const sampleMs = 250
 const lastRunMs = 60_000
 
 const program = new Command('npm run bench:faults --')
-  .description("Measures the tester's CPU time per fault in `run --vary --scenarios --no-changes`.")
+  .description("Measures the tester's CPU time per fault in `run --no-changes` with drawn settings.")
   .argument('<systems...>')
   .option('--beside <folder>', 'also measure the checkout of faultline in this folder, and print the ratio')
   .option('--seeds <n>', 'number of seeds. Each gives the same plan in all releases', wholeNumber, 4)
@@ -76,12 +77,11 @@ async function measure(checkout: string, system: string, seed: number): Promise<
   try {
     if (campaign !== undefined) {
       const args = ['campaign', ...common, '--for', `${campaign / 1000}s`, '--name', 'bench']
-      // Version 0.2.0 shrinks its findings after the time is over.
       const limit = { timeout: campaign + lastRunMs, killSignal: 'SIGINT', forceKillAfterDelay: false } as const
       await execa(process.execPath, [...faultline, ...args], { reject: false, ...limit })
       return campaignIn(join(scratch, 'campaigns/bench'))
     }
-    const args = ['run', ...common, '--vary', '--scenarios', '--no-changes', '--seed', String(seed)]
+    const args = ['run', ...common, '--no-changes', '--seed', seedText({ number: seed, isVaried: true })]
     const seconds = await testerSeconds([...faultline, ...args])
     const [name = ''] = readdirSync(join(scratch, 'runs')).filter((each) => /^\d/.test(each))
     const { faults, outcome } = jsonIn<Outcome>(join(scratch, 'runs', name, 'outcome.json'))

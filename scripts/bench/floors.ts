@@ -27,7 +27,6 @@ interface Checked {
   readonly text: string
 }
 
-/** All seeds have the version that campaigns draw, so a new version is measured at once. */
 const seed = seedAfter(firstSeed, 1000)
 
 const blindZoo = `controller/launch.js zoo --blind --real-for 0s --simulated-for 20m --first-seed ${seed}`

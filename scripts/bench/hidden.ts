@@ -17,7 +17,7 @@ const reportedMinutes = [1, 5, 20]
 const program = new Command('npm run bench:hidden --')
   .description('Simulates each store with all its hidden bugs, and counts those that are found in the time.')
   .addArgument(new Argument('[stores...]', 'default: all').choices(stores))
-  .option('--first-seed <seed>', 'its version selects the search', firstSeed)
+  .option('--first-seed <seed>', 'first of the consecutive seeds', firstSeed)
   .option('--limit <s>', 'CPU seconds for each store', wholeNumber, 1200)
   .parse()
 const options = program.opts<{ readonly firstSeed: string; readonly limit: number }>()

@@ -63,8 +63,8 @@ async function draw(store: StoreName): Promise<Mutant[]> {
 async function passesWithoutFaults(project: string): Promise<boolean> {
   const options = { system: join(project, definition), faults: [], nodes: 3, clients: 3 }
   return (
-    (await isValid(planOf({ ...options, seed: 'v5-1' }))) &&
-    (await isValid(planOf({ ...options, seed: 'v5-2', workload: 'register' })))
+    (await isValid(planOf({ ...options, seed: 'v6-1' }))) &&
+    (await isValid(planOf({ ...options, seed: 'v6-2', workload: 'register' })))
   )
 }
 

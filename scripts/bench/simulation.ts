@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command } from 'commander'
 import { execa } from 'execa'
+import { firstSeed as firstOfPlanner } from '../../controller/planning/inputs/seed.ts'
 import { wholeNumber } from './contenders.ts'
 import { cpuSecondsOfTree } from './cpu-time.ts'
 
@@ -24,7 +25,7 @@ const program = new Command('npm run bench:simulation --')
   .description('Measures `faultline simulate --jobs 1`, in simulated seconds per CPU second.')
   .option('--beside <folder>', 'also measure the checkout of faultline in this folder, and print the ratio')
   .option('--system <name>', 'a correct system that can be simulated', 'raft-kv')
-  .option('--first-seed <seed>', 'both checkouts must know its version', '1')
+  .option('--first-seed <seed>', 'both checkouts must have its planner', firstOfPlanner)
   .option('--runs <n>', 'simulations in each measurement', wholeNumber, 100)
   .option('--repeat <n>', 'measure the checkouts in turns, and print the median', wholeNumber, 3)
   .parse()

@@ -1,7 +1,6 @@
 /** The second part of `bench:verify`: a simulated Node.js store gets a fix, or an edit that fixes nothing. */
 import { EditedStore, type Edits } from '../../controller/investigate/verify/edited-store.fixture.ts'
 import type { Verification } from '../../controller/investigate/verify/verify.ts'
-import { firstSeed } from '../../controller/planning/inputs/seed.ts'
 
 const bugs: readonly Edits[] = [
   { lateWriteMs: 150 },
@@ -21,8 +20,6 @@ const edits: Readonly<Record<string, Edits>> = {
 /** The limits of each search and each call, in simulated seconds. */
 const seconds = { search: 200, verify: 900 }
 
-const [version = ''] = firstSeed.split('-')
-
 interface Case extends Verification {
   /** The first cells of its row. */
   readonly kind: string
@@ -36,7 +33,7 @@ export async function editsTable(root: string, searches: number): Promise<string
   for (const [hasSecond, second] of Object.entries(secondBugs)) {
     for (const bug of bugs.flatMap((each) => Array<Edits>(searches).fill({ ...each, ...second }))) {
       store.edit(bug)
-      const reproducer = await store.reproducer({ variant: variant++, version, seconds: seconds.search })
+      const reproducer = await store.reproducer({ variant: variant++, seconds: seconds.search })
       const { branch, finding, rate } = reproducer
       console.error(finding.signature, JSON.stringify({ ...bug, rate, branch: branch?.rate }))
       for (const [name, edit] of Object.entries(edits)) {

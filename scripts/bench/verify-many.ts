@@ -96,7 +96,7 @@ async function drawnBugs(
     if (bugs.length === size) break
     enterStore(store, parent, withBugs([{ name }]))
     const isWanted = (finished: FinishedRun): boolean => signaturesOf(finished).length > 0
-    const failed = await firstRun({ flags: ['--first-seed', 'v4-1001'], runs: 200, isWanted })
+    const failed = await firstRun({ flags: ['--first-seed', 'v6-1001'], runs: 200, isWanted })
     const [signature] = failed ? signaturesOf(failed) : []
     assert(failed && signature, `no run shows ${name}`)
     if (bugs.every((bug) => causeOf(bug.signature) !== causeOf(signature)))

@@ -107,8 +107,8 @@ async function untilFailure(bug: Bug, user: User): Promise<Finished[]> {
   const project = projectOf(bug, user)
   const system = ['--system', definition, '--set', `bug=${bug.name}`]
   const commands = user.isReal
-    ? Array.from({ length: mostRealRuns }, (_, at) => `run --seed v5-plain-${at + 1} ${bug.realFlags}`)
-    : ['simulate --first-seed v5-1 --jobs 1']
+    ? Array.from({ length: mostRealRuns }, (_, at) => `run --seed v6-plain-${at + 1} ${bug.realFlags}`)
+    : ['simulate --first-seed v6-1 --jobs 1']
   const steps: Finished[] = []
   for (const command of commands) {
     steps.push(await faultline([...command.split(' '), ...system], project, user))

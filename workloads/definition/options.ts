@@ -70,9 +70,9 @@ export function workloadOptions(workload: Workload, given: Given = {}): Workload
     )
   }
   askedKinds({ options }) // Throws for an unknown kind.
-  // The plans of released seeds lack this option.
-  const { payloads, ...released } = options
-  return payloads === 'auto' ? released : options
+  // A plan has this option only if its run writes payloads, or must write none.
+  const { payloads, ...others } = options
+  return payloads === 'auto' ? others : options
 }
 
 function missingFrom({ operations }: Workload, known: readonly string[]): { f: string; weight: string | undefined }[] {

@@ -183,7 +183,7 @@ export class SimSystem implements System {
   }
 
   leader(): NodeId | undefined {
-    return this.#events.leader
+    return this.#events.actingLeader()
   }
 
   memberState(node: NodeId): MemberState {

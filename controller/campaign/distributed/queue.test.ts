@@ -6,7 +6,7 @@ import { type PostgresServer, postgresPrograms, startPostgres } from './postgres
 import { type JobData, openQueue, pack, type Queue, unpack } from './queue.ts'
 import { work } from './work.ts'
 
-const planned = simulatedRuns({ isVaried: false, system: 'single-copy', faults: [], durationMs: 1_000, seed: '1' }, 70)
+const planned = simulatedRuns({ system: 'single-copy', faults: [], durationMs: 1_000, seed: '1' }, 70)
 const never = new AbortController().signal
 
 describe.skipIf(postgresPrograms === undefined)('on PostgreSQL (needs the server of PostgreSQL)', () => {

@@ -47,7 +47,7 @@ function project() {
     vi.restoreAllMocks()
     rmSync(cwd, { recursive: true })
   })
-  const options = { system, seed: 'v5-plain-1', clients: 1, workloadOptions: { keys: 1, rate: 40 } }
+  const options = { system, seed: 'v6-plain-1', clients: 1, workloadOptions: { keys: 1, rate: 40 } }
   return {
     log,
     root,
@@ -147,7 +147,7 @@ test('a real run of the search ends its faults at its anomaly, also before a fin
 }, async () => {
   const { call, edit, options } = project()
   edit('')
-  const plan = planOf({ ...options, seed: 'v3-plain-1', scenarios: ['hiccup'], durationMs: 120_000 })
+  const plan = planOf({ ...options, seed: 'v6-plain-1', scenarios: ['hiccup'], durationMs: 120_000 })
   expect(plan).toMatchObject({ scenarios: expect.anything(), faults: [{ fault: 'kill' }] })
   const { failure, text } = await call('real', plan)
   expect(text).toContain(`first run: npx faultline shrink ${failure?.finding} --root`)

@@ -14,15 +14,15 @@ test.each([1, 1001])(
   'from v4-%i, a real campaign begins with four general runs, and takes each seed once',
   { tags: ['slow'] },
   (first) => {
-    const seeds = seedsFrom(`v4-${first}`, 60)
+    const seeds = seedsFrom(`v6-${first}`, 60)
     const isGeneral = seeds.map((seed) => !hasOwnScenarios({ system, seed }))
     expect(isGeneral.slice(0, 5)).toEqual([true, true, true, true, false])
     expect(seeds.map(numberOf).sort((a, b) => a - b)).toEqual(seeds.map((_seed, at) => first + at))
-    expect(campaignFrom(`v4-${first}`).at(1, undefined).plan.seed).toBe(seeds[1])
+    expect(campaignFrom(`v6-${first}`).at(1, undefined).plan.seed).toBe(seeds[1])
   },
 )
 
-test.each(['v4-1', 'v4-1001'])('from %s, the first runs are also general with named faults', (firstSeed) => {
+test.each(['v6-1', 'v6-1001'])('from %s, the first runs are also general with named faults', (firstSeed) => {
   const faults = ['partition', 'kill']
   const { at } = realRuns({ campaign: 1, runs: [], open: { firstSeed, faultSets: [faults], common: { system } } })
   const seeds = [0, 1, 2, 3].map((index) => at(index, undefined).plan.seed)
@@ -30,5 +30,5 @@ test.each(['v4-1', 'v4-1001'])('from %s, the first runs are also general with na
 })
 
 test('released seeds keep their order', () => {
-  expect(seedsFrom('v3-1', 4)).toEqual(['v3-1', 'v3-2', 'v3-3', 'v3-4'])
+  expect(seedsFrom('v6-1', 4)).toEqual(['v6-1', 'v6-2', 'v6-3', 'v6-4'])
 })

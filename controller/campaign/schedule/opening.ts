@@ -3,7 +3,7 @@
  * some that play the general ones come first. `short-runs.ts` has the runs between them.
  */
 import type { PlanOptions } from '../../planning/inputs/options.ts'
-import { parseSeed, seedAfter } from '../../planning/inputs/seed.ts'
+import { seedAfter } from '../../planning/inputs/seed.ts'
 import { hasOwnScenarios } from '../../planning/planner/planner.ts'
 
 const generalRuns = 4
@@ -13,7 +13,7 @@ const seedsSearched = 50
 /** The options of the run with this index, if it gets this seed. Its faults decide which profiles it can have. */
 type OptionsOf = (index: number, seed: string) => PlanOptions
 
-/** Returns the seed of each run. No seed is left out, and those before `v4` keep their order. */
+/** Returns the seed of each run. No seed is left out. */
 export function generalRunsFirst(firstSeed: string, optionsOf: OptionsOf): (index: number) => string {
   let opening: readonly number[] | undefined
   return (index) => {
@@ -25,7 +25,6 @@ export function generalRunsFirst(firstSeed: string, optionsOf: OptionsOf): (inde
 
 /** The distances from the first seed, in ascending order. */
 function openingOf(firstSeed: string, optionsOf: OptionsOf): number[] {
-  if ((parseSeed(firstSeed)?.version ?? 0) < 4) return []
   const offsets: number[] = []
   for (let offset = 0; offset < seedsSearched && offsets.length < generalRuns; offset++)
     if (!hasOwnScenarios(optionsOf(offsets.length, seedAfter(firstSeed, offset)))) offsets.push(offset)

@@ -8,16 +8,14 @@ import type { CoverageItem } from '../../../results/analysis/coverage/coverage.t
 import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { wrapStoreError } from '../../../results/store/disk.ts'
 import { isFields } from '../../../results/store/fields.ts'
-import { readCampaign } from '../../../results/text/campaign/of-campaign.ts'
 import { longChecks } from '../../planning/inputs/fewer-faults.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
-import { numberOf, parseSeed, seedAfter, seedText } from '../../planning/inputs/seed.ts'
+import { isCurrentSeed, numberOf, seedAfter, seedText } from '../../planning/inputs/seed.ts'
 import { seedSource } from '../../planning/inputs/seed-source.ts'
 import { drawableItemsOf } from '../../planning/planner/drawable-items.ts'
 import { planOf, repeatablePlan } from '../../planning/planner/planner.ts'
 import { longestTimeoutMs } from '../../planning/planner/ranges/ranges.ts'
-import { switchesFor, withCampaignChoices } from '../../planning/planner/v1/planner.ts'
 import { asWord, type PlannedRuns } from '../../run/parallel/planned-run.ts'
 import { generalRunsFirst } from './opening.ts'
 import { atLeader, cheaper, shortRuns, without } from './short-runs.ts'
@@ -37,7 +35,7 @@ export function simulatedRuns(given: PlanOptions, count: number, workloads: read
     at(index, seen) {
       const seed = seedAfter(options.seed, index)
       const workload = workloads[numberOf(seed) % workloads.length]
-      const open = withCampaignChoices({ ...options, ...(workload && { workload }), seed, isSimulated: true })
+      const open = { ...options, ...(workload && { workload }), seed, isSimulated: true }
       // The results must not depend on the order in which threads finish. So only the first run gets the named faults.
       const asked = seen && index === 0 ? new Steering().steered(open, emptyTally) : open
       return drawnRun(idAt(index), asked, asked !== open)
@@ -79,8 +77,7 @@ export interface CampaignDefinition {
 }
 
 export interface OpenCampaign extends Pick<CampaignMatrix, 'common'> {
-  /** A number in the files of 0.2.0. */
-  readonly firstSeed: string | number
+  readonly firstSeed: string
   /** The time that `--resume` takes if it is given no `--for`. */
   readonly forMs?: number | undefined
   /** The runs take these in turn. Default: drawn. */
@@ -115,10 +112,10 @@ export function campaignRuns(definition: CampaignDefinition): PlannedRuns {
   return open ? openRuns(open, { hasShortRuns: isUnrestricted(open) }) : realRuns(definition)
 }
 
-/** A user who names faults, scenarios, several workloads or an availability has chosen the runs. Seeds before `v5` keep the runs of their release. */
-function isUnrestricted({ common, faultSets, firstSeed, workloads = [] }: OpenCampaign): boolean {
+/** A user who names faults, scenarios, several workloads or an availability has chosen the runs. */
+function isUnrestricted({ common, faultSets, workloads = [] }: OpenCampaign): boolean {
   const named = faultSets ?? common.scenarios ?? common.startsWith ?? common.bug ?? common.availability
-  return named === undefined && workloads.length <= 1 && (parseSeed(String(firstSeed))?.version ?? 0) >= 5
+  return named === undefined && workloads.length <= 1
 }
 
 /** The listed runs, or those of consecutive seeds. */
@@ -167,20 +164,13 @@ function openRuns(open: OpenCampaign, { hasShortRuns }: { readonly hasShortRuns:
   /** The longest drawn timeout that the system did not meet. */
   let unmetMs = 0
   const steering = new Steering()
-  const switches = switchesFor(String(firstSeed), { isVaried: true, hasScenarios: true })
   const optionsOf = (index: number, seed: string): PlanOptions => {
     const faults = faultSets[index % faultSets.length]
     const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
-    return withCampaignChoices({
-      ...common,
-      ...(faults && { faults }),
-      ...(workload && { workload }),
-      seed,
-      ...switches,
-    })
+    return { ...common, ...(faults && { faults }), ...(workload && { workload }), seed }
   }
-  const seedAt = generalRunsFirst(String(firstSeed), optionsOf)
-  const short = hasShortRuns ? shortRuns(optionsOf(0, String(firstSeed))) : []
+  const seedAt = generalRunsFirst(firstSeed, optionsOf)
+  const short = hasShortRuns ? shortRuns(optionsOf(0, firstSeed)) : []
   /** The options of the short run at this place, or else the index of a consecutive seed. */
   const placeOf = (index: number): PlanOptions | number => {
     const turns = (index - shortRunsFirst) / (shortRunsInTurn + 1)
@@ -212,8 +202,7 @@ function openRuns(open: OpenCampaign, { hasShortRuns }: { readonly hasShortRuns:
       const asked = planOf(chosen).opTimeoutMs > unmetMs ? chosen : { ...chosen, opTimeoutMs: longestTimeoutMs }
       return drawnRun(idAt(index), asked, isShort || asked !== drawn)
     },
-    drawableItems: () =>
-      drawableItemsOfAll({ ...common, ...switches, seed: String(firstSeed) }, { workloads, faultSets }),
+    drawableItems: () => drawableItemsOfAll({ ...common, seed: firstSeed }, { workloads, faultSets }),
     learn({ opTimeoutMs }, { counts, outcome }) {
       const { defaults: usual } = systemNamed(common.system ?? defaults.system)
       const isDrawn = (common.opTimeoutMs ?? usual?.opTimeoutMs) === undefined && opTimeoutMs < longestTimeoutMs
@@ -249,7 +238,7 @@ export function writeDefinition(dir: string, definition: CampaignDefinition): vo
   wrapStoreError(file, () => writeFileSync(file, `${JSON.stringify(definition, undefined, 2)}\n`))
 }
 
-/** Throws a `UsageError` if the directory contains no campaign on real processes, or a damaged one. */
+/** Throws a `UsageError` if the directory contains no campaign on real processes, a damaged one, or one of another planner. */
 export function readDefinition(dir: string): CampaignDefinition {
   const file = join(dir, definitionFile)
   if (!existsSync(file)) {
@@ -271,8 +260,12 @@ export function readDefinition(dir: string): CampaignDefinition {
     throw wrong(cause instanceof Error ? cause.message : String(cause), cause)
   }
   if (!isDefinition(definition)) throw wrong('it is damaged or has a different version')
-  // In older releases, only the canaries in its summary tell a nightly campaign from others.
-  return readCampaign(dir)?.canary === undefined ? definition : { ...definition, isNightly: true }
+  if (isCurrentSeed(String(definition.open?.firstSeed ?? definition.runs[0]?.asked.seed))) return definition
+  throw new UsageError({
+    given: `--resume ${dir}, whose seeds are for the planner of another release`,
+    expected: 'a campaign that this release can continue. The runs and findings of that campaign stay valid',
+    type: 'its command without --resume and --first-seed, to start a new campaign',
+  })
 }
 
 function isDefinition(value: unknown): value is CampaignDefinition {

@@ -23,7 +23,7 @@ function systemWith(fields: string): string {
 }
 
 const definitionOf = (system: string, open: Partial<OpenCampaign> = {}) =>
-  ({ campaign: 1, runs: [], open: { firstSeed: 'v5-1', ...open, common: { system, ...open.common } } }) as const
+  ({ campaign: 1, runs: [], open: { firstSeed: 'v6-1', ...open, common: { system, ...open.common } } }) as const
 
 function firstRuns(system: string, count: number, open: Partial<OpenCampaign> = {}, seen: Tally = emptyTally) {
   const { at } = campaignRuns(definitionOf(system, open))
@@ -32,9 +32,9 @@ function firstRuns(system: string, count: number, open: Partial<OpenCampaign> = 
 
 const kindsOf = (plans: readonly Plan[]): string[] =>
   [...new Set(plans.flatMap(faultsOf).map(({ fault }) => fault))].sort()
-const isShort = ({ id }: { id: string }): boolean => /v5-5\d{5}$/.test(id)
+const isShort = ({ id }: { id: string }): boolean => /v6-5\d{5}$/.test(id)
 
-test.for(['v5-1', 'v5-20261231000007'])(
+test.for(['v6-1', 'v6-20261231000007'])(
   'from %s, the first scenarios of seven runs have every kind of fault of a Raft store',
   { tags: ['slow'] },
   (firstSeed) => {
@@ -134,7 +134,7 @@ test.each<[string, Partial<OpenCampaign>]>([
   ['faults', { faultSets: [['kill']] }],
   ['scenarios', { common: { scenarios: ['tie'] } }],
   ['several workloads', { workloads: ['register', 'register'] }],
-  ['a seed of an earlier version', { firstSeed: 'v4-1' }],
+  ['a seed of an earlier version', { firstSeed: 'v6-1' }],
 ])('a campaign with %s has none', (_name, open) => {
   const definition = definitionOf(systemWith('protocol: raft'), open)
   const ids = [campaignRuns, realRuns].map((runs) => [0, 1, 2].map(runs(definition).idAt))

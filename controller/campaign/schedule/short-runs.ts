@@ -13,7 +13,7 @@ import { builtInFaults } from '../../../nemesis/registry.ts'
 import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
 import { systemNamed, workloadFor } from '../../planning/inputs/parts.ts'
-import { parseSeed, seedAfter } from '../../planning/inputs/seed.ts'
+import { seedAfter } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 
 /**
@@ -33,13 +33,23 @@ const firstRow = [
   'latecomer',
 ]
 
+/** This row takes a seed with an even cluster, if the system has one. */
+const evenRow = ['no-majority', 'handover', 'latecomer']
+
 /**
- * The scenarios and faults that each later run plays first. Those that find most of the known bugs in their time come first.
- * A scenario is listed twice if a single play often misses its bugs.
+ * The scenarios and faults that each later run plays first. Payloads come first, because their usual failure is a stall. It
+ * takes two minutes to prove, during which other clusters can run. Then come those that find most of the known bugs in their
+ * time. A scenario is listed twice if a single play often misses its bugs.
  */
 const rows: readonly (readonly string[])[] = [
+  ['short-backlog', 'long-backlog'],
+  ['old-append', 'forgotten-vote', 'own-vote', 'late-append', 'longer-log', 'quiet-failover', 'shorter-log'],
+  evenRow,
   ['figure-8', 'late-append', 'late-ack', 'figure-8', 'late-append'],
   ['purge', 'farewell', 'rivals', 'revoked'],
+  ['after-vote', 're-election', 'second-term', 'late-vote', 'split-vote'],
+  ['second-crash', 'forgotten-vote', 'shorter-log', 'second-crash'],
+  ['conflicting-snapshot', 'late-snapshot'],
   ['latecomer', 'lockstep', 'latecomer', 'comeback', 'handover', 'latecomer'],
   ['split-vote', 'second-term', 'after-vote', 'split-vote'],
   ['blackout', 'blackout', 'crash', 'clock', 'disk', 'latecomer'],
@@ -58,24 +68,6 @@ const rows: readonly (readonly string[])[] = [
   ['holdout'],
   ['newcomer'],
   ['dwindle'],
-]
-
-/** This row takes a seed with an even cluster, if the system has one. */
-const evenRow = ['no-majority', 'handover', 'latecomer']
-
-/**
- * From version 6 of the seeds on, payloads, the rules of Raft and an even cluster come early. Payloads come first, because
- * their usual failure is a stall. It takes two minutes to prove, during which other clusters can run.
- */
-const rowsOfV6: typeof rows = [
-  ['short-backlog', 'long-backlog'],
-  ['old-append', 'forgotten-vote', 'own-vote', 'late-append', 'longer-log', 'quiet-failover', 'shorter-log'],
-  evenRow,
-  ...rows.slice(0, 2),
-  ['after-vote', 're-election', 'second-term', 'late-vote', 'split-vote'],
-  ['second-crash', 'forgotten-vote', 'shorter-log', 'second-crash'],
-  ['conflicting-snapshot', 'late-snapshot'],
-  ...rows.slice(2),
 ]
 
 /**
@@ -120,10 +112,9 @@ export function shortRuns(first: PlanOptions): PlanOptions[] {
   const candidatesOf = (row: readonly string[]): Candidate[] =>
     (row.some((name) => needTracer.includes(name)) ? traced : untraced).filter(({ names }) => names.has(row[0] ?? ''))
   const even = untraced.filter(({ nodes }) => nodes % 2 === 0)
-  const later = (parseSeed(first.seed)?.version ?? 0) >= 6 ? rowsOfV6 : rows
   return [
     ...runOf(firstRow, traced, laterFaults),
-    ...later.flatMap((row) => runOf(row, row === evenRow ? even : candidatesOf(row))),
+    ...rows.flatMap((row) => runOf(row, row === evenRow ? even : candidatesOf(row))),
   ]
 }
 

@@ -25,9 +25,9 @@ const mostTurns = 2
 const fairShare = 0.75
 
 /**
- * From version 4 of the seeds on, a campaign on real processes begins with these scenarios. They show the most common
- * failures of production systems: stale reads at a deposed leader, and writes that a failover or a power cut loses. A system
- * with slow failovers has time for only a few scenarios in each run.
+ * A campaign on real processes begins with these scenarios. They show the most common failures of production systems: stale
+ * reads at a deposed leader, and writes that a failover or a power cut loses. A system with slow failovers has time for
+ * only a few scenarios in each run.
  */
 const telling = ['sleeper', 'handover', 'blackout']
 
@@ -35,11 +35,9 @@ export class Steering {
   /** How often a run was given each item. That includes runs without a result yet. */
   readonly #turns = new Map<string, number>()
 
-  /** `seen` counts the finished runs. Seeds of version 1 keep their plans. */
+  /** `seen` counts the finished runs. */
   steered(drawn: PlanOptions, seen: Tally): PlanOptions {
-    const seed = parseSeed(drawn.seed)
-    if (seed === undefined) return drawn
-    const asked = seed.version < 4 ? drawn : withoutDeadTriggers(drawn, seen)
+    const asked = withoutDeadTriggers(drawn, seen)
     const chosen = hasOwnScenarios(asked) ? asked : this.#withWorkload(asked, seen)
     const startsWith = this.#firstOf(chosen, seen)
     return startsWith.length > 0 && isPossible({ ...chosen, startsWith }) ? { ...chosen, startsWith } : chosen
@@ -73,9 +71,8 @@ export class Steering {
     const items = generalItemsOf({ ...asked, workload: plan.workload.name, hasChanges: hasChanges(plan) })
     const missing = this.#missing(items, seen).filter(({ kind }) => kind !== 'workload')
     const named = missing.filter((item) => item.isRequired && mayBeMissed(item, asked, plan))
-    const opensWithTelling = !asked.isSimulated && (parseSeed(asked.seed)?.version ?? 0) >= 4
     const others = new Set([
-      ...(opensWithTelling ? this.#untried(items, seen) : []),
+      ...(asked.isSimulated ? [] : this.#untried(items, seen)),
       ...(hasOwnScenarios(asked) ? [] : missing),
     ])
     const optional = plan.scenarios ? [...others].filter(({ isRequired }) => !isRequired) : []
@@ -149,7 +146,5 @@ function hasChanges(plan: Plan): boolean {
 /** A run has its only fault or scenario in any case. With default settings and fixed times, it has all faults. */
 function mayBeMissed({ kind }: CoverageItem, { faults = [], scenarios = [], seed }: PlanOptions, plan: Plan): boolean {
   if (kind === 'scenario') return scenarios.length > 1
-  return (
-    scenarios.length > 0 || (faults.length > 1 && (plan.scenarios !== undefined || parseSeed(seed)?.isVaried === true))
-  )
+  return scenarios.length > 0 || (faults.length > 1 && (plan.scenarios !== undefined || parseSeed(seed).isVaried))
 }

@@ -24,7 +24,7 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true }))
 
 const system = 'stale-replica'
-const seeds = simulatedRuns({ system, seed: 'v2-plain-1', isVaried: false, durationMs: 1_000, faults: [] }, 1)
+const seeds = simulatedRuns({ system, seed: 'v6-plain-1', durationMs: 1_000, faults: [] }, 1)
 const { outcome: failure } = await simulate(seeds.at(0))
 const isTry = ({ seed }: Plan): boolean => seed.startsWith('try')
 const refuse = (): Promise<void> => Promise.reject(new NotSimulated(system, 'n1 starts a thread at store.js:7'))
@@ -54,7 +54,7 @@ async function night(options: Night) {
     doTries: (runs) => (runs.mode === 'sim' ? (simulatedTries ?? simulateAll) : real.doRuns)(runs),
   })
   await campaign.run(seeds, { forMs: simMs })
-  const open = { firstSeed: 'v2-1', common: { system } }
+  const open = { firstSeed: 'v6-1', common: { system } }
   await campaign.run(realRuns({ campaign: 1, runs: [], open }), { forMs: seconds * 1000 })
   return {
     exitCode: campaign.end(),

@@ -16,7 +16,7 @@ test('a finding keeps its first play, or else its plan, if the simulation that s
     'globalThis.served = (globalThis.served ?? 0) + 1\nif (served > 50 && !value && Math.random() < 0.3) data.delete(key)\n$&',
   )
   const system = join(projectWith({ 'forgetful.mjs': code, 'kv.yaml': read('forgetful.yaml') }), 'kv.yaml')
-  const seeds = simulatedRuns({ system, seed: 'v2-plain-1', isVaried: false, durationMs: 1_000, faults: [] }, 1)
+  const seeds = simulatedRuns({ system, seed: 'v6-plain-1', durationMs: 1_000, faults: [] }, 1)
   const { firstPlay, ...finished } = await simulate({ ...seeds.at(0), isTry: true })
   const [root, failed, stop] = [projectWith({}), new FailedRuns(), new AbortController()]
   failed.add(finished)

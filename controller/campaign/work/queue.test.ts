@@ -26,7 +26,7 @@ beforeEach(() => {
 afterEach(() => rmSync(base, { recursive: true }))
 
 const system = 'stale-replica'
-const seeds = simulatedRuns({ system, seed: 'v2-plain-1', isVaried: false, durationMs: 1_000, faults: [] }, 1)
+const seeds = simulatedRuns({ system, seed: 'v6-plain-1', durationMs: 1_000, faults: [] }, 1)
 const stored = (): Finding => readFindings(root)[0] ?? expect.unreachable()
 const issue = (...words: string[]) => issueCommand().parse([...words, '--root', root], { from: 'user' })
 

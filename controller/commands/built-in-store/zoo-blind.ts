@@ -7,7 +7,6 @@ import { plural } from '../../../results/format/figures.ts'
 import { headlineOf } from '../../../results/headline/headline.ts'
 import { type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { campaignRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
-import { switchesFor } from '../../planning/planner/v1/planner.ts'
 import { doPlanned, doRunsHere } from '../../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { keepBusy } from '../../run/parallel/keep-busy.ts'
@@ -41,13 +40,11 @@ export async function blindRows(bugs: ReadonlyMap<string, string>, options: Blin
     system: 'raft-kv-blind',
     systemOptions: { bug },
     ...(audit && { isAudited: true }),
-    ...switchesFor(firstSeed, { hasChanges: true }),
   })
-  const switches = switchesFor(firstSeed, { isVaried: true, hasScenarios: true })
   const rows: [name: string, simulated: Search, real: Search][] = []
   // All simulations come first, because they would delay the clients of a real run.
   for (const [name, bug] of bugs) {
-    const seeds = simulatedRuns({ ...commonOf(bug), ...switches, seed: firstSeed }, Number.POSITIVE_INFINITY)
+    const seeds = simulatedRuns({ ...commonOf(bug), seed: firstSeed }, Number.POSITIVE_INFINITY)
     const simulated = await search(seeds, simulatedFor, options)
     if (signal.aborted) break
     if (simulatedFor > 0) console.log(`${name}: in simulation ${textOf(simulated) || 'not run'}`)

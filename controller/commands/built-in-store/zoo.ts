@@ -11,8 +11,7 @@ import { headlineOf } from '../../../results/headline/headline.ts'
 import { type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
 import { realRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
-import { firstSeed, seedAfter, withVariation } from '../../planning/inputs/seed.ts'
-import { switchesFor } from '../../planning/planner/v1/planner.ts'
+import { firstSeed, plainSeed, seedAfter } from '../../planning/inputs/seed.ts'
 import { doPlanned } from '../../run/parallel/do-runs.ts'
 import type { PlannedRuns } from '../../run/parallel/planned-run.ts'
 import { showProgress } from '../../terminal/display.ts'
@@ -106,8 +105,7 @@ async function zoo(names: readonly string[], options: ZooOptions): Promise<numbe
   let exitCode = 0
   for (const name of names) {
     const sessionTtl = name === noBug ? 0 : (lookUp<KnownBug>('bug', bugs, name).sessionTtl ?? 0)
-    const first = { seed: options.firstSeed, ...switchesFor(options.firstSeed, { isVaried: true }) }
-    const seeds = simulatedRuns({ ...first, ...withBug(name), sessionTtl }, options.simulated)
+    const seeds = simulatedRuns({ seed: options.firstSeed, ...withBug(name), sessionTtl }, options.simulated)
     const simulated = await outcomesOf(name, seeds, options.root, signal)
     const real = await outcomesOf(name, runsWith(name, options), options.root, signal)
     if (signal.aborted) {
@@ -145,7 +143,7 @@ async function outcomesOf(name: string, planned: PlannedRuns, root: string, sign
 
 function runsWith(name: string, { runs, firstSeed, time }: ZooOptions): PlannedRuns {
   const common = { ...withBug(name), hasScenarios: false, ...(time === undefined ? {} : { durationMs: time * 1000 }) }
-  const seeds = Array.from({ length: runs }, (_none, at) => seedAfter(withVariation(firstSeed, false), at))
+  const seeds = Array.from({ length: runs }, (_none, at) => seedAfter(plainSeed(firstSeed), at))
   return realRuns({
     campaign: 1,
     runs: seeds.map((seed) => ({ id: `${name} seed ${seed}`, asked: { seed, ...common } })),

@@ -10,7 +10,7 @@ test('a node that runs wild in the simulated trial is shown with its failure', {
   const { checklist, lines } = recordingChecklist()
   const system = join(calibration, 'runaway/store.yaml')
   const given = { system, systemOptions: { bug: 'timers' } }
-  await trySimulation(checklist, planOf({ ...given, seed: 'v4-plain-1', faults: [] }), given)
+  await trySimulation(checklist, planOf({ ...given, seed: 'v6-plain-1', faults: [] }), given)
   expect(lines).toEqual([expect.stringMatching(/^! in simulation, n\d kept scheduling callbacks at poll/)])
 })
 
@@ -20,14 +20,14 @@ test.each([
 ])('after timeouts, only a Node.js store gets the advice to simulate: %s', (name, advice) => {
   const { checklist, lines } = recordingChecklist()
   const given = { system: join(calibration, name) }
-  adviseSimulation(checklist, planOf({ ...given, seed: 'v4-plain-1', faults: [] }), given)
+  adviseSimulation(checklist, planOf({ ...given, seed: 'v6-plain-1', faults: [] }), given)
   expect(lines).toEqual(advice)
 })
 
 test('the advised simulation has the options of the check, but not its seed', () => {
   const { checklist, lines } = recordingChecklist()
   const system = join(calibration, 'runaway/store.yaml')
-  const given = { system, seed: 'v4-plain-1', workload: 'register', systemOptions: { bug: 'timers' } }
+  const given = { system, seed: 'v6-plain-1', workload: 'register', systemOptions: { bug: 'timers' } }
   adviseSimulation(checklist, planOf({ ...given, faults: [] }), given)
   expect(lines.join().split('npx faultline ')[1]).toBe(
     `simulate --system ${system} --workload register --set bug=timers`,

@@ -43,7 +43,7 @@ export async function preparedBisection(cwd: string, history: History): Promise<
   }
   const settings = '--workload register --faults none --time 2 --clients 2 --with rate=100 --with keys=1'
   await typed(
-    `npx faultline simulate --system journal.yaml --plain ${settings} --first-seed v2-1 --runs 50 --jobs 1`,
+    `npx faultline simulate --system journal.yaml --plain ${settings} --first-seed v6-1 --runs 50 --jobs 1`,
     1,
   )
   const [finding] = readFindings(join(cwd, defaultRoot))

@@ -60,7 +60,7 @@ test('each kind of outcome replays and keeps its name', { tags: ['long'], timeou
   let shell = sharedProcess(first)
   onTestFinished(() => shell.end())
   const simulated = async (cwd: string, bug: string, root: string) => {
-    const flags = `--set bug=${bug} --faults none --time 4 --clients 2 --with rate=50 --seed v3-plain-1 --root ${root}`
+    const flags = `--set bug=${bug} --faults none --time 4 --clients 2 --with rate=50 --seed v6-plain-1 --root ${root}`
     const { code } = await shell.typed('simulate', '--system', join(cwd, 'kv.yaml'), ...flags.split(' '))
     const { outcome } = readSmallFiles(join(cwd, root, 'latest'))
     return {

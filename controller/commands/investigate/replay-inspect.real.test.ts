@@ -27,7 +27,7 @@ async function runOf(
   const source = (extension: string): string => readFileSync(join(project, store + extension), 'utf8')
   writeFileSync(system, source('.yaml').replace(/start: node \S+/, `start: ${launcher} ${file}`))
   writeFileSync(join(directory, file), change(source('.mjs')))
-  const settings = { seed: 'v2-plain-1', nodes: 3, clients: 3, durationMs: 2000, workloadOptions: { rate: 10 } }
+  const settings = { seed: 'v6-plain-1', nodes: 3, clients: 3, durationMs: 2000, workloadOptions: { rate: 10 } }
   return (await run({ ...settings, system, root, faults: [], isSimulated: true })).dir
 }
 

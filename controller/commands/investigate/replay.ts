@@ -52,6 +52,7 @@ import { asUsage, requireObjects, runtimeOf, systemNamed } from '../../planning/
 import { withChanges } from '../../planning/inputs/read-plan.ts'
 import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
+import { version } from '../../run/environment.ts'
 import { doRuns } from '../../run/parallel/do-runs.ts'
 import { freezingIf } from '../../run/session/end-policy.ts'
 import { differences, differenceText } from '../../run/simulate/differences.ts'
@@ -135,7 +136,8 @@ export async function replayForTrail(run: LoadedRun): Promise<LoadedRun> {
     warn(error.message)
   })
   if (again && differences(run, again).length === 0) addTrail(run, again)
-  else warn('The run does not repeat, so it gets no trail. The store may have changed since.')
+  else
+    warn(`The run does not repeat, so it gets no trail. ${releaseChange(run) ?? 'The store may have changed since.'}`)
   return readRun(run.dir)
 }
 
@@ -176,7 +178,7 @@ function refuseUnusedOptions(
   })
 }
 
-/** Repeats a simulated run and prints any difference: a bug in the simulation, or the run is of another version. */
+/** Repeats a simulated run and prints any difference. The store or faultline has then changed. */
 async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: Wanted): Promise<number> {
   const simulate = (more?: SimulateOptions): Promise<SimulatedRun> => simulatedAgain(run, more)
   const addsTrail = run.outcome?.lacksTrail === true && options.inspect === undefined
@@ -194,7 +196,11 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
     await checkNodeSupport(run.plan)
     console.log(`${pc.red('not the same')}: ${visible(differenceText(different))}`)
     console.log(`recorded by faultline ${faultline}, ${git?.commit ?? 'no commit'}${git?.dirty ? ' with changes' : ''}`)
-    if (fingerprint) {
+    const release = releaseChange(run)
+    if (release) {
+      console.log(`${release} This time the outcome was ${again.outcome.outcome}.`)
+      console.log(`To store and show the new run: ${repeatPlan('sim', join(run.dir, files.plan))}`)
+    } else if (fingerprint) {
       if (node !== process.version)
         console.log(`It ran on Node.js ${node}, and this is ${process.version}. For an exact replay, use ${node}.`)
       console.log(
@@ -209,13 +215,7 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
   }
   const { outcome } = again.outcome
   const { history, events, evidence } = run
-  const was = run.outcome?.outcome
-  const judged =
-    was === outcome
-      ? 'and the outcome'
-      : was
-        ? `but the recorded outcome ${was} missed a broken rule`
-        : 'but no outcome was recorded'
+  const judged = run.outcome ? 'and the outcome' : 'but no outcome was recorded'
   console.log(
     `${pc.green('identical')}: ${history.length} history events, ${events.length} system events, the evidence of ${plural(evidence.length, 'fault')}, ${judged}`,
   )
@@ -242,20 +242,15 @@ function isWritable(dir: string): boolean {
   }
 }
 
-/**
- * Versions up to 0.3.0 had no liveness check in a stall, so their runs repeat exactly only without one. If they called a stall a failure,
- * a second simulation adds the check and gives the outcome.
- */
-async function simulatedAgain(
-  { environment, outcome, plan }: LoadedRun,
-  more: SimulateOptions = {},
-): Promise<SimulatedRun> {
-  const { cutoff } = environment
-  const options = { repeats: 'never', ending: freezingIf(environment.hasFailedFast), cutoff } as const
-  const checksStalls = outcome === undefined || outcome.examinations !== undefined
-  const again = await runSimulated(plan, { ...options, ...more, ending: { ...options.ending, checksStalls } })
-  const hasStalled = !checksStalls && outcome.anomaly?.class === 'no progress'
-  return hasStalled ? { ...again, outcome: (await runSimulated(plan, options)).outcome } : again
+function simulatedAgain({ environment, plan }: LoadedRun, more: SimulateOptions = {}): Promise<SimulatedRun> {
+  const { cutoff, hasFailedFast } = environment
+  return runSimulated(plan, { repeats: 'never', cutoff, ...more, ending: freezingIf(hasFailedFast) })
+}
+
+/** Returns `undefined` if this release has recorded the run. */
+function releaseChange({ environment }: LoadedRun): string | undefined {
+  if (environment.faultline === version) return undefined
+  return `The release has changed from faultline ${environment.faultline} to ${version}, which may play the same plan with other timings.`
 }
 
 /** Other options move the whole schedule, so the run cannot be compared with the stored one. */

@@ -9,7 +9,7 @@ import { saveCommand } from './save.ts'
 const root = freshRoot()
 beforeAll(() => {
   const stored = makeRun(root, { name: 'failed', outcome: 'illegal' })
-  writeFileSync(join(stored.dir, 'plan.json'), JSON.stringify(planOf({ seed: 'v2-plain-1' })))
+  writeFileSync(join(stored.dir, 'plan.json'), JSON.stringify(planOf({ seed: 'v6-plain-1' })))
   stored.writeOutcome({
     ...readWithoutHistory(stored.dir).outcome!,
     reproducer: { hits: 5, tries: 5, experiments: [] },

@@ -25,7 +25,7 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
   const said = (exitCode: number, text: RegExp): unknown[] => [exitCode, expect.stringMatching(text)]
   const bug = '--bug follower-local-read --faults none --time 2 --with rate=100 --with keys=1 --with anyReads=0.6'
   const finding = 'raft-kv/illegal/stale-read'
-  expect(await typed(`simulate --plain ${bug} --first-seed v2-1 --runs 1 --jobs 1`)).toEqual(
+  expect(await typed(`simulate --plain ${bug} --first-seed v6-1 --runs 1 --jobs 1`)).toEqual(
     said(1, /^new +raft-kv\/illegal\/stale-read/m),
   )
 
@@ -64,11 +64,11 @@ test('a run without a rate is saved with the reproducer that verify would use', 
   onTestFinished(() => shell.end())
   const typed = (words: string) => shell.typed(...words.split(' '))
   const bug = '--plain --bug follower-local-read --faults none --with rate=100 --with keys=1 --with anyReads=0.6'
-  await typed(`simulate ${bug} --time 3 --seed v2-1`)
+  await typed(`simulate ${bug} --time 3 --seed v6-1`)
   const root = join(cwd, 'results/runs')
   const unmeasured = '20200101-000000-earlier'
   renameSync(realpathSync(join(root, 'latest')), join(root, unmeasured))
-  await typed(`simulate ${bug} --time 2 --seed v2-2`)
+  await typed(`simulate ${bug} --time 2 --seed v6-2`)
   expect(await typed(`save ${unmeasured} bug.yaml`)).toMatchObject({ code: 254 })
 
   await typed('shrink latest --for 5m')

@@ -57,7 +57,6 @@ describe('faultline runs', () => {
     ['--since 2025-06-01', ['open', 'new']],
     ['--sort name --ascending', ['new', 'old', 'open', 'torn']],
     ['--limit 1', ['open']],
-    ['--rebuild', ['open', 'new', 'old', 'torn']],
     ['stale READ', ['new']],
     ['--root nowhere', []],
   ])('%s --json lists %j', (args, expected) => {

@@ -16,7 +16,7 @@ import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
 import { readJudgedRows } from '../../run/judge/judge-interrupted.ts'
 import { safeJson } from '../../terminal/safe-output.ts'
-import { duration, someNames, superseded, whole } from '../options.ts'
+import { duration, someNames, whole } from '../options.ts'
 
 interface RunsOptions extends Omit<RunFilter, 'outcomes' | 'text' | 'isAscending' | 'offset'> {
   readonly outcome?: readonly string[]
@@ -51,7 +51,6 @@ export function runsCommand(print: (text: string) => void = (text) => process.st
     .option('--ascending', 'smallest or oldest first', false)
     .option('--limit <n>', `maximum number of runs (default: ${tableLimit}, no limit with --json)`, whole(1))
     .option('--json', 'print versioned JSON', false)
-    .addOption(superseded('--rebuild'))
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((words: readonly string[], options: RunsOptions) => print(listOf(words, options)))
 }

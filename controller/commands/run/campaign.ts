@@ -15,12 +15,11 @@ import {
 } from '../../campaign/schedule/planned-runs.ts'
 import { defaults } from '../../planning/inputs/options.ts'
 import { usualWorkloads, workloadsWithOptions } from '../../planning/inputs/parts.ts'
-import { seedAfter, withVariation } from '../../planning/inputs/seed.ts'
+import { plainSeed, seedAfter } from '../../planning/inputs/seed.ts'
 import { subjectOf, supportOf } from '../../planning/inputs/subject.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { withFaults } from '../../planning/planner/ranges/needs.ts'
 import { scenarioNamed } from '../../planning/planner/scenarios/scenarios.ts'
-import { switchesFor } from '../../planning/planner/v1/planner.ts'
 import {
   addCampaign,
   addChanges,
@@ -101,18 +100,17 @@ export function campaignFrom(options: CampaignCommandOptions): CampaignDefinitio
   const { seed: _seed, ...common } = planOptionsFrom(setup)
   if (isOpenEnded(options)) {
     const { for: forMs, workloads } = options
-    const switches = switchesFor(firstSeed, { hasChanges: faultSets === undefined })
     const open: CampaignDefinition = {
       campaign: 1,
       runs: [],
-      open: { firstSeed, forMs, workloads, faultSets, common: { ...switches, ...common } },
+      open: { firstSeed, forMs, workloads, faultSets, common },
     }
     const runs = realRuns(open)
     for (let index = 0; index < trialPlans; index++) runs.at(index)
     return open
   }
   const [workload] = options.workloads ?? []
-  const first = withVariation(firstSeed, false)
+  const first = plainSeed(firstSeed)
   const { scenarios, ...settings } = common
   const { system } = planOf({ ...settings, ...(workload && { workload }), seed: first, faults: [] })
   const subject = subjectOf(common)

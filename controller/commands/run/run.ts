@@ -16,6 +16,7 @@ import {
   addSetup,
   addSystemArgument,
   addYes,
+  generalScenariosOption,
   nameList,
   planOptionsFrom,
   type SetupOptions,
@@ -23,7 +24,6 @@ import {
   settings,
   someNames,
   startWithOption,
-  superseded,
 } from '../options.ts'
 
 interface RunCommandOptions extends SetupOptions {
@@ -55,17 +55,15 @@ export function runCommand(): Command {
     .option('--bug <name>', 'enable a known bug, with the settings that expose it (default: none)')
     .option(
       '--seed <text>',
-      'seed for the faults and operations, such as v6-plain-7; one such as v6-7 also draws the settings, as a campaign does (default: a random plain seed)',
+      'seed for the faults and operations, such as 7 or v6-plain-7; one such as v6-7 also draws the settings, as a campaign does (default: a random plain seed)',
     )
     .addOption(
       scenarioOption(
         'the general ones, unless the system sets its faults or --bug, --faults, --fault-length or --calm is given',
       ),
     )
-    .addOption(superseded('--scenarios'))
-    .addOption(superseded('--no-scenarios'))
+    .addOption(generalScenariosOption())
     .addOption(startWithOption())
-    .addOption(superseded('--vary'))
     .addOption(
       new Option(
         '--plan <file>',

@@ -15,9 +15,8 @@ import { claimLabel, withLabel } from '../../planning/inputs/labels.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { readPlan } from '../../planning/inputs/read-plan.ts'
 import { repeatCommand, repeatPlan } from '../../planning/inputs/repeat.ts'
-import { seedAfter, withVariation } from '../../planning/inputs/seed.ts'
+import { parseSeed, plainSeed, seedAfter, seedText } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import { switchesFor } from '../../planning/planner/v1/planner.ts'
 import { freezingIf } from '../../run/session/end-policy.ts'
 import { withCode } from '../../run/simulate/kept-code/excerpts.ts'
 import {
@@ -39,6 +38,7 @@ import {
   addSystemArgument,
   type CampaignOptions,
   durationOption,
+  generalScenariosOption,
   jobCount,
   jsonOption,
   nameList,
@@ -46,7 +46,6 @@ import {
   scenarioOption,
   settings,
   startWithOption,
-  superseded,
   timeLeft,
   whole,
 } from '../options.ts'
@@ -99,8 +98,7 @@ export function simulateCommand(): Command {
     )
     .option('--plain', 'use the defaults of `npx faultline run` instead of random settings', false)
     .addOption(scenarioOption('some in most runs; with --plain, as for `run`'))
-    .addOption(superseded('--scenarios'))
-    .addOption(superseded('--no-scenarios'))
+    .addOption(generalScenariosOption())
     .addOption(startWithOption())
     .option(
       '--world <text>',
@@ -180,10 +178,10 @@ async function simulateSeeds(options: SimulateOptions): Promise<Ended> {
 /** The options of the planner for the only seed, or for the first one. */
 export function simulatedOptionsFrom(options: SimulateOptions): PlanOptions {
   const { firstSeed, plain, world } = options
-  const seed = withVariation(options.seed ?? firstSeed, plain ? false : undefined)
+  const given = options.seed ?? firstSeed
+  const seed = plain ? plainSeed(given) : seedText(parseSeed(given, true))
   return {
     ...planOptionsFrom({ ...options, seed }),
-    ...switchesFor(seed, { isVaried: !plain }),
     isSimulated: true,
     ...(world === undefined ? {} : { worldSeed: world }),
   }

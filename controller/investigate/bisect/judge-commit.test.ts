@@ -9,7 +9,7 @@ const saved: Reproducer = {
   finding: { signature: 'raft-kv/stuck', isBySymptom: true, sightings: [] },
   title: 'Stuck',
   mode: 'real',
-  plan: planOf({ seed: 'v2-plain-1', faults: ['kill'], durationMs: 3_000 }),
+  plan: planOf({ seed: 'v6-plain-1', faults: ['kill'], durationMs: 3_000 }),
   keepsSeed: false,
   isFromFile: true,
   faults: ['kill'],

@@ -150,7 +150,7 @@ test('measuring a rate uses up no count', () => {
   expect(tallyOf(triesOf('FpF', { purpose: 'measure' }))).toMatchObject({ rate: { hits: 2, tries: 3 }, attempt: 1 })
 })
 
-const plan = planOf({ seed: 'v2-plain-1' })
+const plan = planOf({ seed: 'v6-plain-1' })
 
 function reproducerSeenIn(...campaigns: string[]): Reproducer {
   const sightings = campaigns.map(

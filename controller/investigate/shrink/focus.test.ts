@@ -16,9 +16,8 @@ import { finePasses, mainPasses } from './smaller.ts'
 
 const scripted = planOf({
   system: 'raft-kv-blind',
-  isVaried: true,
   hasScenarios: true,
-  seed: 'v2-2',
+  seed: 'v6-2',
   isSimulated: true,
 })
 const kill = (id: string, atMs: number): PlannedFault => ({
@@ -27,7 +26,7 @@ const kill = (id: string, atMs: number): PlannedFault => ({
 })
 const everyFourSeconds = (idAt: (at: number) => string): PlannedFault[] =>
   [0, 1, 2, 3, 4, 5].map((at) => kill(idAt(at), 1_000 + 4_000 * at))
-const timed: Plan = { ...planOf({ isVaried: false, seed: '1' }), faults: everyFourSeconds((at) => `f${at + 1}`) }
+const timed: Plan = { ...planOf({ seed: '1' }), faults: everyFourSeconds((at) => `f${at + 1}`) }
 
 /** A run in which a node crashed at this time. */
 function crashed(plan: Plan, faults: readonly PlannedFault[], atMs: number) {

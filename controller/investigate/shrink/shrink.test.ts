@@ -25,7 +25,7 @@ import { beginMs } from './loop.ts'
 import { type Progress, shrink } from './shrink.ts'
 
 const stuck = soughtOf({ signature: 'raft-kv/stuck', outcome: 'stuck', symptoms: [], explains: [] })
-const plan = planOf({ isVaried: false, durationMs: 60_000, seed: '1', isSimulated: true })
+const plan = planOf({ durationMs: 60_000, seed: '1', isSimulated: true })
 const forMs = Number.POSITIVE_INFINITY
 const has = (tried: Plan, kind: string): boolean => faultsOf(tried).some(({ fault }) => fault === kind)
 
@@ -381,10 +381,10 @@ test('only the reproducer and the runs of other findings keep their files', asyn
 })
 
 test.each([
-  ['leader-local-read', 'v2-4', 300],
-  ['vote-length-only', 'v2-6', 100],
+  ['leader-local-read', 'v6-4', 300],
+  ['vote-length-only', 'v6-6', 100],
   // A power cut came long after its write was lost.
-  ['commit-minority', 'v2-103', 100],
+  ['commit-minority', 'v6-103', 100],
 ])(
   'a blind failure of %s shrinks to one scenario within the time of real runs',
   { tags: ['long'] },
@@ -428,7 +428,7 @@ test('a search on real processes keeps as many tries running as it has jobs', as
 
 test('tries end at a broken rule only if its symptom came much later', { tags: ['slow'] }, async () => {
   const system = { system: 'raft-kv-blind', systemOptions: { bug: 'rpc-failure-counts-as-vote' } }
-  const whole = planOf({ ...system, isVaried: true, hasScenarios: true, seed: 'v2-1001', isSimulated: true })
+  const whole = planOf({ ...system, hasScenarios: true, seed: 'v6-1001', isSimulated: true })
   const failed = await simulate({ id: '1', mode: 'sim', group: '', plan: whole })
   const sought = soughtOf(failed.run.failures[0]!)
   expect(sought.failure).toMatchObject({ outcome: 'illegal', layer: 'rule' })

@@ -63,7 +63,7 @@ test('a fix is proved with the code that the failed run has kept', { tags: ['lon
   fs.mkdirSync(join(ci, 'node_modules/@store'))
   fs.symlinkSync('../../packages/journal', join(ci, 'node_modules/@store/journal'))
   fs.symlinkSync(join(import.meta.dirname, '../../../node_modules/tsx'), join(ci, 'node_modules/tsx'))
-  const flags = '--faults kill --scenario none --time 20 --clients 3 --with rate=20 --seed v3-plain-1'
+  const flags = '--faults kill --scenario none --time 20 --clients 3 --with rate=20 --seed v6-plain-1'
   const found = await launch(['simulate', '--system', join(ci, 'test/kv.yaml'), ...flags.split(' ')], { cwd: ci })
   expect(found.exitCode).toBe(1)
   expect(found.stdout).not.toContain('needs it before the fix')

@@ -103,7 +103,7 @@ function reproducerOf(start = ['node', 'store.js']): Reproducer {
   const options = `options: { leaseMs: { summary: 'lease', default: 100 } }`
   writeFileSync(system, `export default { ${fields}, ${options}, start: () => ${JSON.stringify(start)} }`)
   edit('bug()')
-  const plan = planOf({ system, seed: 'v2-plain-1', faults: ['kill'], durationMs: 3_000, calmMs: 500 })
+  const plan = planOf({ system, seed: 'v6-plain-1', faults: ['kill'], durationMs: 3_000, calmMs: 500 })
   return {
     finding: { signature: named, sightings: [] },
     title: 'Stuck',

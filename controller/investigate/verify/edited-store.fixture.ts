@@ -19,8 +19,6 @@ export type Edits = Readonly<Record<string, number | boolean>>
 interface SearchOptions {
   /** Searches use the same seeds, so each variant has other settings. Default: 0. */
   readonly variant?: number
-  /** The version of the seeds. Default: `v2`, whose plans the tests rely on. */
-  readonly version?: string
   /** The limit, in simulated time. */
   readonly seconds: number
 }
@@ -41,7 +39,7 @@ export class EditedStore {
   }
 
   /** Shrinks the first run that loses a value. */
-  async reproducer({ variant = 0, version = 'v2', seconds }: SearchOptions): Promise<Reproducer> {
+  async reproducer({ variant = 0, seconds }: SearchOptions): Promise<Reproducer> {
     const system = join(this.#dir, 'journal.yaml')
     for (let seed = 1 + 1_000 * variant; ; seed++) {
       const plan = planOf({
@@ -49,7 +47,7 @@ export class EditedStore {
         clients: 3 - (variant % 2),
         faultLengthMs: 300 + 7 * variant,
         system,
-        seed: `${version}-plain-${seed}`,
+        seed: `plain-${seed}`,
         isSimulated: true,
         workloadOptions: { rate: 10 + (variant % 5), keys: 3 },
       })

@@ -39,7 +39,7 @@ function project(store: string, from = '../../tests/fixtures/stores') {
 
 const said = (exitCode: number, text: RegExp): unknown[] => [exitCode, expect.stringMatching(text)]
 const twoBugs =
-  'simulate --system two-bugs.yaml --first-seed v4-1 --runs 1 --jobs 1 --faults kill --scenario none --time 6 --clients 2'
+  'simulate --system two-bugs.yaml --first-seed v6-1 --runs 1 --jobs 1 --faults kill --scenario none --time 6 --clients 2'
 const [term, writes] = ['two-bugs/invariant/term-went-back', 'two-bugs/illegal/missing-write']
 /** Tries have new seeds, and the finding takes the worse name once a client of one has seen its damage. */
 const termOrWorse = 'two-bugs/(invariant|illegal)/term-went-back'
@@ -136,7 +136,7 @@ test('a definition that no longer checks the rule is no fix', slow, async () => 
 
 test('a crash that the definition now expects is no fix', slow, async () => {
   const { typed, edit } = project('crashing')
-  await typed('simulate --system crashing.yaml --plain --seed v4-1 --faults none --time 4 --clients 2 --recovery 1000')
+  await typed('simulate --system crashing.yaml --plain --seed v6-1 --faults none --time 4 --clients 2 --recovery 1000')
   edit('yaml', 'nodes: 1', `nodes: 1\nexpectedCrashes: ["reading 'run'"]`)
   expect(await typed('verify latest')).toEqual(said(1, /^still failing: .*the definition, in expectedCrashes\n/ms))
 })
@@ -168,7 +168,7 @@ test(
 
 test('an edit that turns snapshots off is named', long, async () => {
   const { typed, edit } = project('snapshotting')
-  await typed('simulate --system snapshotting.yaml --plain --seed v4-1 --faults kill --time 5 --clients 3')
+  await typed('simulate --system snapshotting.yaml --plain --seed v6-1 --faults kill --time 5 --clients 3')
   edit('mjs', 'snapshotEvery = 5', 'snapshotEvery = Infinity')
   expect(await typed('verify latest --for 10m')).toEqual(said(0, /changed +the tries had no snapshots taken/))
 })

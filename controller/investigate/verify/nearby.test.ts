@@ -33,8 +33,8 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(root, { recursive: true }))
 
-const shrunk = planOf({ seed: 'v2-plain-1', faults: ['kill:leader'], durationMs: 3_000, hasScenarios: false })
-const original = planOf({ seed: 'v2-plain-2', faults: ['kill:leader', 'pause'], durationMs: 6_000 })
+const shrunk = planOf({ seed: 'v6-plain-1', faults: ['kill:leader'], durationMs: 3_000, hasScenarios: false })
+const original = planOf({ seed: 'v6-plain-2', faults: ['kill:leader', 'pause'], durationMs: 6_000 })
 const reproducer: Reproducer = {
   finding: { signature: 'raft-kv/stuck', sightings: [] },
   title: 'Stuck',
@@ -249,18 +249,18 @@ describe('the faults of nearby plans', () => {
   }
 
   test('only delay, if the user chose faults that do', () => {
-    const kinds = kindsNear({ seed: 'v5-plain-1', faults: ['partition'] })
+    const kinds = kindsNear({ seed: 'v6-plain-1', faults: ['partition'] })
     expect(kinds).toContain('pause')
     expect(['partition', 'pause', 'weather', 'hold', 'disk:slow']).toEqual(expect.arrayContaining([...kinds]))
   })
 
   test('cut no power, if the user chose kills', () => {
-    const kinds = kindsNear({ seed: 'v5-plain-1', faults: ['kill'] })
+    const kinds = kindsNear({ seed: 'v6-plain-1', faults: ['kill'] })
     expect(kinds).toContain('crash-point')
     expect(kinds).not.toContain('power')
   })
 
-  test.each([{ seed: 'v5-1' }, { seed: 'v5-plain-1', faults: ['kill'] }])(
+  test.each([{ seed: 'v6-1' }, { seed: 'v6-plain-1', faults: ['kill'] }])(
     'keep to `without` beside %j',
     async (options) => {
       const { dir } = await run({ ...options, root, isSimulated: true, durationMs: 3_000, without: ['pause'] })
@@ -277,7 +277,7 @@ describe('the faults of nearby plans', () => {
     const definition = `start: node store.mjs {listen.http}\nports: { http: both }\n${operations}\n`
     writeFileSync(join(root, 'store.mjs'), '')
     writeFileSync(system, `${definition}vary: { exclude: { pause: it has a watchdog } }\n`)
-    const kinds = kindsNear({ seed: 'v5-1', system })
+    const kinds = kindsNear({ seed: 'v6-1', system })
     expect(kinds).toContain('kill')
     expect(kinds).not.toContain('pause')
   })
@@ -288,8 +288,8 @@ describe('the faults of nearby plans', () => {
       'operations: { read: { request: "GET /{key}" }, write: { request: "PUT /{key}", body: "{value}" } }'
     const own = 'faults: { purge: { begin: "true", end: "true" } }'
     writeFileSync(system, `start: my-store {listen.http}\nports: { http: both }\n${operations}\n${own}\n`)
-    expect(kindsNear({ seed: 'v5-1', system, isSimulated: false })).toContain('purge')
-    expect(kindsNear({ seed: 'v5-plain-1', system, isSimulated: false, faults: ['partition'] })).not.toContain('purge')
+    expect(kindsNear({ seed: 'v6-1', system, isSimulated: false })).toContain('purge')
+    expect(kindsNear({ seed: 'v6-plain-1', system, isSimulated: false, faults: ['partition'] })).not.toContain('purge')
   })
 })
 
@@ -300,7 +300,7 @@ test.each<[Partial<PlanOptions>, (plan: Plan) => unknown]>([
   [{ workload: 'append' }, ({ workload }) => workload.name],
 ])('nearby plans vary a drawn setting, but not the given %j', (given, settingOf) => {
   const valuesNear = (options: Partial<PlanOptions>): unknown[] => {
-    const plan = planOf({ seed: 'v5-1', isSimulated: true, ...options })
+    const plan = planOf({ seed: 'v6-1', isSimulated: true, ...options })
     const plans = [0, 2, 4, 6, 12, 20, 28, 36].map((turn) =>
       nearbyPlan({ mode: 'sim', plan }, nearbySeed(turn, 'given')),
     )
@@ -313,7 +313,7 @@ test.each<[Partial<PlanOptions>, (plan: Plan) => unknown]>([
 test('nearby plans of all sources differ, and do not accuse a correct store', async () => {
   const withoutSeed = ({ faults, scenarios, durationMs }: Plan) => ({ faults, scenarios, durationMs })
   for (let turn = 0; turn < 16; turn++) {
-    const plan = planOf({ seed: `v5-${turn + 1}`, isSimulated: true, durationMs: 5_000 })
+    const plan = planOf({ seed: `v6-${turn + 1}`, isSimulated: true, durationMs: 5_000 })
     const nearby = nearbyPlan({ ...reproducer, mode: 'sim', plan, otherPlans: [] }, nearbySeed(turn, 'correct'))
     if (faultsOf(plan).length > 0) expect(withoutSeed(nearby)).not.toEqual(withoutSeed(plan))
     expect(['valid', 'vacuous']).toContain((await runSimulated(nearby)).outcome.outcome)
@@ -331,7 +331,7 @@ test.for([
 })
 
 test('a scenario reads at a node just before and after its fault ends', () => {
-  const { scenarios } = withProbes(planOf({ seed: 'v5-plain-1', scenarios: ['sleeper'] }))
+  const { scenarios } = withProbes(planOf({ seed: 'v6-plain-1', scenarios: ['sleeper'] }))
   const steps = scenarios?.list[0]?.steps.filter(({ step }) => step !== 'wait').map(({ step }) => step)
   expect(steps?.join(' ')).toBe('choose begin begin failover read writes read end read')
 })

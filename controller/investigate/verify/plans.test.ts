@@ -4,7 +4,7 @@ import { planOf } from '../../planning/planner/planner.ts'
 import { planOfTry } from './plans.ts'
 import type { Reproducer } from './reproducer.ts'
 
-const drawn = planOf({ seed: 'v4-plain-1', faults: ['kill'], durationMs: 3_000, isSimulated: true })
+const drawn = planOf({ seed: 'v6-plain-1', faults: ['kill'], durationMs: 3_000, isSimulated: true })
 const plan: Plan = {
   ...drawn,
   hasOpenRecovery: true,

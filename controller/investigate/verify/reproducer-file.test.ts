@@ -16,7 +16,7 @@ afterEach(() => rmSync(root, { recursive: true }))
 
 /** Followers serve reads from their own state, which shows within a second. */
 const plan = planOf({
-  ...{ seed: 'v2-plain-1', isSimulated: true, bug: 'follower-local-read' },
+  ...{ seed: 'v6-plain-1', isSimulated: true, bug: 'follower-local-read' },
   ...{ faults: [], durationMs: 2_000, workloadOptions: { rate: 100, keys: 1, anyReads: 0.6 } },
 })
 const reproducer: Reproducer = {
@@ -29,7 +29,7 @@ function saved(changed: Partial<Reproducer> = {}, file = join(root, 'stale-read.
   return file
 }
 
-test.each(['v2-1', 'v2-2', 'v2-3', 'v2-4'])('the plan of the seed %s is read back as it was', (seed) => {
+test.each(['v6-1', 'v6-2', 'v6-3', 'v6-4'])('the plan of the seed %s is read back as it was', (seed) => {
   const { leftOut: _leftOut, ...drawn } = planOf({ seed, isSimulated: true })
   expect(runnablePlan(readReproducer(saved({ plan: drawn })).plan, 'sim', {})).toEqual(drawn)
 })

@@ -26,7 +26,7 @@ afterEach(() => rmSync(root, { recursive: true }))
 
 const workloadOptions = { rate: 100, keys: 1, anyReads: 0.6 }
 const plan = planOf({
-  seed: 'v2-plain-1',
+  seed: 'v6-plain-1',
   bug: 'follower-local-read',
   faults: [],
   durationMs: 1_500,

@@ -32,7 +32,7 @@ const signature = 'raft-kv/invariant/election-safety'
 const missingWrite = 'raft-kv/illegal/missing-write'
 const reproducer: Reproducer = {
   finding: { signature, sightings: [], layer: 'rule' },
-  ...{ title: 'Two leaders', mode: 'real', plan: planOf({ seed: 'v2-plain-1', faults: ['kill'], durationMs: 3_000 }) },
+  ...{ title: 'Two leaders', mode: 'real', plan: planOf({ seed: 'v6-plain-1', faults: ['kill'], durationMs: 3_000 }) },
   ...{ keepsSeed: false, faults: ['kill'], operations: 1_000, rate: { hits: 4, tries: 5 } },
 }
 

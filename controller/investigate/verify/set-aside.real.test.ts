@@ -22,7 +22,7 @@ createServer(async (request, response) => {
 `
 
 const simulate =
-  'npx faultline simulate --system kv.yaml --plain --first-seed v2-1 --runs 1 --jobs 1 --time 6 --with rate=20 --with keys=4'
+  'npx faultline simulate --system kv.yaml --plain --first-seed v6-1 --runs 1 --jobs 1 --time 6 --with rate=20 --with keys=4'
 const exclude = "echo 'vary: { exclude: { kill: it has no disk } }' >> kv.yaml"
 
 test('a finding is set aside for as long as the definition excludes its fault', {

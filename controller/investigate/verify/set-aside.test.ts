@@ -39,7 +39,7 @@ test.each([
   ['kill:all', '{ exclude: { pause: leases } }', undefined],
 ])('a finding with %s under the vary %s is set aside for %j', { tags: ['slow'] }, (fault, vary, expected) => {
   const system = definitionWith(vary)
-  const plan = planOf({ seed: 'v2-plain-1', system, isSimulated: true, faults: [fault] })
+  const plan = planOf({ seed: 'v6-plain-1', system, isSimulated: true, faults: [fault] })
   const example = { mode: 'sim', cause: '', plan } as const
   const finding: Finding = { signature: 'kv/illegal/missing-write', outcome: 'illegal', sightings: [], example }
   const aside = setAside(finding, dir, system)

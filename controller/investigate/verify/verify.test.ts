@@ -19,7 +19,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(root, { recursive: true }))
 
-const plan = planOf({ seed: 'v2-plain-1', faults: ['kill'], durationMs: 3_000, bug: 'leader-local-read' })
+const plan = planOf({ seed: 'v6-plain-1', faults: ['kill'], durationMs: 3_000, bug: 'leader-local-read' })
 const unmeasured: Reproducer = {
   ...{ finding: { signature: 'raft-kv/stuck', sightings: [] }, title: 'Stuck', mode: 'real', plan },
   ...{ keepsSeed: false, faults: ['kill'], operations: 1_000 },
@@ -377,7 +377,7 @@ test.each([
   ['removes a value that campaigns do not draw', { snapshotEvery: 21 }, {}, ['snapshotEvery']],
   ['replaces a drawn value by its own', { snapshotEvery: 20 }, { snapshotEvery: '60' }, ['snapshotEvery']],
 ])('a retest %s', (_title, before, systemOptions, changed) => {
-  const found = planOf({ seed: 'v2-plain-1', systemOptions: before })
+  const found = planOf({ seed: 'v6-plain-1', systemOptions: before })
   const set = campaignOptions(found, 'real', { system: 'raft-kv', bug: undefined, systemOptions })
   expect(Object.keys(changesOf(found, 'real', set))).toEqual(changed)
 })

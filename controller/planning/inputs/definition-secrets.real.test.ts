@@ -49,7 +49,7 @@ test.for([
 ] as const)('%s stores and prints no secret variable of %s', { tags: ['slow'] }, async ([command, file]) => {
   const root = join(cwd, `${command}-${file}`)
   const launcher = join(import.meta.dirname, '../../launch.js')
-  const settings = '--seed v5-plain-1 --faults none --time 1 --clients 2 --recovery 1000'.split(' ')
+  const settings = '--seed v6-plain-1 --faults none --time 1 --clients 2 --recovery 1000'.split(' ')
   const args = [launcher, command, '--system', `./${file}`, ...settings, '--root', root]
   const { all } = await execa(process.execPath, args, { cwd, all: true, reject: false })
   expect(all).toContain('refused {RAFT_KEY in the definition}')

@@ -20,7 +20,7 @@ function written(name: string, content: object): string {
 }
 
 const transactionsPlan = (options: Omit<PlanOptions, 'seed'>): Plan =>
-  planOf({ seed: 'v2-plain-1', faults: [], workload: 'transactions', ...options })
+  planOf({ seed: 'v6-plain-1', faults: [], workload: 'transactions', ...options })
 const notesOf = (plan: Plan): string[] => isolationNotes(systemNamed(plan.system.name), plan)
 
 test.each([

@@ -5,7 +5,7 @@ import type { Inline } from './parts.ts'
 
 /** All options but the seed have defaults, or are drawn. */
 export interface PlanOptions {
-  /** Also selects the planner: see `seed.ts`. */
+  /** Also says whether the settings that are left open are drawn: see `seed.ts`. */
   readonly seed: string
   /** The plan is for the system's simulated runtime. Default: false. */
   readonly isSimulated?: boolean
@@ -44,7 +44,7 @@ export interface PlanOptions {
   readonly workloadOptions?: Readonly<Record<string, unknown>>
   /** Whether the faults may be scenarios, which react to the system. Otherwise they have fixed times. */
   readonly hasScenarios?: boolean
-  /** As with `--scenario all`. Seeds before `v4` ignore it. */
+  /** As with `--scenario all`. */
   readonly hasAllScenarios?: boolean
   /** The only scenarios that are played. Their faults are added, unless `faults` is given. Default: the seed decides. */
   readonly scenarios?: readonly string[]
@@ -52,8 +52,6 @@ export interface PlanOptions {
   readonly startsWith?: readonly string[]
   /** Whether the faults that are left open may include those that change the cluster, such as `membership`. */
   readonly hasChanges?: boolean
-  /** Whether the seed also draws the settings that are left open, as in a campaign. Default: the seed says it. */
-  readonly isVaried?: boolean
   /** The objects behind `system`, `workload` and `faults`. Default: none, and all names are looked up. */
   readonly inline?: Inline
 }

@@ -77,7 +77,7 @@ test('an own fault is drawn with its targets, or with the one that is chosen, an
 })
 
 test('campaigns draw the faults of a definition, and scenarios begin them during other faults', () => {
-  const plans = seeds.map((seed) => planOf({ seed, system, isVaried: true, hasScenarios: true }))
+  const plans = seeds.map((seed) => planOf({ seed: `v6-${seed}`, system, hasScenarios: true }))
   for (const plan of plans) expect(checkedPlan(plan, { mode: 'real' })).toEqual(plan)
   const overlapped = plans
     .flatMap(({ scenarios }) => scenarios?.list ?? [])
@@ -108,7 +108,7 @@ test('an anomaly in a run whose fault threw is listed, and does not decide the o
 })
 
 test('a campaign draws only sizes that have the named node', () => {
-  const sizes = seeds.map((seed) => planOf({ seed, faults: ['kill:n5'], isVaried: true }).system.nodes)
+  const sizes = seeds.map((seed) => planOf({ seed: `v6-${seed}`, faults: ['kill:n5'] }).system.nodes)
   expect(new Set(sizes)).toEqual(new Set([5]))
 })
 

@@ -79,7 +79,7 @@ test('given options change the expected isolation level, unless the plan has ask
 
 test('a stored plan of the simulation is read back unchanged', () => {
   for (const seed of ['1', '2', '3', '4', '5']) {
-    const swarm = planOf({ isVaried: true, worldSeed: 'w', seed, isSimulated: true })
+    const swarm = planOf({ worldSeed: 'w', seed: `v6-${seed}`, isSimulated: true })
     expect(readBack(JSON.stringify(swarm))).toEqual(swarm)
   }
 })

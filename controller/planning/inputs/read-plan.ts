@@ -19,7 +19,7 @@ export function readPlan(file: string, use: PlanUse): Plan {
     throw wrongPlan(file, cause instanceof Error ? cause.message : String(cause), cause)
   }
   const checked = checkedPlan(plan, { ...use, file })
-  // Released versions have accepted such plans, so this is no error.
+  // The plan may come from another release, which has other fields. It must still run.
   for (const { field, owner, similar } of unknownPlanFields(planIn(plan))) {
     const meant = /^liveness/i.test(field) ? 'examination' : similar
     warn(`In ${file}, ${owner} has no field '${field}', so it is ignored. Did you mean '${meant}'?`)

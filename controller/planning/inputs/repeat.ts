@@ -7,15 +7,16 @@ import { testCommand } from '../../../results/findings/advice.ts'
 import { quoted } from '../../../results/format/shell.ts'
 import { type DurationFlag, durationWord } from './durations.ts'
 import { defaults, type PlanOptions } from './options.ts'
-import { parseSeed, withVariation } from './seed.ts'
 
 /** The command with these options. Without a seed, it draws a random plan. */
 export function repeatCommand(options: Partial<PlanOptions>): string {
-  const { before, after } = switchesOf(options)
-  const { isSimulated, isVaried, seed, worldSeed } = options
+  const { hasChanges, isSimulated, seed, worldSeed } = options
   return [
-    ...[isSimulated ? simulatedRun : realRun, ...before, ...setupWords(options), ...after],
-    ...(seed === undefined ? [] : ['--seed', quoted(withVariation(seed, isVaried))]),
+    isSimulated ? simulatedRun : realRun,
+    ...setupWords(options),
+    ...scenarioSwitch(options),
+    ...(hasChanges === undefined ? [] : [hasChanges ? '--changes' : '--no-changes']),
+    ...(seed === undefined ? [] : ['--seed', quoted(seed)]),
     ...(worldSeed === undefined ? [] : ['--world', quoted(worldSeed)]),
   ].join(' ')
 }
@@ -45,31 +46,11 @@ function portable(file: string): string {
 const realRun = 'npx faultline run'
 const simulatedRun = 'npx faultline simulate'
 
-/** The switches that stand before and after the settings. */
-function switchesOf(options: Partial<PlanOptions>): { readonly before: string[]; readonly after: string[] } {
-  const { seed, hasChanges } = options
-  if (seed !== undefined && parseSeed(seed) === undefined) return flagsOfV1(options)
-  const changes = hasChanges === undefined ? [] : [hasChanges ? '--changes' : '--no-changes']
-  return { before: [], after: [...scenarioSwitch(options), ...changes] }
-}
-
-/** From `v4` on, `--scenario all` does more than turn scenarios on. */
-function scenarioSwitch({ hasAllScenarios, hasScenarios, scenarios, seed }: Partial<PlanOptions>): string[] {
+function scenarioSwitch({ hasAllScenarios, hasScenarios, scenarios }: Partial<PlanOptions>): string[] {
   if (scenarios?.length) return []
   if (hasAllScenarios) return ['--scenario', 'all']
   if (hasScenarios === undefined) return []
-  if (!hasScenarios) return ['--scenario', 'none']
-  return seed !== undefined && (parseSeed(seed)?.version ?? 1) < 4 ? ['--scenario', 'all'] : ['--scenarios']
-}
-
-/** The flags that a repeat command needs beside a seed of version 1. */
-function flagsOfV1(options: Partial<PlanOptions>): { readonly before: string[]; readonly after: string[] } {
-  const { hasChanges, hasScenarios, isSimulated, isVaried } = options
-  const flags = { '--vary': !isSimulated && isVaried, '--scenarios': hasScenarios, '--changes': hasChanges }
-  return {
-    before: isSimulated && !isVaried ? ['--plain'] : [],
-    after: Object.entries(flags).flatMap(([flag, isOn]) => (isOn ? flag : [])),
-  }
+  return hasScenarios ? ['--scenarios'] : ['--scenario', 'none']
 }
 
 function setupWords(options: Partial<PlanOptions>): string[] {

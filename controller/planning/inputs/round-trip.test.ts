@@ -31,18 +31,9 @@ const example = './docs/example/raft.yaml'
 const usersSystems = [
   example,
   './controller/tests/fixtures/stores/forgetful.yaml',
-  './controller/planning/planner/v1/fixtures/own-faults.yaml',
+  './controller/tests/fixtures/definitions/own-faults.yaml',
 ]
-const seeds = [
-  'v2-plain-1',
-  'v2-plain-2',
-  '1',
-  '2',
-  '3',
-  '4',
-  ...Array.from({ length: 10 }, (_none, at) => `v2-${at}`),
-  ...Array.from({ length: 8 }, (_none, at) => `v3-${at}`),
-]
+const seeds = ['v6-plain-1', 'v6-plain-2', '3', 'monday', ...Array.from({ length: 20 }, (_none, at) => `v6-${at}`)]
 
 /** The reasons for leaving a fault out differ between machines. */
 const comparable = ({ leftOut = {}, ...plan }: Plan) => ({ ...plan, leftOut: Object.keys(leftOut) })
@@ -52,9 +43,8 @@ for (const system of [...usersSystems, ...Object.keys(systems)]) {
   const tags = system === example ? [] : ['slow']
   test.for(modes)(`the %s plans of ${system} are accepted, and their commands draw them again`, { tags }, (mode) => {
     for (const [at, seed] of seeds.entries()) {
-      const switches = seed.startsWith('v') ? {} : { isVaried: true, hasScenarios: true, hasChanges: true }
       const { plan, repeat } = onMachine(machines[at % machines.length]!, () => {
-        const drawn = repeatablePlan({ ...switches, system, seed, isSimulated: mode === 'sim' })
+        const drawn = repeatablePlan({ system, seed, isSimulated: mode === 'sim' })
         expect(checkedPlan(JSON.parse(JSON.stringify(drawn.plan)), { mode })).toEqual(drawn.plan)
         expect(unknownPlanFields(drawn.plan)).toEqual([])
         expect(runnablePlan(drawn.plan, mode, {})).toEqual(drawn.plan)
@@ -69,7 +59,7 @@ for (const system of [...usersSystems, ...Object.keys(systems)]) {
 
 test.each(['real', 'sim'] as const)('a saved %s reproducer gives its plan back', (mode) => {
   const file = join(dir, 'saved.yaml')
-  const { leftOut: _leftOut, ...plan } = planOf({ system: example, seed: 'v2-3', isSimulated: mode === 'sim' })
+  const { leftOut: _leftOut, ...plan } = planOf({ system: example, seed: 'v6-3', isSimulated: mode === 'sim' })
   const finding = { signature: 'raft/stuck', sightings: [] }
   const rate = { hits: 1, tries: 1 }
   writeFileSync(file, reproducerText({ finding, title: '', mode, plan, rate, keepsSeed: false, faults: [] }, file))
@@ -79,7 +69,7 @@ test.each(['real', 'sim'] as const)('a saved %s reproducer gives its plan back',
 test.each([{ system: example }, { system: example, isSimulated: true }, { system: 'galera' }, { bug: 'double-vote' }])(
   'the advice of a nightly campaign with %j has no flag that nightly lacks',
   async (options) => {
-    const advice = new Set(drawableItemsOf({ ...options, seed: 'v2-1' }).map(({ leftOut }) => leftOut))
+    const advice = new Set(drawableItemsOf({ ...options, seed: 'v6-1' }).map(({ leftOut }) => leftOut))
     const text = [...advice].join('\n')
     expect(printedCommands(text)).not.toEqual([])
     expect(await mistakesIn(text, 'nightly')).toEqual([])
@@ -87,8 +77,8 @@ test.each([{ system: example }, { system: example, isSimulated: true }, { system
 )
 
 test('the commands of a campaign name the faults that its machine lacks', { tags: ['slow'] }, () => {
-  const [run] = onMachine(noStrace, () => runsOfCommand(wordsOf('campaign --for 1h --system etcd --first-seed v2-1')))
-  expect(run?.repeat).toBe('npx faultline run --system etcd --without crash-point,disk,power --seed v2-1')
+  const [run] = onMachine(noStrace, () => runsOfCommand(wordsOf('campaign --for 1h --system etcd --first-seed v6-1')))
+  expect(run?.repeat).toBe('npx faultline run --system etcd --without crash-point,disk,power --seed v6-1')
 })
 
 test.each([
@@ -104,7 +94,7 @@ describe('a stored plan', () => {
   test.each([example, 'raft-kv-blind'])(
     'of %s blames the machine that lacks a fault, and runs without it',
     (system) => {
-      const plan = planOf({ system, seed: 'v2-plain-1', faults: ['disk:slow', 'kill'], hasScenarios: true })
+      const plan = planOf({ system, seed: 'v6-plain-1', faults: ['disk:slow', 'kill'], hasScenarios: true })
       onMachine(noStrace, () => {
         expect(() => checkedPlan(plan, use)).toThrow(
           /this machine does not support: no strace.*Try: npx faultline run --plan plan.json --without disk$/,
@@ -116,12 +106,12 @@ describe('a stored plan', () => {
   )
 
   test('with a fault that only the simulation has is refused on real processes', () => {
-    const plan = planOf({ system: example, seed: 'v2-plain-1', faults: ['clock:fast'], isSimulated: true })
+    const plan = planOf({ system: example, seed: 'v6-plain-1', faults: ['clock:fast'], isSimulated: true })
     expect(() => checkedPlan(plan, use)).toThrow(/this system does not.*Try: npx faultline simulate --plan plan.json$/)
   })
 
   test('of a real run can be simulated, although the simulation skips one of its faults', () => {
-    const plan = planOf({ seed: 'v2-plain-1', faults: ['upgrade'], systemOptions: { 'upgrade.preVote': false } })
+    const plan = planOf({ seed: 'v6-plain-1', faults: ['upgrade'], systemOptions: { 'upgrade.preVote': false } })
     expect(checkedPlan(plan, { mode: 'sim' })).toEqual(plan)
   })
 })

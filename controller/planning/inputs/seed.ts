@@ -1,36 +1,46 @@
 /**
- * A seed names its planner, so the same options give the same plan in later versions. `v6-7` draws every setting that is
- * left open, as a campaign does. `v6-plain-7` keeps the default settings. A string without a version is a seed of version 1.
+ * Seeds. `v6-7` draws every setting that is left open, as a campaign does, and `v6-plain-7` keeps the default settings. The
+ * prefix names the planner, so a printed seed either draws the same plan or is refused. A stored plan needs no planner.
  */
+import { seededRandom } from '../../../cluster/base/random.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { seedSource } from './seed-source.ts'
 
-/** `controller/planning/planner/versions.ts` has the planner of each. */
-const versions = [2, 3, 4, 5, 6] as const
-const newestVersion: SeedVersion = 6
+/** Raise it when a change alters what seeds draw, at most once for each release. `../planner/pinned.test.ts` notices that. */
+const plannerVersion = 6
 
-export type SeedVersion = (typeof versions)[number]
-
-/** A seed of version 2 or later. */
 export interface Seed {
-  readonly version: SeedVersion
   readonly number: number
   readonly isVaried: boolean
 }
 
-export function seedText({ version = newestVersion, number, isVaried }: Omit<Seed, 'version'> & Partial<Seed>): string {
-  return `v${version}-${isVaried ? '' : 'plain-'}${number}`
+export function seedText({ number, isVaried }: Seed): string {
+  return `v${plannerVersion}-${isVaried ? '' : 'plain-'}${number}`
 }
 
-/** Returns `undefined` for a seed of version 1. Throws a `UsageError` for one of a later version. */
-export function parseSeed(text: string): Seed | undefined {
-  const [, itsVersion = '1', plain, digits] = /^v([1-9]\d*)-(plain-)?(0|[1-9]\d{0,14})$/.exec(text) ?? []
-  if (itsVersion === '1') return undefined
-  const version = versions.find((each) => each === Number(itsVersion))
-  if (version !== undefined) return { version, number: Number(digits), isVaried: plain === undefined }
-  throw new UsageError({
-    given: `the seed ${text}, which is for a later version of faultline`,
-    expected: `a seed such as ${firstSeed}, or a newer faultline`,
+/**
+ * Reads a seed, whose prefix is optional. `isUsuallyVaried` decides for one without any prefix, such as `7`. A string that is
+ * no number stands for a number. Throws a `UsageError` for the seed of another planner.
+ */
+export function parseSeed(text: string, isUsuallyVaried = false): Seed {
+  const [, version, plain, name = ''] = /^(?:v(\d+)-)?(plain-)?(.*)$/s.exec(text) ?? []
+  if (version !== undefined && !isCurrentSeed(text)) throw otherPlanner(text, Number(version))
+  return {
+    number: /^\d{1,15}$/.test(name) ? Number(name) : seededRandom(name).uint32(),
+    isVaried: plain === undefined && (version !== undefined || isUsuallyVaried),
+  }
+}
+
+/** Whether the seed has the prefix of this planner, as each seed does that it has stored. */
+export function isCurrentSeed(text: string): boolean {
+  return text.startsWith(`v${plannerVersion}-`)
+}
+
+function otherPlanner(text: string, version: number): UsageError {
+  return new UsageError({
+    given: `the seed ${text}, which is for the planner of ${version < plannerVersion ? 'an earlier' : 'a later'} release`,
+    expected: `a seed such as ${firstSeed}. To repeat the run of that seed, use its stored plan`,
+    type: 'npx faultline replay RUN, or the same command with --plan RUN/plan.json as its only setting',
   })
 }
 
@@ -38,10 +48,9 @@ export function randomSeed(): string {
   return seedText({ number: seedSource.ofRun(), isVaried: false })
 }
 
-/** Applies `--vary` or `--plain` to a seed. Seeds of version 1 cannot express it, and stay as they are. */
-export function withVariation(text: string, isVaried: boolean | undefined): string {
-  const seed = parseSeed(text)
-  return seed === undefined || isVaried === undefined ? text : seedText({ ...seed, isVaried })
+/** The seed with the same number that keeps the default settings. */
+export function plainSeed(text: string): string {
+  return seedText({ ...parseSeed(text), isVaried: false })
 }
 
 /** The seed that comes `count` after one that ends in a number. */

@@ -20,13 +20,13 @@ function countingSystem() {
   }
   const reasons = () => ({ ...fixedCluster, clock })
   const system = { ...kind, runtimes: { real: { ...kind.runtimes.real!, reasons } } }
-  return { counts, options: { seed: 'v2-1', system: inlineSystem, inline: { system } } }
+  return { counts, options: { system: inlineSystem, inline: { system } } }
 }
 
-test.each([false, true])('only a plan that needs a fault runs its trial (varied: %s)', (isVaried) => {
+test.each(['v6-plain-1', 'v6-1'])('only a plan that needs a fault runs its trial (%s)', (seed) => {
   const { counts, options } = countingSystem()
-  checkedPlan(planOf({ ...options, isVaried, faults: ['kill'] }), { mode: 'real', inline: options.inline })
+  checkedPlan(planOf({ ...options, seed, faults: ['kill'] }), { mode: 'real', inline: options.inline })
   expect(counts.trials).toBe(0)
-  expect(() => planOf({ ...options, isVaried, faults: ['clock'] })).toThrow('it has no clock')
-  expect(() => planOf({ ...options, isVaried, faults: ['membership'] })).toThrow('cannot add and remove nodes')
+  expect(() => planOf({ ...options, seed, faults: ['clock'] })).toThrow('it has no clock')
+  expect(() => planOf({ ...options, seed, faults: ['membership'] })).toThrow('cannot add and remove nodes')
 })

@@ -24,8 +24,6 @@ export interface Subject {
   /** All faults that its plans may name. */
   readonly known: Readonly<Record<string, Fault>>
   readonly inline: Inline
-  /** Why the planner of an older seed treats a fault as unsupported. */
-  readonly whyUndrawn?: WhyNot
 }
 
 /** Throws a `UsageError` for an unknown system or bug, or for a system without such a runtime. */
@@ -60,12 +58,10 @@ export function inRuntime(mode: Mode, runtime: Runtime): Pick<Subject, 'mode' | 
 export type WhyNot = (fault: string) => string | undefined
 
 export function supportOf(subject: Subject, cluster: ClusterSettings): WhyNot {
-  const { kind, known, mode, whyUndrawn } = subject
+  const { kind, known, mode } = subject
   const whyNot: WhyNot = (choice) => subject.whyNotInjected(choice.split(':', 2).join(':'), cluster)
   return (choice) => {
     const name = nameIn(choice)
-    const undrawn = whyUndrawn?.(name)
-    if (undrawn !== undefined) return undrawn
     // An own fault may have replaced the built-in one of its name.
     if (known[name] !== builtInFaults[name]) return mode === 'sim' ? whyNotSimulated(known[name], kind) : undefined
     const fault = known[name]
@@ -76,10 +72,8 @@ export function supportOf(subject: Subject, cluster: ClusterSettings): WhyNot {
   }
 }
 
-export const needsRealProcesses = 'its code needs real processes'
-
 function whyNotSimulated(fault: Fault | undefined, { runtimes }: SystemPart): string | undefined {
-  if (!runtimes.sim?.runsCode) return needsRealProcesses
+  if (!runtimes.sim?.runsCode) return 'its code needs real processes'
   return fault && 'code' in fault && fault.code.runsCommands
     ? 'it runs a command, and only requests are simulated'
     : undefined

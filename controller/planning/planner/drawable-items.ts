@@ -5,16 +5,16 @@ import { builtInFaults, changes, isExtra, nameIn, parseFault, restartFaults } fr
 import type { CoverageItem } from '../../../results/analysis/coverage/coverage.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { workloadFor } from '../inputs/parts.ts'
-import { parseSeed, type Seed, withVariation } from '../inputs/seed.ts'
+import { parseSeed } from '../inputs/seed.ts'
 import { type Subject, subjectOf, supportOf, type WhyNot } from '../inputs/subject.ts'
 import { checkedSystem } from '../inputs/validate.ts'
-import type { Profile } from './profiles.ts'
+import { profiles } from './profiles.ts'
+import { rangesFor } from './ranges/asked-scenarios.ts'
 import { fieldsToAdd, hasOptions, keepsToDefaults, servedWorkloads } from './ranges/candidates.ts'
 import { addedChanges, changesMembers, fewestNodes, wantedFaults, withFaults } from './ranges/needs.ts'
 import type { Ranges } from './ranges/ranges.ts'
 import { allScenarios, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
 import { allows, type Scenario } from './scenarios/script.ts'
-import { knownToSeed, profilesOf, rangesFor } from './versions.ts'
 import { deckBeside, profilesFor } from './with-profile.ts'
 
 /** The ranges of a campaign, with what follows from them. */
@@ -27,9 +27,7 @@ interface Drawn {
   /** As `NAME` or `NAME:TARGET`. The system supports them. */
   readonly faults: readonly string[]
   readonly whyNot: WhyNot
-  /** Both are absent if the seeds draw no profile. */
-  readonly profiles: readonly Profile[] | undefined
-  /** The scenarios of the profiles that apply. */
+  /** The scenarios of the profiles that apply. Absent if the profiles do not count. */
   readonly profiled: readonly string[] | undefined
 }
 
@@ -38,27 +36,22 @@ const diskDamage = ['full', 'error', 'flip']
 
 /** The number in the seed of `given` does not matter. The faults and scenarios that it names are required. */
 export function drawableItemsOf(given: PlanOptions): CoverageItem[] {
-  const seed = parseSeed(withVariation(given.seed, given.isVaried))
-  return itemsOf(given, seed, profilesOf(seed))
+  return itemsOf(drawnOf(given, { hasProfiles: parseSeed(given.seed).isVaried }))
 }
 
 /** The part of the drawable items that any run can play. The scenarios and faults of a profile may need its settings. */
 export function generalItemsOf(given: PlanOptions): CoverageItem[] {
-  return itemsOf(given, parseSeed(withVariation(given.seed, given.isVaried)))
+  return itemsOf(drawnOf(given, { hasProfiles: false }))
 }
 
-function itemsOf(given: PlanOptions, seed: Seed | undefined, profiles?: readonly Profile[]): CoverageItem[] {
-  const drawn = drawnOf(given, seed, profiles)
-  const items = [...workloadItems(drawn), ...faultItems(drawn), ...scenarioItems(drawn)]
-  if (seed !== undefined) return items
-  const leftOut = 'A seed without a version draws only what version 0.2.0 drew. Omit `--first-seed`.'
-  return items.map(({ isBeyondDefaults: _is, ...item }) => (item.isRequired ? item : { leftOut, ...item }))
+function itemsOf(drawn: Drawn): CoverageItem[] {
+  return [...workloadItems(drawn), ...faultItems(drawn), ...scenarioItems(drawn)]
 }
 
-function drawnOf(given: PlanOptions, seed: Seed | undefined, profiles: readonly Profile[] | undefined): Drawn {
-  const isVaried = seed?.isVaried ?? given.isVaried === true
+function drawnOf(given: PlanOptions, { hasProfiles }: { readonly hasProfiles: boolean }): Drawn {
+  const seed = parseSeed(given.seed)
   const bug = given.bug?.split(',', 1).join()
-  const subject = knownToSeed(subjectOf({ ...given, ...(bug !== undefined && { bug }) }), given)
+  const subject = subjectOf({ ...given, ...(bug !== undefined && { bug }) })
   const ranges = rangesFor(subject, given, seed)
   const mayChange = ranges.changes.includes(true)
   const mayGrow = changesMembers(ranges, {
@@ -74,24 +67,18 @@ function drawnOf(given: PlanOptions, seed: Seed | undefined, profiles: readonly 
     const wanted = wantedFaults(ranges, workloadFor(subject.kind, name, subject.inline))
     return [...wanted.names, ...(wanted.rare ?? []), ...(mayChange ? addedChanges(ranges, wanted, whyNot) : [])]
   })
-  const profiled = profiles && profilesFor(ranges, profiles).flatMap((row) => row.scenarios ?? [])
+  const profiled = hasProfiles ? profilesFor(ranges).flatMap((row) => row.scenarios ?? []) : undefined
   const needs = (profiled ?? []).flatMap((name) => scenarioNamed(name).needs)
   const supported = withFaults([...new Set(faults)], needs).filter((each) => !whyNot(each))
-  return { ranges, isVaried, system, workloads, whyNot, profiles, profiled, faults: supported }
+  return { ranges, isVaried: seed.isVaried, system, workloads, whyNot, profiled, faults: supported }
 }
 
 function workloadItems(drawn: Drawn): CoverageItem[] {
   const { given, subject } = drawn.ranges
-  const { kind, preset } = subject
+  const { kind } = subject
   const all = new Set([...drawn.workloads, ...(kind.listed ?? []).map(({ name }) => name), ...servedWorkloads(kind)])
-  const hasDefault = isDefinitionFile(subject.name) && preset.workload !== undefined
   return [...all].map((name) => {
-    if (drawn.workloads.includes(name))
-      return {
-        kind: 'workload',
-        name,
-        ...(hasDefault && drawn.ranges.rareWorkloads.includes(name) && { isBeyondDefaults: true }),
-      }
+    if (drawn.workloads.includes(name)) return { kind: 'workload', name }
     if (given.workload !== undefined && drawn.isVaried)
       return { kind: 'workload', name, leftOut: 'Not in `--workload`.' }
     const lacksOption = drawn.isVaried && !hasOptions(kind, name, given)
@@ -114,14 +101,7 @@ function faultItems(drawn: Drawn): CoverageItem[] {
         ? []
         : [{ kind: 'fault', name, ...whyFaultLeftOut(name, drawn), ...(fields[name] && { field: fields[name] }) }]
     const leftOut = given.scenarios && 'The scenarios of `--scenario` did not use it.'
-    return [
-      {
-        kind: 'fault',
-        name,
-        ...(leftOut && { leftOut }),
-        ...(isBeyondDefaults(name, drawn) && { isBeyondDefaults: true }),
-      },
-    ]
+    return [{ kind: 'fault', name, ...(leftOut && { leftOut }) }]
   })
   const isOpen = drawn.isVaried && given.faults === undefined && drawn.faults.includes('disk:slow')
   const damage = diskDamage.filter(
@@ -143,22 +123,14 @@ function requiredFault(name: string, { ranges, system }: Drawn): CoverageItem {
   return { kind: 'fault', name, isRequired: true, ...(picks && { picks }) }
 }
 
-/** Own faults and changes of the cluster were always drawn beside the defaults. */
-function isBeyondDefaults(name: string, { isVaried, ranges: { subject } }: Drawn): boolean {
-  const { faults = [] } = subject.preset
-  const isOpen = isVaried && isDefinitionFile(subject.name) && subject.kind.vary?.faults === undefined
-  return isOpen && faults.length > 0 && !isExtra(name) && !faults.map(nameIn).includes(name)
-}
-
 type LeftOut = Pick<CoverageItem, 'leftOut' | 'unavailable'>
 
 function whyFaultLeftOut(name: string, drawn: Drawn): LeftOut {
   const { given, subject } = drawn.ranges
   if (given.faults !== undefined && drawn.isVaried) return { leftOut: 'Not in `--faults`.' }
   if (!drawn.isVaried || drawn.ranges.isExcluded(name)) return whyLeftOut(name, 'faults', drawn)
-  const why = supportOf({ ...subject, whyUndrawn: () => undefined }, drawn.system)(name)
+  const why = drawn.whyNot(name)
   if (why !== undefined) return { leftOut: `Not supported: ${why}.`, unavailable: 'unsupported' }
-  if (drawn.whyNot(name) !== undefined) return { leftOut: 'Seeds before `v4` do not draw it.' }
   const isChange = Object.hasOwn({ ...changes, ...restartFaults }, name)
   if (isChange && given.hasChanges === false) return { leftOut: 'Left out by `--no-changes`.' }
   if (keepsToDefaults(subject) || subject.kind.vary?.faults) return whyLeftOut(name, 'faults', drawn)
@@ -199,13 +171,14 @@ function whyLeftOut(name: string, field: 'workloads' | 'faults', { isVaried, ran
 
 function scenarioItems(drawn: Drawn): CoverageItem[] {
   const { scenarios: named } = drawn.ranges.given
-  const deck = drawn.profiles ? deckBeside(drawn.ranges, drawn.profiles) : drawn.ranges.deck
+  const deck = drawn.profiled ? deckBeside(drawn.ranges) : drawn.ranges.deck
   return Object.entries(allScenarios).flatMap(([name, scenario]): CoverageItem | [] => {
     if (named?.includes(name)) return { kind: 'scenario', name, isRequired: true }
     if (drawn.profiled?.includes(name)) return { kind: 'scenario', name }
     const isGeneral = deck.includes(name)
-    // Other scenarios have replaced it in this version of the seeds, or it came with a later one.
-    if (!isGeneral && !drawn.profiles?.some(({ scenarios }) => scenarios?.includes(name))) return []
+    const isInProfile = drawn.profiled && Object.values(profiles).some(({ scenarios }) => scenarios?.includes(name))
+    // Only `--scenario` plays the others.
+    if (!isGeneral && !isInProfile) return []
     const undrawn = isGeneral
       ? undefined
       : `Not drawn for this system. Use ${commandWith('scenario', drawn.ranges.subject)}.`

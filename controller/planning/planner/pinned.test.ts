@@ -1,71 +1,32 @@
-/** Seeds of versions 2 to 6 give the plans of their first release, which computed the stored hashes. Never edit them. */
-import { readFileSync } from 'node:fs'
+/**
+ * A printed seed must draw the same plan for as long as its prefix is accepted. If a change alters these hashes, raise
+ * `plannerVersion` in `../inputs/seed.ts`, unless that was done since the last release. Then update them with `vitest -u`.
+ * @module-tag slow
+ */
+import { createHash } from 'node:crypto'
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
-import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
-import { Steering } from '../../campaign/schedule/steering.ts'
-import { enterReleasedPaths, hashOf, hashOfPlans, hashOfSteeredPlans, type OptionNames } from './v1/fixtures/pinned.ts'
-
-interface Pinned {
-  readonly optionNames: OptionNames
-  /** `--seed` or `--first-seed` ends each command. */
-  readonly seeds: Readonly<Record<string, readonly string[]>>
-  /** By system, and then by command. */
-  readonly hashes: Readonly<Record<string, Readonly<Record<string, string>>>>
-  /** The plans of campaigns whose runs are steered, by command. */
-  readonly steered?: Readonly<Record<string, string>>
-}
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { firstSeed } from '../inputs/seed.ts'
+import { plansOfCommand } from './commands.fixture.ts'
 
 beforeAll(() => assumeMachine({}))
-beforeAll(enterReleasedPaths)
 
-const releases = [
-  'cef6248',
-  '0.3.0',
-  '934e25d',
-  '0.4.0',
-  'd69619b',
-  '0.5.0',
-  '70bc53e',
-  '72fc4df',
-  '977253b',
-  '0.8.0',
-  'a018906',
-]
+const definitions = 'controller/tests/fixtures/definitions'
+const simulated = ['raft-kv', 'raft-kv-blind', 'docs/example/raft.yaml']
+const real = ['etcd', ...['own-faults', 'in-memory', 'running-cluster'].map((name) => `${definitions}/${name}.yaml`)]
 
-for (const release of releases) {
-  const {
-    hashes,
-    optionNames,
-    seeds,
-    steered = {},
-  }: Pinned = JSON.parse(
-    readFileSync(new URL(`../../tests/fixtures/released/plans-${release}.json`, import.meta.url), 'utf8'),
-  )
-  for (const [system, expected] of Object.entries(hashes)) {
-    test(`the plans of ${system} are those of ${release}`, {
-      tags: ['cef6248', '0.3.0'].includes(release) && system.endsWith('raft.yaml') ? [] : ['slow'],
-    }, () => {
-      const now = Object.keys(expected).map((command) => {
-        const words = command.split(' ')
-        const lines = seeds[words.at(-1)!]!.map((seed) => [...words, seed, '--system', system])
-        return [command, hashOfPlans(lines, optionNames)]
-      })
-      expect(Object.fromEntries(now)).toEqual(expected)
-    })
-  }
-  for (const [command, expected] of Object.entries(steered)) {
-    test(`${command} steers its runs as ${release} did`, { tags: ['slow'] }, () => {
-      expect(hashOfSteeredPlans(command.split(' '), optionNames)).toBe(expected)
-    })
-  }
-}
-
-test('a campaign steers its runs as cef6248 did, so never to a later fault or scenario', () => {
-  const steering = new Steering()
-  const system = 'controller/fixtures/stores/open-raft.yaml'
-  const steered = Array.from({ length: 12 }, (_none, runs) =>
-    steering.steered({ system, seed: `v2-${runs}` }, { ...emptyTally, runs }),
-  )
-  expect(hashOf(steered)).toBe('e17f90c92d57')
+test('seeds draw the same plans while their prefix stays', async () => {
+  const commands = [
+    ...simulated.flatMap((system) => [`simulate ${system}`, `simulate ${system} --plain`]),
+    ...[...simulated, ...real].flatMap((system) => [`campaign ${system} --for 1h`, `run ${system} --seed 1`]),
+  ]
+  const lines = commands.map((command) => `${hashOf(plansOfCommand(command.split(' '), 40))} ${command}\n`)
+  await expect(`${firstSeed}\n${lines.join('')}`).toMatchFileSnapshot('pinned.txt')
 })
+
+/** The reasons for leaving a fault out may be reworded. */
+function hashOf(plans: readonly Plan[]): string {
+  const drawn = plans.map(({ leftOut = {}, ...plan }) => [plan, Object.keys(leftOut)])
+  return createHash('sha256').update(JSON.stringify(drawn)).digest('hex').slice(0, 12)
+}

@@ -11,7 +11,7 @@ import * as planner from './planner.ts'
 
 /** Faults at fixed times are easier to count than scenarios. */
 const planOf = ({ seed, ...options }: PlanOptions) =>
-  planner.planOf({ hasScenarios: false, ...options, seed: `v2-plain-${seed}` })
+  planner.planOf({ hasScenarios: false, ...options, seed: `v6-plain-${seed}` })
 
 test.each<[Partial<PlanOptions>, boolean]>([
   [{}, true],
@@ -23,7 +23,7 @@ test.each<[Partial<PlanOptions>, boolean]>([
   [{ bug: 'leader-local-read' }, false],
   [{ calmMs: 1000 }, false],
 ])('with %j, the faults are scenarios: %s', (options, expected) => {
-  expect('scenarios' in planner.planOf({ seed: 'v2-plain-1', ...options })).toBe(expected)
+  expect('scenarios' in planner.planOf({ seed: 'v6-plain-1', ...options })).toBe(expected)
 })
 
 test('a fault for which the main phase is too short is refused', () => {
@@ -74,7 +74,7 @@ test('everything that is not given has its default', () => {
   const { faults, ...plan } = planOf({ seed: '1' })
   expect(plan).toEqual({
     plan: 1,
-    seed: 'v2-plain-1',
+    seed: 'v6-plain-1',
     hasDrawnFaults: true,
     system: { name: 'raft-kv', nodes: 5, options: defaultsOf(systems['raft-kv'].options) },
     workload: { name: 'register', options: { ...defaultsOf(workloads.register.options), payloads: undefined } },

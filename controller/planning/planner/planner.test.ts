@@ -12,9 +12,7 @@ const runsOf = (command: string, count?: number) => runsOfCommand(command.split(
 
 test.each([
   ['run', 'run'],
-  ['run --vary', 'run'],
   ['run --system etcd', 'run --system etcd'],
-  ['run --vary --system etcd', 'run --system etcd'],
   ['campaign --for 1h', 'run'],
   ['campaign --for 1h --system etcd', 'run --system etcd'],
   ['campaign --for 1h --system raft-kv-blind', 'run --system raft-kv-blind'],
@@ -29,12 +27,12 @@ test.each([
 })
 
 test.each([
-  'run --no-scenarios --changes',
+  'run --scenario none --changes',
   'campaign --seeds 2',
   'campaign --for 1h --no-changes --faults kill+pause,none --workloads append',
   'campaign --for 1h --first-seed 5',
   'campaign --for 1h --first-seed 5 --system etcd',
-  'simulate --no-scenarios --world 3 --bug double-vote,commit-minority',
+  'simulate --scenario none --world 3 --bug double-vote,commit-minority',
   'simulate --first-seed 5 --scenarios --changes',
   'simulate --first-seed 5 --plain',
 ])('the printed command repeats each run of `%s`', { tags: ['slow'] }, (command) => {
@@ -43,41 +41,67 @@ test.each([
 })
 
 test('a run is marked as steered if its campaign has added to the seed', () => {
-  const runs = realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v2-1', common: {} } })
+  const runs = realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v6-1', common: {} } })
   expect(runs.at(0, emptyTally)).not.toHaveProperty('isSteered')
   const { isSteered, plan, repeat } = runs.at(1, { ...emptyTally, runs: 1 })
   expect(isSteered).toBe(true)
-  expect(runsOf('run --seed v2-2')[0]?.plan).not.toEqual(plan)
+  expect(runsOf('run --seed v6-2')[0]?.plan).not.toEqual(plan)
   expect(runsOf(repeat.replace('npx faultline ', ''))[0]?.plan).toEqual(plan)
 })
 
 test('the switches of a campaign change nothing for its seeds', { tags: ['slow'] }, () => {
   for (const { plan } of runsOf('campaign --for 1h', 12))
-    expect(runsOf(`run --vary --scenarios --changes --seed ${plan.seed}`)[0]?.plan).toEqual(plan)
+    expect(runsOf(`run --scenarios --changes --seed ${plan.seed}`)[0]?.plan).toEqual(plan)
 })
 
 test.each([
-  ['run --vary --seed v2-plain-3', 'v2-3'],
-  ['simulate --plain --seed v2-3', 'v2-plain-3'],
-  ['simulate --seed v2-plain-3', 'v2-plain-3'],
-  ['campaign --seeds 1 --first-seed v2-3', 'v2-plain-3'],
-  ['run --vary --seed 3', '3'],
+  ['simulate --plain --seed v6-3', 'v6-plain-3'],
+  ['simulate --seed v6-plain-3', 'v6-plain-3'],
+  ['campaign --seeds 1 --first-seed v6-3', 'v6-plain-3'],
+  ['run --seed v6-3', 'v6-3'],
+  ['run --seed 3', 'v6-plain-3'],
+  ['simulate --seed 3', 'v6-3'],
+  ['simulate --seed plain-3', 'v6-plain-3'],
+  ['simulate --plain --seed 3', 'v6-plain-3'],
+  ['simulate --first-seed 3', 'v6-3'],
+  ['campaign --for 1h --faults kill --first-seed 1', 'v6-1'],
+  ['campaign --seeds 1 --first-seed 3', 'v6-plain-3'],
 ])('`%s` has the seed %s', (command, seed) => {
   expect(runsOf(command)[0]?.plan.seed).toBe(seed)
 })
 
-test.each(['7', 'v1-7', 'v2', 'v2-', 'v2-07', 'v2-x', 'monday'])('%s is a seed of version 1', (seed) => {
-  expect(parseSeed(seed)).toBeUndefined()
+test.each(['monday', 'v2', '1.5', '-1', ''])('the string "%s" stands for a seed, which repeats its plan', (seed) => {
+  const [run] = runsOfCommand(['run', `--seed=${seed}`])
+  expect(run?.plan.seed).toMatch(/^v6-plain-\d+$/)
+  expect(runsOf(run!.repeat.replace('npx faultline ', ''))).toEqual([run])
+  expect(parseSeed(seed)).not.toEqual(parseSeed(`${seed}x`))
 })
 
-test('the seed of a later version is refused, as it would give another plan', () => {
-  expect(() => runsOf('run --seed v7-7')).toThrow('a later version of faultline')
+test.each([
+  ['run --seed v1-7', 'an earlier'],
+  ['run --seed v5-plain-7', 'an earlier'],
+  ['simulate --seed v2-7', 'an earlier'],
+  ['simulate --plain --seed v2-7', 'an earlier'],
+  ['simulate --first-seed v4-1', 'an earlier'],
+  ['campaign --first-seed v3-1', 'an earlier'],
+  ['run --seed v99-7', 'a later'],
+])('`%s` is refused, as it would give another plan', (command, release) => {
+  expect(() => runsOf(command)).toThrow(new RegExp(`the planner of ${release} release.*replay.*--plan`, 's'))
+})
+
+test.each([
+  ['', ['nodes', 'workload', 'clients']],
+  ['--nodes 3 --clients 2', ['workload']],
+  ['--workload append', ['nodes', 'clients']],
+  ['--with keys=2', ['nodes', 'clients']],
+  ['--faults kill', undefined],
+])('a plan of `simulate %s` stores the settings that were left to its seed', (flags, open) => {
+  expect(runsOf(`simulate --seed 1 ${flags}`.trim())[0]?.plan.openSettings).toEqual(open)
 })
 
 test.for([
-  ['v2-plain-1', 3, true],
-  ['v2-plain-1', 2, false],
-  ['1', 3, false],
+  ['v6-plain-1', 3, true],
+  ['v6-plain-1', 2, false],
 ] as const)('with seed %s and %s nodes of a third-party system, disk:flip is drawn: %s', ([seed, nodes, is]) => {
   const [plan] = plansOfCommand(`run --system etcd --faults disk --time 300 --nodes ${nodes} --seed ${seed}`.split(' '))
   expect(faultsOf(plan!).some(({ target }) => target.pick === 'flip')).toBe(is)

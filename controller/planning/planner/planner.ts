@@ -3,13 +3,13 @@
 import { seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
 import type { Variations } from '../../../cluster/base/settings.ts'
 import { phraseParts, setting, UsageError } from '../../../cluster/base/usage.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { type OpenSetting, openSettings, type Plan } from '../../../nemesis/plan/plan.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import { longChecks, withoutLongChecks } from '../inputs/fewer-faults.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { repeatCommand } from '../inputs/repeat.ts'
 import type { Seed } from '../inputs/seed.ts'
-import { parseSeed, seedText, withVariation } from '../inputs/seed.ts'
+import { parseSeed, seedText } from '../inputs/seed.ts'
 import {
   checkWithout,
   isLackOfMachine,
@@ -22,10 +22,12 @@ import { drawNemesis } from './draw/faults.ts'
 import { withFewerChecks, withLivenessChecks, withNeededFollowers } from './draw/liveness-checks.ts'
 import { type Draw, drawClients, drawSettings } from './draw/settings.ts'
 import { withEndings, withSlowSyncs } from './draw/syncs-and-endings.ts'
+import { rangesFor } from './ranges/asked-scenarios.ts'
 import type { Ranges } from './ranges/ranges.ts'
-import { planOfV1 } from './v1/planner.ts'
-import { knownToSeed, profilesOf, rangesFor, versions } from './versions.ts'
 import { profiled, profileOf } from './with-profile.ts'
+
+/** The seeds up to this number prefer three nodes. */
+const smallRuns = 10
 
 /** Throws a `UsageError` for invalid options. */
 export function planOf(given: PlanOptions): Plan {
@@ -36,63 +38,63 @@ export function planOf(given: PlanOptions): Plan {
 export function repeatablePlan(given: PlanOptions): { readonly plan: Plan; readonly repeat: string } {
   const lacking = new Set(given.without)
   const plan = completePlan(given, lacking)
-  return { plan, repeat: repeatCommand({ ...given, without: [...lacking].sort() }) }
+  return { plan, repeat: repeatCommand({ ...given, seed: plan.seed, without: [...lacking].sort() }) }
 }
 
 /** Whether the profile of the seed gives the whole run to a few scenarios. */
 export function hasOwnScenarios(given: PlanOptions): boolean {
-  const seed = parseSeed(withVariation(given.seed, given.isVaried))
-  const profiles = profilesOf(seed)
-  if (seed === undefined || profiles === undefined) return false
-  const subject = restricted(knownToSeed(subjectOf(withOneBug(given)), given), given.without ?? [], new Set())
-  return profileOf(rangesFor(subject, given, seed), seed, profiles).row.scenarios !== undefined
+  const seed = parseSeed(given.seed)
+  if (!seed.isVaried) return false
+  const subject = restricted(subjectOf(withOneBug(given)), given.without ?? [], new Set())
+  return profileOf(rangesFor(subject, given, seed), seed).row.scenarios !== undefined
 }
 
 /** The whole way from a seed to its plan. */
 function drawPlan(subject: Subject, options: PlanOptions): Plan {
   const seed = parseSeed(options.seed)
-  if (seed === undefined) return planOfV1(subject, options)
 
   // 1. The options give ranges of values, and the profile of the seed narrows them.
   const open = rangesFor(subject, options, seed)
-  const profiles = profilesOf(seed)
-  const { ranges, pick } = profiles
-    ? profiled(open, seed, profiles)
-    : { ranges: open, pick: stratifiedPicker(seed.number) }
+  const { ranges, pick } = seed.isVaried ? profiled(open, seed) : { ranges: open, pick: stratifiedPicker(seed.number) }
 
   // 2. The seed draws the settings from the ranges, and then the faults or scenarios.
   const text = seedText(seed)
   const random = seededRandom(text)
-  const draw: Draw = { seed: text, version: seed.version, random, pick, hasChanges: pick('changes', ranges.changes) }
+  const draw: Draw = { seed: text, random, pick, hasChanges: pick('changes', ranges.changes) }
   const settings = drawSettings(smallAtFirst(ranges, seed), draw)
   const world = ranges.drawWorld?.(random, settings.system.nodes)
+  const nemesis = drawNemesis(ranges, draw, settings)
   let plan: Plan = {
     ...settings,
-    ...drawNemesis(ranges, draw, settings),
+    ...nemesis,
+    ...(nemesis.hasDrawnFaults && { openSettings: openSettingsOf(options) }),
     ...(world && { world }),
-    ...(profiles && drawClients(ranges, settings, pick)),
+    ...(seed.isVaried && drawClients(ranges, settings, pick)),
   }
 
-  // 3. Later versions add to the plan. These additions may use faults that the profile lacks.
-  const { hasEndings, hasFewerChecks, hasLivenessChecks, hasSlowSyncs, needsFollowers } = versions[seed.version]
-  if (hasSlowSyncs && !ranges.isDrill) plan = withSlowSyncs(plan, open, seed)
-  if (hasLivenessChecks) plan = withLivenessChecks(plan, open, seed)
-  if (needsFollowers) plan = withNeededFollowers(plan, open)
+  // 3. Slow syncs, liveness checks and endings may use faults that the profile lacks.
+  if (!ranges.isDrill) plan = withSlowSyncs(plan, open, seed)
+  plan = withNeededFollowers(withLivenessChecks(plan, open, seed), open)
   if (ranges.isDrill && subject.mode === 'sim') return withoutLongChecks(plan)
-  if (hasFewerChecks) plan = withFewerChecks(plan, open, seed)
-  return hasEndings ? withEndings(plan, { ...open, opener: ranges.opener }) : plan
+  return withEndings(withFewerChecks(plan, open, seed), { ...open, opener: ranges.opener })
+}
+
+/** An option of the workload only makes sense with that workload, so it counts as choosing it. */
+function openSettingsOf({ clients, nodes, workload, workloadOptions = {} }: PlanOptions): OpenSetting[] {
+  const given = { clients, nodes, workload: workload ?? Object.keys(workloadOptions)[0] }
+  return openSettings.filter((name) => given[name] === undefined)
 }
 
 /** The user waits for the first runs, and three simulated programs take about half the time of five. */
-function smallAtFirst(ranges: Ranges, { number, version }: Seed): Ranges {
-  const isEarly = number <= (versions[version].smallRuns ?? -1) && simulatesPrograms(ranges.subject)
+function smallAtFirst(ranges: Ranges, { number }: Seed): Ranges {
+  const isEarly = number <= smallRuns && simulatesPrograms(ranges.subject)
   return isEarly && ranges.nodes.includes(3) ? { ...ranges, nodes: [3], rareNodes: [] } : ranges
 }
 
 /** Resolves the system for `drawPlan`, and applies the options that no draw depends on. */
 function completePlan(given: PlanOptions, lacking: Set<string>): Plan {
-  const options = withOneBug({ ...given, seed: withVariation(given.seed, given.isVaried) })
-  const subject = restricted(knownToSeed(subjectOf(options), options), options.without ?? [], lacking)
+  const options = withOneBug({ ...given, seed: seedText(parseSeed(given.seed)) })
+  const subject = restricted(subjectOf(options), options.without ?? [], lacking)
   const drawn = namingVary(subject, (each) => drawPlan(each, options))
   const plan = withAudit(
     options.without?.includes(longChecks) ? withoutLongChecks(drawn) : drawn,

@@ -1,6 +1,6 @@
 /**
- * The profiles of varied runs, from version 3 of the seeds on. A run that mixes everything rarely builds up the state that
- * a deep bug needs, so each run concentrates on one row of these tables. `with-profile.ts` applies the row to the ranges.
+ * The profiles of varied runs. A run that mixes everything rarely builds up the state that a deep bug needs, so each run
+ * concentrates on one row of this table. `with-profile.ts` applies the row to the ranges.
  */
 
 import { hold } from '../../../nemesis/faults/hold-fault.ts'
@@ -48,13 +48,6 @@ const members: Row = { applies: drawsMembership, narrow: () => ({ changes: [true
 
 /** The rows that hold messages need a Raft store. */
 const withHolds: Row = { adds: ['hold'], healthyWrites: fewWrites, applies: mayHold }
-
-const aftermath: Row = {
-  ...withHolds,
-  scenarios: ['after-snapshot', 'after-overload', 'after-truncation', 'after-recovery'],
-}
-
-const lateMessages: Row = { ...withHolds, replaces: { 'late-ack': 'straggler' } }
 
 const votes: Row = {
   ...withHolds,
@@ -113,7 +106,8 @@ const evenCluster: Row = {
 /** A row whose runs each play its scenarios once, in a cluster of this size if the system allows it. */
 function drill(size: number, scenarios: readonly string[]): Row {
   return {
-    ...lateMessages,
+    ...withHolds,
+    replaces: { 'late-ack': 'straggler' },
     scenarios,
     isDrill: true,
     applies: (ranges) => mayHold(ranges) && supportAtLargest(ranges)('hold') === undefined,
@@ -179,33 +173,11 @@ const payloads: Row = {
   narrow: (ranges, seed) => ({ ...mixed.narrow?.(ranges, seed), ...rangesOfPayloads(ranges) }),
 }
 
-/** The tables up to version 5 are released, so a change of a row or of their order changes the plans of printed seeds. */
-export const profilesOfV3: Readonly<Record<string, Profile>> = {
-  mixed: { weight: 4, ...mixed },
-  members: { weight: 4, ...members },
-  aftermath: { weight: 2, ...aftermath },
-  lateMessages: { weight: 2, ...lateMessages, scenarios: ['late-append', 'late-snapshot', 'late-ack', 'figure-8'] },
-  staleLeaders: { weight: 1, ...lateMessages, scenarios: ['late-ack', 'rewind', 'usurper', 'late-vote'] },
-  elections: { weight: 1, ...withHolds, scenarios: ['second-term', 'after-vote'] },
-  votes: { weight: 1, ...votes },
-  progress: { weight: 1, ...progress },
-  diskSteps: { weight: 2, ...diskSteps, scenarios: ['stumble', 'setback'] },
-  diskErrors: { weight: 1, ...diskErrors },
-  followers: { weight: 1, scenarios: ['dropout', 'unheard'] },
-}
-
 /** `ARCHITECTURE.md` describes each row. A system without the faults of a row leaves its runs to the others. */
-export const profilesOfV4: Readonly<Record<string, Profile>> = {
+export const profiles: Readonly<Record<string, Profile>> = {
   mixed: { weight: 4, ...mixed },
   rounds: { weight: 7, ...generated, scenarios: ['rounds'] },
   longReigns: { weight: 3, ...generated, scenarios: ['long-reign'] },
-  aftermath: { weight: 2, ...aftermath },
-  lateMessages: {
-    weight: 3,
-    ...lateMessages,
-    scenarios: ['late-append', 'late-snapshot', 'late-ack', 'figure-8', 'rewind', 'usurper', 'late-vote'],
-  },
-  elections: { weight: 1, ...withHolds, scenarios: ['second-term', 'after-vote', 'split-vote'] },
   votes: { weight: 1, ...votes },
   progress: { weight: 1, ...progress },
   diskSteps: { weight: 3, ...diskSteps, scenarios: ['stumble', 'backtrack'] },
@@ -215,17 +187,7 @@ export const profilesOfV4: Readonly<Record<string, Profile>> = {
   transfers: { weight: 2, ...withChanges, scenarios: ['transfer'] },
   shutdowns: { weight: 2, ...withChanges, scenarios: ['shutdown'] },
   lostDisks: { weight: 2, ...withChanges, scenarios: ['lost-disk'] },
-}
-
-export const profilesOfV5: Readonly<Record<string, Profile>> = {
-  ...profilesOfV4,
   smallClusters: { weight: 3, ...withChanges, scenarios: ['dwindle'] },
-}
-
-const { aftermath: _aftermath, elections: _elections, lateMessages: _lateMessages, ...keptInV6 } = profilesOfV5
-
-export const profilesOfV6: Readonly<Record<string, Profile>> = {
-  ...keptInV6,
   rulesOfThree: { weight: 0, lastDigit: 2, ...rulesOfThree },
   evenCluster: { weight: 0, lastDigit: 4, ...evenCluster },
   rulesOfFive: { weight: 0, lastDigit: 6, ...rulesOfFive },

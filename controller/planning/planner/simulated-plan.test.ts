@@ -6,13 +6,12 @@ import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { planOf } from './planner.ts'
 
-const swarm: Omit<PlanOptions, 'seed'> = { isVaried: true }
-const seeds = Array.from({ length: 60 }, (_none, at) => `v2-${at + 1}`)
+const seeds = Array.from({ length: 60 }, (_none, at) => `v6-${at + 1}`)
 const plansOf = (planOptions: Omit<PlanOptions, 'seed'>): Plan[] =>
   seeds.map((seed) => planOf({ ...planOptions, seed, isSimulated: true }))
 
 test('in a swarm, each seed draws other values for all options that are not given', () => {
-  const plans = plansOf(swarm)
+  const plans = plansOf({})
   const distinct = (what: (plan: Plan) => unknown): number =>
     new Set(plans.map((plan) => JSON.stringify(what(plan)))).size
   expect(distinct(({ faults, scenarios }) => [faults, scenarios])).toBe(seeds.length)
@@ -26,15 +25,14 @@ test('in a swarm, each seed draws other values for all options that are not give
 })
 
 test('the same seed gives the same plan, which can be stored as JSON', { tags: ['slow'] }, () => {
-  const plans = plansOf(swarm)
-  expect(plansOf({ ...swarm })).toEqual(plans)
+  const plans = plansOf({})
+  expect(plansOf({})).toEqual(plans)
   expect(JSON.parse(JSON.stringify(plans))).toEqual(plans)
   expect(plans.map(({ seed }) => seed)).toEqual(seeds)
 })
 
 test('given options are the same for all seeds', () => {
   const planOptions: Omit<PlanOptions, 'seed'> = {
-    isVaried: true,
     nodes: 3,
     clients: 4,
     durationMs: 7_000,
@@ -66,7 +64,7 @@ test.each([
 ] as const)(
   'if only an option of a workload is given, a workload with that option is drawn: %s',
   (option, value, workloads) => {
-    const plans = plansOf({ isVaried: true, workloadOptions: { [option]: value } })
+    const plans = plansOf({ workloadOptions: { [option]: value } })
     expect(Array.from(new Set(plans.map(({ workload }) => workload.name))).toSorted()).toEqual(workloads)
     expect(new Set(plans.map(({ workload }) => workload.options[option]))).toEqual(new Set([value]))
   },
@@ -74,7 +72,7 @@ test.each([
 
 describe('a bug', () => {
   test.each(Object.entries(bugs))('%s is not masked by an option that the swarm draws', (bug, { reproduction }) => {
-    for (const plan of plansOf({ ...swarm, bug })) {
+    for (const plan of plansOf({ bug })) {
       expect(plan.system.bug).toBe(bug)
       expect(plan.system.options).toMatchObject(reproduction.options ?? {})
     }
@@ -83,10 +81,9 @@ describe('a bug', () => {
   test('can be masked by a given option', () => {
     expect(bugs['leader-local-read']?.reproduction.options).toEqual({ checkQuorum: false })
     const plan = planOf({
-      ...swarm,
       bug: 'leader-local-read',
       systemOptions: { checkQuorum: true },
-      seed: 'v2-1',
+      seed: 'v6-1',
       isSimulated: true,
     })
     expect(plan.system.options.checkQuorum).toBe(true)
@@ -96,21 +93,21 @@ describe('a bug', () => {
 test.each<Partial<PlanOptions>>([{ nodes: 3 }, { bug: 'leader-local-read' }, { system: 'stale-replica' }])(
   'a plain plan with %j is the same for both runtimes',
   (options) => {
-    expect(planOf({ ...options, seed: 'v2-plain-9', isSimulated: true })).toEqual(
-      planOf({ ...options, seed: 'v2-plain-9' }),
+    expect(planOf({ ...options, seed: 'v6-plain-9', isSimulated: true })).toEqual(
+      planOf({ ...options, seed: 'v6-plain-9' }),
     )
   },
 )
 
-test.each([true, false])('another world seed changes neither ops nor faults (swarm: %s)', (isVaried) => {
-  const plan = planOf({ isVaried, seed: 'v2-4', isSimulated: true })
-  const other = planOf({ isVaried, worldSeed: '4/2', seed: 'v2-4', isSimulated: true })
+test.each(['v6-4', 'v6-plain-4'])('another world seed changes neither ops nor faults of %s', (seed) => {
+  const plan = planOf({ seed, isSimulated: true })
+  const other = planOf({ worldSeed: '4/2', seed, isSimulated: true })
   expect(other).toEqual({ ...plan, world: { ...plan.world, seed: '4/2' } })
 })
 
 test('each seed draws one of several bugs', () => {
   const bugs = seeds.map(
-    (seed) => planOf({ isVaried: false, bug: 'leader-local-read,commit-minority', seed, isSimulated: true }).system.bug,
+    (seed) => planOf({ bug: 'leader-local-read,commit-minority', seed, isSimulated: true }).system.bug,
   )
   expect(new Set(bugs)).toEqual(new Set(['leader-local-read', 'commit-minority']))
 })
@@ -124,5 +121,5 @@ test.each<[string, Partial<Omit<PlanOptions, 'seed'>>]>([
   ['an option that no workload has', { workloadOptions: { classik: true } }],
   ['options of two workloads', { workloadOptions: { classic: true, appends: 10 } }],
 ])('%s is a usage error', (_title, planOptions) => {
-  expect(() => planOf({ ...swarm, ...planOptions, seed: 'v2-1', isSimulated: true })).toThrow(UsageError)
+  expect(() => planOf({ ...planOptions, seed: 'v6-1', isSimulated: true })).toThrow(UsageError)
 })

@@ -41,7 +41,7 @@ ${more}`,
   )
 
 const plansOf = (options: Omit<PlanOptions, 'seed'>): Plan[] =>
-  Array.from({ length: 60 }, (_none, seed) => planOf({ ...options, seed: `v2-${seed}` }))
+  Array.from({ length: 60 }, (_none, seed) => planOf({ ...options, seed: `v6-${seed}` }))
 const valuesOf = (plans: readonly Plan[], of: (plan: Plan) => unknown) => [...new Set(plans.flatMap(of))].sort()
 const kindsOf = (plan: Plan) => faultsOf(plan).map(({ fault }) => fault)
 
@@ -172,13 +172,13 @@ test('a wrong flag is not blamed on `vary`', () => {
   expect(() => plansOf({ system, workloadOptions: { key: 2 } })).toThrow(/^given option 'key'.*--with/)
 })
 
-const typed = { root, set: {}, with: {}, firstSeed: 'v2-7' }
+const typed = { root, set: {}, with: {}, firstSeed: 'v6-7' }
 
 test('a campaign for a time has no end, and draws more than the default faults', { tags: ['slow'] }, () => {
   const runs = realRuns(campaignFrom({ ...typed, system: 'zookeeper', for: 1000 }))
   const planned = Array.from({ length: 30 }, (_none, at) => runs.at(at))
   expect(runs.count).toBe(Infinity)
-  expect(planned[1]?.repeat).toBe('npx faultline run --system zookeeper --seed v2-8')
+  expect(planned[1]?.repeat).toBe('npx faultline run --system zookeeper --seed v6-8')
   expect(
     valuesOf(
       planned.map(({ plan }) => plan),
@@ -202,8 +202,8 @@ test('a campaign for a time stores that time, so that it also ends when it is re
 
 test('a campaign that names its seeds runs exactly those, by default with the faults of the definition', () => {
   const ids = (more: object) => campaignFrom({ ...typed, system: 'zookeeper', ...more }).runs.map(({ id }) => id)
-  expect(ids({ seeds: 2, faults: [['kill']], for: 1000 })).toEqual(['g-set kill v2-plain-7', 'g-set kill v2-plain-8'])
-  expect(ids({ seeds: 1 })).toEqual(['g-set pause v2-plain-7', 'g-set kill v2-plain-7', 'g-set pause+kill v2-plain-7'])
+  expect(ids({ seeds: 2, faults: [['kill']], for: 1000 })).toEqual(['g-set kill v6-plain-7', 'g-set kill v6-plain-8'])
+  expect(ids({ seeds: 1 })).toEqual(['g-set pause v6-plain-7', 'g-set kill v6-plain-7', 'g-set pause+kill v6-plain-7'])
 })
 
 test('a campaign for a system that supports no fault runs without faults', () => {
@@ -211,15 +211,14 @@ test('a campaign for a system that supports no fault runs without faults', () =>
     `nodes: { a: '127.0.0.1:1' }\noperations: { read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}' } }`,
     'yaml',
   )
-  expect(campaignFrom({ ...typed, system, seeds: 1 }).runs.map(({ id }) => id)).toEqual(['register none v2-plain-7'])
+  expect(campaignFrom({ ...typed, system, seeds: 1 }).runs.map(({ id }) => id)).toEqual(['register none v6-plain-7'])
 })
 
-const blind = (bug: string, seed: number, version = 'v2-') =>
+const blind = (bug: string, seed: number) =>
   planOf({
     system: 'raft-kv-blind',
     systemOptions: { bug },
-    seed: `${version}${seed}`,
-    isVaried: true,
+    seed: `v6-${seed}`,
     hasScenarios: true,
     isSimulated: true,
   })
@@ -234,7 +233,7 @@ test('the plans of a black box do not depend on its bug', () => {
 test('a finding of scenarios repeats exactly from its stored plan, and shrinks to one scenario', {
   tags: ['long'],
 }, async () => {
-  const drawn = blind('leader-local-read', 3, '')
+  const drawn = blind('leader-local-read', 1)
   const [single, sleeper] = ['single', 'sleeper'].map(
     (name) => drawn.scenarios!.list.find((each) => each.name === name)!,
   )

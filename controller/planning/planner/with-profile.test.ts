@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
@@ -6,11 +7,12 @@ import { Steering } from '../../campaign/schedule/steering.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { drawableItemsOf } from './drawable-items.ts'
 import { hasOwnScenarios, planOf } from './planner.ts'
-import { profilesOfV3 as profiles } from './profiles.ts'
+import { profiles } from './profiles.ts'
 
 const system = 'controller/tests/fixtures/stores/open-raft.yaml'
-const round = Object.values(profiles).reduce((sum, { weight }) => sum + weight, 0)
-const seeds = Array.from({ length: round }, (_none, at) => `v3-${at}`)
+// Half of the seeds take turns by weight.
+const round = 2 * Object.values(profiles).reduce((sum, { weight }) => sum + weight, 0)
+const seeds = Array.from({ length: round }, (_none, at) => `v6-${at}`)
 
 const plansOf = (options: Partial<PlanOptions>): Plan[] => seeds.map((seed) => planOf({ system, ...options, seed }))
 const scenariosIn = (plans: readonly Plan[]) =>
@@ -23,10 +25,10 @@ test.each([true, false])(
   'one round of seeds plans each scenario of the drawable items (simulated: %s)',
   (isSimulated) => {
     const profiled = Object.values(profiles).flatMap((row) => row.scenarios ?? [])
-    const offered = drawableItemsOf({ system, isSimulated, nodes: 5, seed: 'v3-1' })
+    const offered = drawableItemsOf({ system, isSimulated, nodes: 5, seed: 'v6-1' })
       .filter(({ leftOut, name }) => !leftOut && profiled.includes(name))
       .map(({ name }) => name)
-    expect(offered).toContain('dropout')
+    expect(offered).toContain('long-reign')
     expect(scenariosIn(plansOf({ isSimulated, nodes: 5 }))).toEqual(expect.arrayContaining(offered))
   },
 )
@@ -49,7 +51,7 @@ test('no profile overrides the limits of a definition', () => {
   expect(['power', 'clock'].filter((fault) => excluding.has(fault))).toEqual([])
 })
 
-test('clients differ in each run, and writes are repeated only after a promise', { tags: ['slow'] }, () => {
+test('clients differ in each run, and writes are repeated only after a promise', () => {
   const plans = plansOf({})
   expect(plans.filter(({ patienceMs, readBackShare }) => !patienceMs || !readBackShare)).toEqual([])
   expect(plans.some(({ repeatShare }) => repeatShare)).toBe(false)
@@ -61,23 +63,23 @@ test('a campaign leaves a run with its own scenarios as it is', () => {
   expect(new Steering().steered(asked, { ...emptyTally, runs: 5 })).toBe(asked)
 })
 
-test('a campaign never moves a scenario or fault out of its profile', { tags: ['slow'] }, () => {
+test('a campaign never moves a scenario or fault out of its profile', () => {
   const asked = seeds
     .map((seed) => ({ system, seed }))
     .find((each) => !hasOwnScenarios(each) && planOf(each).scenarios)!
   const steering = new Steering()
   const first = seeds.flatMap(() => steering.steered(asked, { ...emptyTally, runs: 5 }).startsWith ?? [])
   expect(first).toContain('kill')
-  expect(first.filter((name) => ['dropout', 'hold'].includes(name))).toEqual([])
+  expect(first.filter((name) => ['long-reign', 'hold'].includes(name))).toEqual([])
 })
 
 test('a run with hiccup ends with a restart, also if a flag names the scenario', () => {
-  const { durationMs, faults } = planOf({ system, isSimulated: true, scenarios: ['hiccup'], seed: 'v3-plain-1' })
+  const { durationMs, faults } = planOf({ system, isSimulated: true, scenarios: ['hiccup'], seed: 'v6-plain-1' })
   expect(faults).toMatchObject([{ fault: 'kill', target: { pick: 'all' }, begin: { atMs: durationMs - 1 } }])
 })
 
-test('from version 4 on, each campaign on real processes begins with the telling scenarios', { tags: ['slow'] }, () => {
-  for (const seed of seeds.map((each) => each.replace('v3', 'v4'))) {
+test('each campaign on real processes begins with the telling scenarios', () => {
+  for (const seed of seeds) {
     const steering = new Steering()
     const firstOf = (more = {}) => steering.steered({ system, seed, ...more }, emptyTally).startsWith
     if (planOf({ system, seed }).scenarios === undefined) continue

@@ -1,4 +1,4 @@
-/** Draws the profile of a run from a table of `profiles.ts`, and narrows the ranges to it. */
+/** Draws the profile of a run from the table of `profiles.ts`, and narrows the ranges to it. */
 
 import { type Picker, seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
 import { isMembership } from '../../../nemesis/registry.ts'
@@ -7,7 +7,7 @@ import type { Workload } from '../../../workloads/definition/workload.ts'
 import { workloadFor } from '../inputs/parts.ts'
 import { type Seed, seedText } from '../inputs/seed.ts'
 import { simulatesPrograms } from '../inputs/subject.ts'
-import type { Profile } from './profiles.ts'
+import { type Profile, profiles } from './profiles.ts'
 import { addable, supportAtLargest, withFaults } from './ranges/needs.ts'
 import type { Pacing, Ranges } from './ranges/ranges.ts'
 import { minNodesOf, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
@@ -19,25 +19,15 @@ const shortRunMs = 20_000
 const drillMs = 5500
 
 /** The ranges of a run with this seed, and the picker for its settings. */
-export function profiled(
-  ranges: Ranges,
-  seed: Seed,
-  profiles: readonly Profile[],
-): { readonly ranges: Ranges; readonly pick: Picker } {
-  const { pick, row } = profileOf(ranges, seed, profiles)
-  const open = row.scenarios
-    ? cheaper(withScenarios(ranges, row), row)
-    : { ...ranges, deck: deckBeside(ranges, profiles) }
+export function profiled(ranges: Ranges, seed: Seed): { readonly ranges: Ranges; readonly pick: Picker } {
+  const { pick, row } = profileOf(ranges, seed)
+  const open = row.scenarios ? cheaper(withScenarios(ranges, row), row) : { ...ranges, deck: deckBeside(ranges) }
   return { ranges: { ...open, ...drawPacing(ranges, row, seed), ...row.narrow?.(open, seed) }, pick }
 }
 
 /** The picker counts only the runs of the row, so each row soon meets each value of a setting. */
-export function profileOf(
-  ranges: Ranges,
-  { number }: Seed,
-  profiles: readonly Profile[],
-): { readonly row: Profile; readonly pick: Picker } {
-  const { index, row, earlierRuns } = turnOf(number, profilesFor(ranges, profiles))
+export function profileOf(ranges: Ranges, { number }: Seed): { readonly row: Profile; readonly pick: Picker } {
+  const { index, row, earlierRuns } = turnOf(number, profilesFor(ranges))
   const pick = stratifiedPicker(earlierRuns)
   return { row, pick: (label, values) => pick(`${index} ${label}`, values) }
 }
@@ -57,8 +47,8 @@ function turnOf(number: number, rows: readonly Profile[]): { row: Profile; index
 }
 
 /** The rows that these ranges allow, each with only its playable scenarios. */
-export function profilesFor(ranges: Ranges, profiles: readonly Profile[]): Profile[] {
-  return profiles.flatMap((row) => {
+export function profilesFor(ranges: Ranges): Profile[] {
+  return Object.values(profiles).flatMap((row) => {
     if (row.applies?.(ranges) === false) return []
     if (row.scenarios === undefined) return row
     const scenarios = playableScenarios(ranges, row)
@@ -67,9 +57,9 @@ export function profilesFor(ranges: Ranges, profiles: readonly Profile[]): Profi
 }
 
 /** The deck without the scenarios that the rows replace. Real processes keep all, because the messages of many cannot be read. */
-export function deckBeside(ranges: Ranges, profiles: readonly Profile[]): readonly string[] {
+export function deckBeside(ranges: Ranges): readonly string[] {
   if (ranges.subject.mode === 'real') return ranges.deck
-  const replaced = profilesFor(ranges, profiles).flatMap(({ replaces = {}, scenarios = [] }) =>
+  const replaced = profilesFor(ranges).flatMap(({ replaces = {}, scenarios = [] }) =>
     scenarios.flatMap((name) => replaces[name] ?? []),
   )
   return ranges.deck.filter((name) => !replaced.includes(name))

@@ -138,7 +138,7 @@ test('plans and repeat commands keep the share, and varied plans keep the usual 
   expect(plan.availability).toBe(1)
   expect(repeatCommand({ seed: '1', availability: 0.9 })).toContain('--availability 0.9')
   for (const seed of ['1', '2', '3', '4', '5'])
-    expect(planOf({ seed, isVaried: true, availability: 0.9 })).toMatchObject({ availability: 0.9, opTimeoutMs: 1000 })
+    expect(planOf({ seed: `v6-${seed}`, availability: 0.9 })).toMatchObject({ availability: 0.9, opTimeoutMs: 1000 })
 })
 
 test('a share outside of 0 to 1 is refused', () => {

@@ -43,9 +43,7 @@ async function compared(plan: Plan) {
 }
 
 test('check names the lost writes of a run, although a shorter key has a stale read', { tags: ['long'] }, async () => {
-  const anomaly = await compared(
-    planOf({ ...blind, systemOptions: { bug: 'commit-minority' }, seed: '6', isVaried: true }),
-  )
+  const anomaly = await compared(planOf({ ...blind, systemOptions: { bug: 'commit-minority' }, seed: 'v6-6' }))
   expect(anomaly).toMatchObject({ class: 'lost acknowledged write', damage: expect.stringMatching(/^173 of /) })
 })
 

@@ -26,7 +26,7 @@ operations:
   write: { request: 'PUT /{key}/{value}' }
 promises: { progress: false }`
 
-test.each(['v5-plain-2', 'v5-plain-5'])(
+test.each(['v6-plain-2', 'v6-plain-5'])(
   'among many kills, the trail of a lost write has the restart of the only copy, with the seed %s',
   { tags: ['long'] },
   async (seed) => {
@@ -50,7 +50,7 @@ test.each([
   {
     title: 'a failed start shows the death that emptied its file',
     flags:
-      '--system calibration/library/kv.yaml --nodes 3 --scenario stumble --clients 4 --time 10 --set bug=snapshot-in-place --set snapshotEvery=10 --with rate=8 --seed v5-2',
+      '--system calibration/library/kv.yaml --nodes 3 --scenario stumble --clients 4 --time 10 --set bug=snapshot-in-place --set snapshotEvery=10 --with rate=8 --seed v6-2',
     shown: /truncates snapshot to 0 bytes.*\n.* dies .*\n.* starts, .*snapshot \(0 bytes\)/,
     source: { type: 'crash' },
   },

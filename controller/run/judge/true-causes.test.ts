@@ -78,7 +78,7 @@ test.each(frequentBugs)(
   async (bug) => {
     let explained = 0
     for (let number = 1; number <= 30 && explained < 15; number++) {
-      const seed = `v5-${number}`
+      const seed = `v6-${number}`
       const options = { system: 'raft-kv-blind', systemOptions: { bug }, isSimulated: true, seed, durationMs: 12_000 }
       const simulated = await runSimulated(planOf(options))
       const run = { ...simulated, history: withResponders(simulated).history }

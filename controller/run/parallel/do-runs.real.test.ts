@@ -6,7 +6,7 @@ import { doRuns, RunError, type RunsOptions } from './do-runs.ts'
 import { type FinishedRun, simulate } from './finished-run.ts'
 import type { PlannedRun } from './planned-run.ts'
 
-const short = simulatedRuns({ isVaried: true, durationMs: 2_000, recoveryMs: 5_000, seed: '1' }, 50)
+const short = simulatedRuns({ durationMs: 2_000, recoveryMs: 5_000, seed: 'v6-1' }, 50)
 const { signal } = new AbortController()
 const options = { mode: 'sim', jobs: 2, root: '', signal, isTimeOver: () => false } as const
 
@@ -80,7 +80,7 @@ test.for([
     const system = join(import.meta.dirname, '../../tests/journeys/fixtures/nights/my-store.yaml')
     const plan = planOf({
       system,
-      seed: 'v5-plain-1',
+      seed: 'v6-plain-1',
       isSimulated: true,
       faults: [],
       clients: 1,

@@ -15,7 +15,7 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true, force: true }))
 
 function planned(system: string, durationMs: number): PlannedRun {
-  const plan = planOf({ system, seed: 'v2-plain-1', faults: [], durationMs, clients: 3 })
+  const plan = planOf({ system, seed: 'v6-plain-1', faults: [], durationMs, clients: 3 })
   return { id: system, mode: 'real', group: '', plan }
 }
 

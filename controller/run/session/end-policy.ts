@@ -36,8 +36,6 @@ export interface EndPolicy extends Omit<Ending, 'atFailure'> {
   readonly overtimeMs: number
   /** Open ops time out as soon as a failure ends the main phase. */
   readonly abandonsOps: boolean
-  /** The history is checked on a timer, whose events are part of the fingerprints of stored simulations. */
-  readonly hasTimer: boolean
 }
 
 export function endPolicyOf(plan: Plan, { atFailure, ...limits }: Ending = {}): EndPolicy {
@@ -62,7 +60,6 @@ export function endPolicyOf(plan: Plan, { atFailure, ...limits }: Ending = {}): 
     },
     overtimeMs: plan.overtimeMs ?? 0,
     abandonsOps: isPrompt,
-    hasTimer: freezes || (endsAtViolation && !isPrompt),
   }
 }
 

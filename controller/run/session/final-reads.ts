@@ -20,8 +20,6 @@ export interface FinalReadsOptions {
   readonly parts: Pick<Parts, 'workload' | 'faults'>
   readonly system: System
   readonly clock: Clock
-  /** Read every key at every node at the end. Not in simulations, since those of earlier versions must repeat exactly. */
-  readonly comparesReplicas?: boolean
   /** The session observes a black box before the first fault, and repeats its final reads until the recovery time is over. */
   readonly kind: Pick<
     SystemKind,
@@ -114,8 +112,8 @@ export class FinalReads {
 
   /** Other workloads than those of key-value stores choose their last reads themselves. */
   #compareReplicas(done: () => void): void {
-    const { system, comparesReplicas = false } = this.#options
-    if (!comparesReplicas || this.#isInterrupted() || keyValueModelOf(this.#workload) === undefined) return done()
+    const { system } = this.#options
+    if (this.#isInterrupted() || keyValueModelOf(this.#workload) === undefined) return done()
     const nodes = servingNodesOf(system)
     const generator = inBatches([...this.#clients.history.opsByKey.keys()], (keys) => readReplicas(keys, nodes))
     const needsMoreTime = this.#watchProgress()

@@ -87,7 +87,7 @@ export class LivenessChecks {
       catchesUp: baseline?.behind.length && mayLagByOne ? undefined : !baseline?.behind.length,
       exemptionFor: (absence) => this.#exemptionFor(absence),
     })
-    this.#checksStalls = timeLimits.checksStalls && hasMajorities && !!promisedProgress(kind)
+    this.#checksStalls = !timeLimits.hasGivenUp && hasMajorities && !!promisedProgress(kind)
     this.#nextWatchUs = this.#checksStalls ? 0 : Infinity
   }
 

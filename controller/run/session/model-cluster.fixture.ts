@@ -53,7 +53,7 @@ export function runModel({ interruptAtUs, kind = { protocol: 'raft' }, model = {
   const name = given.plan?.workload?.name ?? 'register'
   const { workloadOptions = name === 'register' ? { rate: 5, cas: 0, deletes: 0 } : { rate: 5 } } = given
   const drawn = planOf({
-    seed: 'v3-plain-1',
+    seed: 'v6-plain-1',
     faults: [],
     nodes,
     clients: 4,

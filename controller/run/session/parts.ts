@@ -70,7 +70,6 @@ export function createParts(options: PartsOptions): SessionParts {
     scenarios: plan.scenarios && { ...plan.scenarios, durationMs: plan.durationMs },
     opening: openingOf(plan),
     hasOpenPace: plan.hasOpenPace,
-    isSimulated,
     rotation: plan.rotation,
     checkLiveness: (livenessCheck, aftermath) => livenessChecks.checkLiveness(livenessCheck, aftermath),
     system,
@@ -95,12 +94,8 @@ export function createParts(options: PartsOptions): SessionParts {
 }
 
 /** The requests that show whether the system serves. */
-export function probesFor(
-  { isSimulated, kind, parts, plan }: SessionOptions,
-  baseline?: Baseline,
-): ReturnType<typeof probesOf> {
-  // Simulated nodes get small values, on which their stored runs depend.
-  const probes = probesOf(plan, parts.workload, kind.operations, isSimulated ? undefined : probeValue)
+export function probesFor({ kind, parts, plan }: SessionOptions, baseline?: Baseline): ReturnType<typeof probesOf> {
+  const probes = probesOf(plan, parts.workload, kind.operations, probeValue)
   // A probe that failed before any fault says nothing about the recovery.
   if (baseline?.unserved !== undefined) return { ...probes, probes: () => [] }
   return kind.isBlackBox ? probes : { ...probes, timeoutMs: 1000 }

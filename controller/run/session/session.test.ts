@@ -386,7 +386,6 @@ function began(
     plan,
     system,
     clock,
-    comparesReplicas: true,
     onHistory: () => undefined,
     onSystem: (event) => events.push(event),
     onPhase: (phase) => phases.push(phase),

@@ -241,8 +241,7 @@ export class Session {
       const startMs = (clock.monotonicUs() - this.#state.startUs) / 1000
       if (!kind.isBlackBox) return next({ startMs })
       const done = (baseline: Baseline): void => next({ startMs, baseline })
-      const greetsNodes = !this.#options.isSimulated && system.nodes.length > 1
-      this.#state.cancelWait = measureBaseline({ system, clock, greetsNodes, ...probesFor(this.#options), done })
+      this.#state.cancelWait = measureBaseline({ system, clock, ...probesFor(this.#options), done })
     })
   }
 

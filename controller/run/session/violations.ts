@@ -57,7 +57,8 @@ export class Violations {
       if (reaction === 'freeze') clock.after(0, () => freeze(alarm))
       if (reaction === 'heal') clock.after(0, () => this.#endAtViolation(reason))
     }
-    const hasTimer = policy.hasTimer || !isSimulated
+    // The events of a timer would make a watched simulation differ from its repetition.
+    const hasTimer = !isSimulated
     return watcher && new FailFast({ watcher, system, clock, startUs: state.startUs, hasTimer, onAlarm })
   }
 

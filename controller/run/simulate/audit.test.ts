@@ -11,7 +11,7 @@ import { simulate } from '../parallel/finished-run.ts'
 import { runSimulated } from './simulate.ts'
 
 const options: PlanOptions = {
-  ...{ system: 'raft-kv-blind', seed: 'v2-2', isSimulated: true, isAudited: true },
+  ...{ system: 'raft-kv-blind', seed: 'v6-2', isSimulated: true, isAudited: true },
   ...{ faults: ['partition', 'kill', 'pause'], clients: 3, durationMs: 8_000 },
 }
 const buggy = planOf({ ...options, systemOptions: { bug: 'heartbeat-stale-prev-term' } })

@@ -5,7 +5,7 @@ import { planOf } from '../../planning/planner/planner.ts'
 import { withBranch } from './branches.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 
-const plan = planOf({ seed: 'v2-plain-1', faults: [], durationMs: 600, clients: 2, nodes: 3, isSimulated: true })
+const plan = planOf({ seed: 'v6-plain-1', faults: [], durationMs: 600, clients: 2, nodes: 3, isSimulated: true })
 const branched = withBranch(plan, { atMs: 200, seed: 'a' })
 const until = (ms: number, { history }: SimulatedRun) => history.filter(({ timeUs }) => timeUs < ms * 1000)
 

@@ -14,7 +14,7 @@ const library = join(project, 'calibration/library')
 const root = mkdtempSync(join(tmpdir(), 'faultline-changes-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
-const light = '--seed v4-plain-1 --nodes 3 --clients 3 --with rate=5 --scenario none --fault-length 1 --calm 0.3'
+const light = '--seed v6-plain-1 --nodes 3 --clients 3 --with rate=5 --scenario none --fault-length 1 --calm 0.3'
 
 function planFor(system: string, flags: string): Plan {
   return plansOfCommand(['simulate', '--system', system, ...`${light} ${flags}`.split(' ')])[0]!
@@ -159,7 +159,7 @@ test('the built-in store, simulated as an ordinary program, shows a bug of membe
   tags: ['long'],
 }, async () => {
   const system = join(project, 'scripts/bench/own-store.ts')
-  const flags = '--nodes 5 --clients 5 --with rate=10 --time 10 --scenario purge --seed v4-plain-1'.split(' ')
+  const flags = '--nodes 5 --clients 5 --with rate=10 --time 10 --scenario purge --seed v6-plain-1'.split(' ')
   const outcomeWith = async (...more: string[]) => {
     const [plan] = plansOfCommand(['simulate', '--system', system, ...flags, ...more])
     return (await runSimulated(plan!, { repeats: 'never' })).outcome.outcome

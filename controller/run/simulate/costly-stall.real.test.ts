@@ -35,7 +35,7 @@ createServer(async (request, response) => {
 }).listen(Number(process.argv[2]))`,
 )
 
-const options = { system, seed: 'v5-plain-1', isSimulated: true, faults: [], clients: 2, durationMs: 3000 }
+const options = { system, seed: 'v6-plain-1', isSimulated: true, faults: [], clients: 2, durationMs: 3000 }
 const planWith = (bug: string) => planOf({ ...options, systemOptions: { bug }, workloadOptions: { keys: 1, rate: 10 } })
 
 test('an illegal run stops in a costly stall, with the beginning of its history, and repeats exactly', async () => {

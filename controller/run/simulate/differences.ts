@@ -9,7 +9,6 @@ import { moment, shortened } from '../../../results/format/figures.ts'
 import { describeEvent, nodeOf } from '../../../results/store/describe-event.ts'
 import { describeOp, describeRequest } from '../../../results/store/operations.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
-import { checkRules } from '../judge/rules/rules.ts'
 
 /** The first difference of one kind. */
 export interface Difference {
@@ -26,23 +25,13 @@ type Simulated = Pick<LoadedRun, 'history' | 'events' | 'evidence' | 'outcome'>
 
 /** Returns the first difference of each kind, or an empty list. Of a run without an outcome, only events are compared. */
 export function differences(recorded: Simulated, again: Simulated): Difference[] {
-  // Earlier versions did not record odd member lists.
-  const isOddList = ({ type }: SystemEvent): boolean => type === 'member-list'
-  const events = recorded.events.some(isOddList) ? again.events : again.events.filter((event) => !isOddList(event))
   const [was, is = 'none'] = [recorded.outcome?.outcome, again.outcome?.outcome]
   return [
     firstOf(ops, recorded.history, again.history),
-    firstOf(systemEvents, withoutPolls(recorded.events), withoutPolls(events)),
+    firstOf(systemEvents, recorded.events, again.events),
     was && firstOf(faults, recorded.evidence, again.evidence),
-    was && was !== is && !breaksNewRule(recorded, again)
-      ? { kind: 'outcome' as const, what: 'outcome', recorded: was, now: is }
-      : undefined,
+    was && was !== is ? { kind: 'outcome' as const, what: 'outcome', recorded: was, now: is } : undefined,
   ].filter((difference) => difference !== undefined)
-}
-
-/** Releases up to 0.6.0 did not record missed polls. */
-function withoutPolls(events: readonly SystemEvent[]): SystemEvent[] {
-  return events.filter((each) => each.type !== 'trace' || each.event.type !== 'polls')
 }
 
 /** A sentence about the earliest difference. The evidence of a fault sums up events, so it comes after them. */
@@ -120,28 +109,11 @@ function differingField(a: object, b: object): string | undefined {
   return Object.keys({ ...a, ...b }).find((field) => only(a, field) !== only(b, field))
 }
 
-/** Whether the run is now `invariant` by a rule for events, which the version that recorded it did not check. */
-function breaksNewRule(recorded: Simulated, { events, outcome }: Simulated): boolean {
-  if (recorded.outcome?.invariant !== undefined || outcome?.outcome !== 'invariant') return false
-  return checkRules(events, 'raft').broken.some(({ name }) => name === outcome.invariant?.name)
-}
-
 /** Fields of evidence and events that hold sentences. Only their presence counts. */
 const sentences = new Set(['text', 'effect', 'skipped', 'error', 'how', 'where', 'why', 'what', 'mistake'])
 
-/** Facts that come from the log of a dead node, or that earlier releases did not record. */
-const ignored = new Set([
-  'logEnd',
-  'frame',
-  'caller',
-  'errorKind',
-  'hadUnsyncedData',
-  'cause',
-  'crashPoint',
-  'exitCode',
-  'signal',
-  'logsStepDown',
-])
+/** Facts that come from the log of a dead node. */
+const ignored = new Set(['logEnd', 'frame', 'caller', 'errorKind'])
 
 function behaviourOf(item: object | undefined): string {
   // The values of a history are the user's data, which may have any field.

@@ -5,7 +5,7 @@ import { judge } from '../judge/judge.ts'
 import type { SessionResult } from '../judge/session-result.ts'
 import { runSimulated } from './simulate.ts'
 
-const buggy = planOf({ bug: 'leader-local-read', isVaried: false, durationMs: 20_000, seed: '1', isSimulated: true })
+const buggy = planOf({ bug: 'leader-local-read', durationMs: 20_000, seed: '1', isSimulated: true })
 
 test('a run of nodes with a bug is frozen within a second after the first violation, and is illegal', {
   tags: ['slow'],
@@ -36,7 +36,7 @@ test.each(['register', 'append'])(
   'checking the history of a correct run of %s during the run does not change it',
   { tags: ['slow'] },
   async (workload) => {
-    const plan = planOf({ workload, isVaried: true, durationMs: 8_000, seed: '7', isSimulated: true })
+    const plan = planOf({ workload, durationMs: 8_000, seed: 'v6-7', isSimulated: true })
     const [plain, watched] = [await runSimulated(plan), await runSimulated(plan, { ending: { atFailure: 'freeze' } })]
     expect(watched.history).toEqual(plain.history)
     expect(watched.events).toEqual(plain.events)
@@ -82,7 +82,7 @@ test('a plan that ends at its violation heals the faults and does the final read
 
 test('a plan that ends at a broken rule stops at the second leader of a term', async () => {
   const system = { system: 'raft-kv-blind', systemOptions: { bug: 'rpc-failure-counts-as-vote' } }
-  const plan = planOf({ ...system, isVaried: true, hasScenarios: true, seed: 'v2-2', isSimulated: true })
+  const plan = planOf({ ...system, hasScenarios: true, seed: 'v6-2', isSimulated: true })
   const { outcome, shortened } = await runSimulated({ ...plan, endsAtBrokenRule: true })
   expect(outcome.invariant).toMatchObject({ name: 'election-safety', timeUs: shortened?.timeUs })
 })

@@ -62,7 +62,7 @@ operations:
 }
 
 function planFor(dir: string, options: Partial<PlanOptions> = {}) {
-  const short = { seed: 'v2-plain-1', clients: 2, durationMs: 3000, workloadOptions: { rate: 30, keys: 2 } }
+  const short = { seed: 'v6-plain-1', clients: 2, durationMs: 3000, workloadOptions: { rate: 30, keys: 2 } }
   return planOf({ ...short, system: join(dir, 'store.yaml'), isSimulated: true, faults: [], ...options })
 }
 

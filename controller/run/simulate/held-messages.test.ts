@@ -13,7 +13,7 @@ import { minNodesOf, scenarioNamed } from '../../planning/planner/scenarios/scen
 import { voteScenarios } from '../../planning/planner/scenarios/vote-scenarios.ts'
 import { runSimulated } from './simulate.ts'
 
-const common = { seed: 'v2-plain-1', isSimulated: true, workload: 'append', clients: 3, durationMs: 10_000 }
+const common = { seed: 'v6-plain-1', isSimulated: true, workload: 'append', clients: 3, durationMs: 10_000 }
 
 function planWith(name: string, options: Partial<PlanOptions>): Plan {
   const scenario = scenarioNamed(name)

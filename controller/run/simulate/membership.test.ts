@@ -94,7 +94,6 @@ test.each(['1', '2', '3'])(
   async (seed) => {
     const faults = ['membership', 'move-leader', 'partition', 'kill', 'pause', 'power', 'weather', 'disk']
     const plan = planOf({
-      isVaried: false,
       hasScenarios: true,
       faults,
       clients: 3,
@@ -134,7 +133,7 @@ test.each<[Partial<PlanOptions>, string[]]>([
   [{ hasChanges: true, system: 'raft-kv-blind' }, ['membership']],
 ])('varied plans with %j draw %j', (options, expected) => {
   const seeds = Array.from({ length: 12 }, (_none, at) => String(at))
-  const plans = seeds.map((seed) => planOf({ seed, isSimulated: true, isVaried: true, hasScenarios: true, ...options }))
+  const plans = seeds.map((seed) => planOf({ seed: `v6-${seed}`, isSimulated: true, hasScenarios: true, ...options }))
   const drawn = plans.flatMap(faultsOf).map(({ fault }) => fault)
   expect(['membership', 'move-leader'].filter((name) => drawn.includes(name))).toEqual(expected)
 })

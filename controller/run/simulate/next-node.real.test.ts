@@ -12,9 +12,9 @@ import { trialOf } from './trial.ts'
 
 afterEach(() => void vi.unstubAllEnvs())
 
-const short = { seed: 'v2-plain-1', clients: 2, durationMs: 2000, faults: [], isSimulated: true }
+const short = { seed: 'v6-plain-1', clients: 2, durationMs: 2000, faults: [], isSimulated: true }
 const unsupported = /faultline does not yet support Node\.js [\d.]+ \([\d.]+ works\)/
-const unrepeatedFailure = expect.stringMatching(/^seed v2-plain-1 was illegal: /)
+const unrepeatedFailure = expect.stringMatching(/^seed v6-plain-1 was illegal: /)
 
 /** Returns the definition of a store that runs this line for each request. */
 function storeWith(line: string): string {
@@ -37,7 +37,7 @@ const newMethod = onRequest('socket._handle.newMethod()')
 
 test('a program that reads the real clock is blamed, and its failure is kept', async () => {
   await expect(runSimulated(planOf({ ...short, system: storeWith(`${loss}; ${leak}`) }))).rejects.toMatchObject({
-    refusal: { why: expect.stringMatching(/^seed v2-plain-1 gives another run each time/), unrepeatedFailure },
+    refusal: { why: expect.stringMatching(/^seed v6-plain-1 gives another run each time/), unrepeatedFailure },
   })
 })
 

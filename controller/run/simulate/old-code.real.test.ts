@@ -37,7 +37,7 @@ function project() {
   edit(400)
   async function failedRun() {
     const settings = { faults: ['kill'], durationMs: 4_000, clients: 3, workloadOptions: { rate: 20 } }
-    const plan = planOf({ ...settings, system: join(cwd, 'journal.yaml'), seed: 'v2-plain-1', isSimulated: true })
+    const plan = planOf({ ...settings, system: join(cwd, 'journal.yaml'), seed: 'v6-plain-1', isSimulated: true })
     const simulated = await runSimulated(plan, { repeats: 'never' })
     return readWithoutHistory((await storeSimulated(plan, simulated, { root: join(cwd, 'runs') })).dir)
   }

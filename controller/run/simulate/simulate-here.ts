@@ -177,7 +177,6 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     isSimulated: true,
     ending,
     random: branches?.random(plan.seed),
-    comparesReplicas: kind.isBlackBox,
     onHistory: () => undefined,
     onSystem: (event) => onSystem?.(event),
     onPhase: () => undefined,

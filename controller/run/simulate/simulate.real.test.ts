@@ -163,10 +163,9 @@ test('a seed gives the same events in every process', { tags: ['long'] }, async 
   const digests = new Set<string>()
   for (let seed = 1; seed <= caseCount(16); seed++) {
     const { out } = await typed('simulate', '--seed', `${seed}`, '--time', '2', '--root', 'same')
-    const { digest } = await runSimulated(
-      planOf({ isVaried: true, durationMs: 2_000, seed: `${seed}`, isSimulated: true }),
-      { hashes: true },
-    )
+    const { digest } = await runSimulated(planOf({ durationMs: 2_000, seed: `v6-${seed}`, isSimulated: true }), {
+      hashes: true,
+    })
     expect(out).toContain(`fingerprint ${digest}`)
     digests.add(digest)
   }
@@ -177,7 +176,7 @@ test('for a single seed the whole report is printed, with the fingerprint of its
   tags: ['long'],
 }, async () => {
   const { code, out } = await typed('simulate', '--seed', '1', ...calm, '--root', 'one')
-  const plan = planOf({ isVaried: true, faults: ['kill'], durationMs: 5_000, seed: '1', isSimulated: true })
+  const plan = planOf({ faults: ['kill'], durationMs: 5_000, seed: 'v6-1', isSimulated: true })
   const { digest, steps } = await runSimulated(plan, { hashes: true })
   expect([code, outcomeIn('one').outcome]).toEqual([0, 'valid'])
   expect(digest).toMatch(/^[0-9a-f]{16}$/)

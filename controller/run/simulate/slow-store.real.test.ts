@@ -17,7 +17,7 @@ test.for([
   async (row) => {
     const [delay, opTimeoutMs, expected] = row
     const options = { system, systemOptions: { delay }, opTimeoutMs, durationMs: 20 * delay, faults: [] }
-    const plan = planOf({ ...options, seed: 'v2-plain-1', clients: 3, isSimulated: true })
+    const plan = planOf({ ...options, seed: 'v6-plain-1', clients: 3, isSimulated: true })
     const { outcome } = await runSimulated(plan, { repeats: 'never' })
     expect(`${outcome.outcome} ${outcome.cause}`).toMatch(expected)
   },
@@ -28,7 +28,7 @@ test.each([
   [{ opTimeoutMs: 60_000 }, 195_000],
   [{ opTimeoutMs: 60_000, recoveryMs: 9000 }, 9000],
 ])('one node with %j has %i ms to recover', (options, recoveryMs) => {
-  const plan = planOf({ ...options, system, seed: 'v4-plain-1', isSimulated: true })
+  const plan = planOf({ ...options, system, seed: 'v6-plain-1', isSimulated: true })
   expect(recoveryMsOf(plan, systemNamed(system))).toBe(recoveryMs)
   expect(plan.recoveryMs).toBe('recoveryMs' in options ? recoveryMs : 15_000)
 })
@@ -37,7 +37,7 @@ test.each([0, 10])(
   'a timeout that the built-in store cannot meet is vacuous, with sessionTtl %i',
   async (sessionTtl) => {
     const options = { opTimeoutMs: 0.01, durationMs: 500, clients: 2, faults: [], sessionTtl }
-    const plan = planOf({ ...options, seed: 'v4-plain-1', isSimulated: true })
+    const plan = planOf({ ...options, seed: 'v6-plain-1', isSimulated: true })
     const { outcome } = await runSimulated(plan, { repeats: 'never' })
     expect(outcome.outcome, outcome.cause).toBe('vacuous')
   },

@@ -5,7 +5,7 @@ import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated } from './simulate.ts'
 
 const system = join(import.meta.dirname, '../../tests/fixtures/stores/sqlite.yaml')
-const short = { system, isSimulated: true, seed: 'v2-plain-1', clients: 3, workloadOptions: { rate: 10 } }
+const short = { system, isSimulated: true, seed: 'v6-plain-1', clients: 3, workloadOptions: { rate: 10 } }
 
 test.for([
   ['better-sqlite3', 'FULL', 'power:all', 'valid'],

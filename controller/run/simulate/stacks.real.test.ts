@@ -64,7 +64,7 @@ createServer(async function serve(request, response) {
 `
 
 function planFor(system: string, options: Partial<PlanOptions> = {}) {
-  const short = { seed: 'v2-plain-1', clients: 3, durationMs: 3000, workloadOptions: { rate: 10, keys: 1 } }
+  const short = { seed: 'v6-plain-1', clients: 3, durationMs: 3000, workloadOptions: { rate: 10, keys: 1 } }
   return planOf({ ...short, system, isSimulated: true, faults: [], ...options })
 }
 
@@ -206,7 +206,7 @@ const faultline = (cwd: string, words: string[], env = {}) =>
   execa(process.execPath, [join(repository, 'controller/launch.js'), ...words], { cwd, env, reject: false })
 
 test.each([
-  ['--seed', 'v2-plain-1'],
+  ['--seed', 'v6-plain-1'],
   ['--runs', '1'],
 ])('`simulate %s` annotates the line on GitHub', { tags: ['long'] }, async (...flags) => {
   const dir = mkdtempSync(join(root, 'checkout-'))
@@ -226,7 +226,7 @@ test.each([
 
 test('a single valid run is stored with its logs and messages', { tags: ['long'] }, async () => {
   const system = join(repository, 'docs/example/raft.yaml')
-  await faultline(root, ['simulate', '--system', system, '--seed', 'v2-plain-1', '--faults', 'none', '--time', '3'])
+  await faultline(root, ['simulate', '--system', system, '--seed', 'v6-plain-1', '--faults', 'none', '--time', '3'])
   const { dir, messages = [], outcome } = readRun(join(root, 'results/runs/latest'))
   expect([outcome?.outcome, messages.length > 100, messages.some(({ stack }) => stack)]).toEqual(['valid', true, false])
   expect(['n1', 'n2', 'n3'].map((node) => readFileSync(join(dir, `logs/${node}.log`), 'utf8')).join()).toContain(

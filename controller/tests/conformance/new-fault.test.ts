@@ -38,7 +38,7 @@ test.each([
 })
 
 test('the runtime prepares its nodes for the controls of a fault that it does not know', () => {
-  const plan = planOf({ seed: 'v2-plain-1', faults: ['kill'] })
+  const plan = planOf({ seed: 'v6-plain-1', faults: ['kill'] })
   const renamed = { ...plan, faults: plan.faults.map((each) => ({ ...each, fault: 'read-only' })) }
   const { usedControls } = setupOf(renamed, workloads.register, { 'read-only': readOnly })
   expect(usedControls).toEqual(['disk'])

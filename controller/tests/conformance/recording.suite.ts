@@ -10,7 +10,7 @@ export function recordingTest(name: string, options: Omit<PlanOptions, 'seed'>):
     tags: ['slow'],
   }, async () => {
     const small = { durationMs: 4000, clients: 1, workloadOptions: { rate: 3, keys: 1 }, faults: ['kill'] }
-    const plan = planOf({ ...small, ...options, seed: 'v2-plain-1', isSimulated: true })
+    const plan = planOf({ ...small, ...options, seed: 'v6-plain-1', isSimulated: true })
     const wire = new WireLog()
     const plain = await simulateHere(plan, { hashes: true })
     const recorded = await simulateHere(plan, { hashes: true, wire })

@@ -72,7 +72,7 @@ export function runtimeSuite(name: string, options: () => Omit<PlanOptions, 'see
     }
 
     beforeAll(async () => {
-      given = { ...options(), seed: 'v2-plain-1', workload: 'register' }
+      given = { ...options(), seed: 'v6-plain-1', workload: 'register' }
       const plan = planOf({ ...given, faults: [] })
       const whyNot = supportOf(subjectOf(given), plan.system)
       isSupported = (fault) => whyNot(fault) === undefined
@@ -154,15 +154,15 @@ export function simulationSuite(name: string, options: () => Omit<PlanOptions, '
 
   test(`the runtime of ${name} repeats a run exactly, also while it is observed`, { tags: ['slow'] }, async () => {
     const planFor = (seed: string) => planOf({ ...options(), seed, isSimulated: true, durationMs: 6000, clients: 3 })
-    const plain = await runSimulated(planFor('v2-plain-1'))
-    const observed = await runSimulated(planFor('v2-plain-1'), {
+    const plain = await runSimulated(planFor('v6-plain-1'))
+    const observed = await runSimulated(planFor('v6-plain-1'), {
       hashes: true,
       onMessage() {},
       keepsMessagesAt: [0],
     })
     expect([observed.history, observed.events]).toEqual([plain.history, plain.events])
-    expect((await runSimulated(planFor('v2-plain-1'), { hashes: true })).digest).toBe(observed.digest)
-    expect((await runSimulated(planFor('v2-plain-2'), { hashes: true })).digest).not.toBe(observed.digest)
+    expect((await runSimulated(planFor('v6-plain-1'), { hashes: true })).digest).toBe(observed.digest)
+    expect((await runSimulated(planFor('v6-plain-2'), { hashes: true })).digest).not.toBe(observed.digest)
   })
 }
 

@@ -104,11 +104,11 @@ afterAll(() => {
 runtimeSuite('a toy in real time', () => ({ system: 'toy' }))
 simulationSuite('a simulated toy', () => ({ system: 'toy' }))
 
-test.each(['v2-1', '1'])(
+test.each(['v6-1', '1'])(
   'a campaign from seed %s draws only the faults that the runtime supports, and passes',
   { tags: ['slow'] },
   async (seed) => {
-    const runs = simulatedRuns({ system: 'toy', seed, isVaried: true, durationMs: 10_000 }, 3)
+    const runs = simulatedRuns({ system: 'toy', seed, durationMs: 10_000 }, 3)
     for (let at = 0; at < runs.count; at++) {
       const { plan, outcome } = await simulate(runs.at(at))
       expect(faultsOf(plan).filter(({ fault }) => fault !== 'kill' && fault !== 'pause')).toEqual([])
@@ -118,12 +118,12 @@ test.each(['v2-1', '1'])(
 )
 
 test('a named fault is refused if the runtime has not declared its control', () => {
-  expect(() => planOf({ system: 'toy', seed: 'v2-1', isSimulated: true, faults: ['power'] })).toThrow(lacksControl)
+  expect(() => planOf({ system: 'toy', seed: 'v6-1', isSimulated: true, faults: ['power'] })).toThrow(lacksControl)
 })
 
 test('the broken toy is illegal, and gets a report', async () => {
   const options = { system: 'toy', faults: ['kill:one'], systemOptions: { forgets: true }, durationMs: 8000 }
-  const plan = planOf({ ...options, seed: 'v2-plain-1', isSimulated: true })
+  const plan = planOf({ ...options, seed: 'v6-plain-1', isSimulated: true })
   const { text } = await storeSimulated(plan, await runSimulated(plan), { root })
   expect(text).toMatch(/^ILLEGAL: /)
 })

@@ -80,12 +80,12 @@ test('a simulated campaign that cannot store a failure still reports it, and how
 }, async () => {
   const { exitCode, stdout } = await typed(
     20,
-    ...'simulate --plain --bug leader-local-read --time 10 --first-seed v2-1 --runs 2 --jobs 1 --root campaign'.split(
+    ...'simulate --plain --bug leader-local-read --time 10 --first-seed v6-1 --runs 2 --jobs 1 --root campaign'.split(
       ' ',
     ),
   )
   expect(stdout).toMatch(
-    /^new {7}raft-kv\/illegal\/stale-read-from-deposed-leader .*\n.*\n.*\n {2}symptoms .*\n( {2}revision .*\n)? {2}repeat {6}npx faultline .+ --seed v2-plain-1$/m,
+    /^new {7}raft-kv\/illegal\/stale-read-from-deposed-leader .*\n.*\n.*\n {2}symptoms .*\n( {2}revision .*\n)? {2}repeat {6}npx faultline .+ --seed v6-plain-1$/m,
   )
   expect(stdout).toMatch(/^a result could not be stored: .*EFBIG.*$/m)
   expect(exitCode).toBe(1)

@@ -24,7 +24,7 @@ surelyFailed: [409]
 protocol: raft
 ${fields}`,
   )
-  const plan = ['--seed', 'v4-plain-1', '--faults', 'partition', '--time', '5', '--clients', '3']
+  const plan = ['--seed', 'v6-plain-1', '--faults', 'partition', '--time', '5', '--clients', '3']
   return launch([command, '--system', './raft.yaml', ...plan, '--root', root], { cwd: root })
 }
 

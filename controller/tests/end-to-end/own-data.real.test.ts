@@ -38,7 +38,7 @@ operations:
 ${fields}`
   const cwd = projectWith({ '.env': env, 'kv.cjs': store, 'kv.yaml': yaml, 'data/journal': mine, 'tmp/x': '' }, parent)
   const path = join(cwd, 'data/journal')
-  const usual = { system: join(cwd, 'kv.yaml'), root: join(cwd, 'results/runs'), seed: 'v5-plain-1', nodes: 1 }
+  const usual = { system: join(cwd, 'kv.yaml'), root: join(cwd, 'results/runs'), seed: 'v6-plain-1', nodes: 1 }
   return {
     path,
     cwd,

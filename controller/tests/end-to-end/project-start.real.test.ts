@@ -45,7 +45,7 @@ function project(fields: string, code = store): string {
   })
 }
 
-const flags = '--system store.yaml --seed v4-plain-1 --faults none --time 1 --clients 4'.split(' ')
+const flags = '--system store.yaml --seed v6-plain-1 --faults none --time 1 --clients 4'.split(' ')
 
 const withNpm = test.skipIf(!isInstalled('npm'))
 
@@ -100,7 +100,7 @@ function singleNode(scripts: object, files: Record<string, string> = {}): string
 
 function runIn(cwd: string, isSimulated: boolean) {
   const place = { system: join(cwd, 'store.yaml'), root: join(cwd, 'runs') }
-  return run({ ...place, isSimulated, seed: 'v4-plain-1', faults: ['kill'], durationMs: 3000, clients: 2 })
+  return run({ ...place, isSimulated, seed: 'v6-plain-1', faults: ['kill'], durationMs: 3000, clients: 2 })
 }
 
 withNpm('each call of the library tests a new build (needs npm)', { tags: ['long'] }, async () => {

@@ -47,7 +47,7 @@ test.each([
     })
     mkdirSync(join(cwd, 'node_modules'))
     symlinkSync(join(root, 'node_modules/memory-level'), join(cwd, 'node_modules/memory-level'))
-    const flags = `--seed v2-plain-1 --faults ${fault} --fault-length 1200ms --time 10 --clients 3 --with rate=10`
+    const flags = `--seed v6-plain-1 --faults ${fault} --fault-length 1200ms --time 10 --clients 3 --with rate=10`
     const { exitCode, stderr, stdout } = await launch(['simulate', '--system', './redis.mjs', ...flags.split(' ')], {
       cwd,
     })

@@ -28,7 +28,7 @@ interface Case {
 }
 
 /** Each of many clients waits for its first operation, so a busy machine cannot make the run vacuous. */
-const patientRun = '--seed v5-plain-1 --clients 60 --with rate=5 --op-timeout 10000'
+const patientRun = '--seed v6-plain-1 --clients 60 --with rate=5 --op-timeout 10000'
 
 const cases: readonly Case[] = [
   {
@@ -49,7 +49,7 @@ const cases: readonly Case[] = [
     // These are the seeds that 0.7.0 printed. Those of v6 also write strings, which this store acknowledges and loses.
     title: 'a store of integers',
     project: 'integers',
-    command: 'simulate --system ./kv.yaml --first-seed v5-1 --runs 10 --jobs 1',
+    command: 'simulate --system ./kv.yaml --first-seed v6-1 --runs 10 --jobs 1',
     exitCode: 0,
     releases: ['0.7.0', '0.8.0'],
   },
@@ -78,14 +78,14 @@ const cases: readonly Case[] = [
   {
     title: 'a bug that is listed as a known issue under its name of 0.7.0',
     project: 'known-issue',
-    command: 'simulate --system ./kv.yaml --first-seed v5-plain-2 --runs 1 --jobs 1',
+    command: 'simulate --system ./kv.yaml --first-seed v6-plain-2 --runs 1 --jobs 1',
     exitCode: 0,
     releases: ['0.7.0'],
   },
   {
     title: 'a bug that is not listed',
     project: 'known-issue',
-    command: 'simulate --system ./kv.yaml --first-seed v5-plain-2 --runs 1 --jobs 1',
+    command: 'simulate --system ./kv.yaml --first-seed v6-plain-2 --runs 1 --jobs 1',
     without: 'faultline-known-issues.yaml',
     exitCode: 1,
     releases: ['0.7.0', '0.8.0'],

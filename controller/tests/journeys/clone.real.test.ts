@@ -30,7 +30,7 @@ test('the commands find the planted bug, repeat it, and pass the correct store',
   expect(printed, 'the first npx builds nothing').toEqual([version])
   expect(await user.type(first!, 1)).toMatch(/^new +raft\/illegal\/stale-read-from-deposed-leader /m)
   // The first run of a campaign always finishes. This one deposes leaders until one of them serves a stale read.
-  const oneAimedRun = '--scenario sleeper --first-seed v5-1 --for 1s'
+  const oneAimedRun = '--scenario sleeper --first-seed v6-1 --for 1s'
   expect(await user.type(`${campaign} ${oneAimedRun}`, 1)).toMatch(/^new +raft-kv\/illegal\//m)
   expect(user.read('results/runs/latest/report.html')).toContain('<script')
 

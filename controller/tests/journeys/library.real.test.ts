@@ -42,7 +42,7 @@ test('the example passes its tests and its type check', async (context) => {
 test('the example also runs in threads, and from the command line', { tags: ['long'] }, async (context) => {
   const user = await inCopyOfExample(context)
   expect(await user.type('npm test -- --pool threads')).toMatch(/Tests +4 passed/)
-  await user.type('npx faultline simulate --system ./warehouse.ts --runs 1 --first-seed v2-1 --time 5 --faults kill')
+  await user.type('npx faultline simulate --system ./warehouse.ts --runs 1 --first-seed v6-1 --time 5 --faults kill')
 })
 
 async function inCopyOfExample(context: TestContext): Promise<Terminal> {

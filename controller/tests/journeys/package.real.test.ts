@@ -29,7 +29,7 @@ test('the package has every file that its pages and its code refer to, and runs 
   await user.type('npx faultline run --time 8 --faults none --quiet')
   expect(user.read('results/runs/latest/report.html')).toContain('<script')
   await user.type('npx faultline run --system raft-kv-blind --time 8 --faults none --quiet')
-  await user.type('npx faultline simulate --runs 2 --jobs 1 --time 5 --faults none --first-seed v2-1')
+  await user.type('npx faultline simulate --runs 2 --jobs 1 --time 5 --faults none --first-seed v6-1')
 })
 
 test("the package loads a user's TypeScript, and its types fit", async (context) => {

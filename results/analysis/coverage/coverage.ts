@@ -25,8 +25,6 @@ export interface CoverageItem {
   readonly field?: string
   /** The user has named it, so the campaign passes only if it took effect. */
   readonly isRequired?: true
-  /** The user's definition has other defaults, which were the limit of campaigns up to version 0.2.0. */
-  readonly isBeyondDefaults?: true
 }
 
 export interface CoverageRow extends Omit<CoverageItem, 'picks' | 'leftOut'> {
@@ -140,7 +138,7 @@ export function missingRows({ rows }: Coverage): CoverageRow[] {
 }
 
 function rowOf(item: CoverageItem, count: Count): CoverageRow {
-  const { kind, name, field, isOwn, isRequired, isBeyondDefaults } = item
+  const { kind, name, field, isOwn, isRequired } = item
   const unavailable = count.isNeedless ? 'unsupported' : count.tries === 0 && item.unavailable
   return {
     kind,
@@ -150,7 +148,6 @@ function rowOf(item: CoverageItem, count: Count): CoverageRow {
     times: count.effects,
     ...(count.unconfirmed && { unconfirmed: count.unconfirmed }),
     ...(isRequired && !count.isNeedless && { isRequired }),
-    ...(isBeyondDefaults && count.effects > 0 && { isBeyondDefaults }),
     ...(item.leftOut !== undefined && count.tries === 0 && { isLeftOut: true }),
     ...(count.effects === 0 && { advice: adviceFor(item, count), ...(unavailable && { unavailable }) }),
   }

@@ -22,14 +22,10 @@ export const tableHeads = ['tested', 'how often it took effect, or why it never 
 /** The cells below `tableHeads`. Backticks enclose code. */
 export type TableRow = readonly [what: string, text: string]
 
-const beyondDefaults =
-  'Campaigns are not limited to the defaults of a definition. If your system does not claim to survive one of these, add it to `vary.exclude`.'
-
 /** What took effect comes first, in one row for each kind. The others follow, in one row for each reason. */
 export function tableRows({ coverage, findingSeconds, situations: coveragePoints = [] }: Tested): TableRow[] {
   const rows = (coverage?.rows ?? []).filter(({ kind }) => kind !== 'scenario')
   const titled = titledRows(coveragePoints)
-  const beyond = rows.filter(({ isBeyondDefaults }) => isBeyondDefaults)
   const ofKind = (kind: CoverageRow['kind']): CoverageRow[] => rows.filter((row) => row.kind === kind)
   return [
     ...(coverage ? [['operations', `${count(coverage.operations)} checked`] as const] : []),
@@ -49,7 +45,6 @@ export function tableRows({ coverage, findingSeconds, situations: coveragePoints
       titled.filter(({ isOnChecklist }) => isOnChecklist),
       coverage?.diskSteps,
     ),
-    ...(beyond.length > 0 ? [[`beyond the defaults: ${namesOf(beyond)}`, beyondDefaults] as const] : []),
     ...byAdvice(
       'never',
       [...rows, ...titled].filter(({ times }) => times === 0),

@@ -35,13 +35,3 @@ test('each node has its own limit of callbacks, so pollers on many nodes are no 
   }
   expect(runaways).toMatchObject([{ node: 'n3', limit: '2,000 callbacks of one node in a second' }])
 })
-
-test('the repetition of a storm of 0.5.0 counts the callbacks of all nodes together', { tags: ['slow'] }, () => {
-  const budget = new Budget(new Scheduler(), { nodes: 2, scale: 0.01, cutoff: { step: -1, sharesCallbacks: true } })
-  const runaways: (Runaway & { node: string })[] = []
-  for (const id of ['n1', 'n2']) {
-    const self = bareProcess(id, runaways)
-    for (let at = 0; at < 1900; at++) budget.onScheduled(self)
-  }
-  expect(runaways).toMatchObject([{ node: 'n2', limit: '2,000 callbacks of all nodes in a second' }])
-})

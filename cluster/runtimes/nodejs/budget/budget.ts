@@ -63,7 +63,7 @@ export class Budget implements Meter<Process> {
   onScheduled(self: Process): void {
     if (self.isDead) return
     const { allowed, callbacksByNode } = this.#currentSecond()
-    const node = this.#options.cutoff?.sharesCallbacks ? '' : self.machine.id
+    const node = self.machine.id
     const callbacks = (callbacksByNode.get(node) ?? 0) + 1
     callbacksByNode.set(node, callbacks)
     const excess = callbacks - allowed
@@ -74,7 +74,7 @@ export class Budget implements Meter<Process> {
     self.options.onRunaway?.({
       kind: 'callback storm',
       what: `kept scheduling callbacks${caller}.`,
-      limit: `${figure(allowed)} callbacks of ${node === '' ? 'all nodes' : 'one node'} in a second`,
+      limit: `${figure(allowed)} callbacks of one node in a second`,
     })
   }
 

@@ -37,8 +37,6 @@ const limits: readonly Limit[] = [
   // A leak on many nodes must not exhaust the machine.
   { bytes: 1700e6, of: 'all nodes' },
 ]
-/** The limit of 0.5.0, whose stored leaks must still repeat. */
-const formerLimit: Limit = { bytes: 96e6, of: 'all nodes' }
 /** A log that is never compacted grows with the operations, and a partition keeps requests waiting on their sockets. */
 const bytesPerOperationAndNode = 2000
 const bytesPerSocket = 64_000
@@ -222,15 +220,12 @@ export class MemoryBudget {
   /** Garbage shifts the measurements, so a share of the limit confirms the leak that an earlier run has found. */
   #knownLeak(all: readonly Watched[], known: Cutoff): Leak | undefined {
     const leaker = all.find(({ process }) => process.machine.id === known.leaker)
-    const [limit] =
-      known.limit === undefined
-        ? this.#scaled([formerLimit])
-        : this.#scaled(limits).filter((each) => limitText(each) === known.limit)
+    const limit = this.#scaled(limits).find((each) => limitText(each) === known.limit)
     if (leaker === undefined || limit === undefined) return undefined
     const held = (limit.of === 'one node' ? [leaker] : all).map(({ bytes, process }) => ({
       bytes: bytes - this.#usualBytes(process),
     }))
-    return sum(held) >= limit.bytes * (known.limit === undefined ? 0.3 : 0.7) ? { leaker, limit } : undefined
+    return sum(held) >= limit.bytes * 0.7 ? { leaker, limit } : undefined
   }
 
   #scaled(given: readonly Limit[]): Limit[] {

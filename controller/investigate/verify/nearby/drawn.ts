@@ -66,15 +66,16 @@ export function drawnPlan(reproducer: Reproduced, random: Random, scope: Scope):
   )
   const list = (aimed.length > 0 ? aimed : dealt).map((each, at) => ({ ...each, id: `s${at + 1}` }))
   if (drawn?.scenarios === undefined || list.length === 0) return undefined
-  const { durationMs, hasDrawnFaults, hasOpenPace, hasOpenRecovery, recoveryMs, scenarios, without } =
+  const { durationMs, hasDrawnFaults, hasOpenPace, hasOpenRecovery, openSettings, recoveryMs, scenarios, without } =
     originalOf(reproducer)
   const { calmMs, failoverMs } = scenarios ?? drawn.scenarios
-  const { hasDrawnFaults: _hasDrawnFaults, ...plan } = withOwnPayloads(drawn, reproducer)
+  const { hasDrawnFaults: _hasDrawnFaults, openSettings: _openSettings, ...plan } = withOwnPayloads(drawn, reproducer)
   return {
     ...plan,
     durationMs: Math.max(shortestMs[reproducer.mode], durationMs),
     recoveryMs,
     ...(hasDrawnFaults && { hasDrawnFaults }),
+    ...(openSettings && { openSettings }),
     ...(hasOpenPace && { hasOpenPace }),
     ...(hasOpenRecovery && { hasOpenRecovery }),
     ...(without && { without }),
@@ -121,19 +122,19 @@ function drawWithOwnFaults(reproducer: Reproduced, random: Random, scope: Scope)
   return drawn
 }
 
-/** The settings that the user may have given stay. The planner draws the others. */
+/** The settings that the user has given stay. The planner draws the others. */
 function settingsFor(reproducer: Reproduced, random: Random, scope: Scope): Omit<PlanOptions, 'seed'> {
   const original = originalOf(reproducer)
   const { availability, clients, isAudited, opTimeoutMs, prefersLeader, sessionTtl = 0, system, workload } = original
   const { keys: _keys, rate: _rate, ...chosen } = workload.options
-  const ofSeed = original.hasDrawnFaults ? planOfSeed(original, reproducer.mode) : undefined
+  const { openSettings: open = [] } = original
   const load = original.hasDrawnFaults
     ? {
-        ...((scope === 'aimed' || ofSeed?.workload.name !== workload.name) && {
+        ...((scope === 'aimed' || !open.includes('workload')) && {
           workload: workload.name,
           workloadOptions: chosen,
         }),
-        ...(ofSeed?.clients !== clients && { clients }),
+        ...(!open.includes('clients') && { clients }),
       }
     : { clients, workload: workload.name, workloadOptions: workload.options }
   return {
@@ -141,23 +142,13 @@ function settingsFor(reproducer: Reproduced, random: Random, scope: Scope): Omit
     isSimulated: reproducer.mode === 'sim',
     systemOptions: system.options,
     // A wrong majority may be right for the size of the failed run.
-    ...((random.chance(0.5) || ofSeed?.system.nodes !== system.nodes) && { nodes: system.nodes }),
+    ...((random.chance(0.5) || !open.includes('nodes')) && { nodes: system.nodes }),
     ...load,
     opTimeoutMs,
     sessionTtl,
     ...(availability !== undefined && { availability }),
     ...(isAudited !== undefined && { isAudited }),
     ...(prefersLeader !== undefined && { prefersLeader }),
-  }
-}
-
-/** A plan does not record which of its settings were given. One that its seed alone does not draw counts as given. */
-function planOfSeed({ seed, system }: Plan, mode: Mode): Plan | undefined {
-  try {
-    return planOf({ seed, system: system.name, systemOptions: system.options, isSimulated: mode === 'sim' })
-  } catch (error) {
-    if (error instanceof UsageError) return undefined
-    throw error
   }
 }
 

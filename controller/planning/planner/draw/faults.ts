@@ -49,7 +49,7 @@ const msPerKind = 6_000
 /** Throws a `UsageError` if the run cannot have a fault that it must have. */
 export function drawNemesis(
   ranges: Ranges,
-  { hasChanges, pick, random, version }: Draw,
+  { hasChanges, pick, random }: Draw,
   plan: Plan,
 ): Pick<Plan, 'faults' | 'scenarios' | 'hasDrawnFaults' | 'leftOut' | 'sweep'> {
   const { given, subject } = ranges
@@ -80,7 +80,6 @@ export function drawNemesis(
     reportsLeaders: reportsLeaders(subject.kind),
     random,
     pick,
-    version,
   }
   const draw = pick('scenarios', ranges.scenarios) ? drawAsScenarios : drawAtFixedTimes
   const nemesis = chosen.faults.length + added.length === 0 ? { faults: [] } : draw(options)

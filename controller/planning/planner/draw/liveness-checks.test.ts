@@ -52,8 +52,8 @@ test.each([
 
 test.each<[string, Partial<PlanOptions>, string, boolean]>([
   ['a varied run of another system', { system: other, isSimulated: false }, 'v4-', true],
-  ['a plain run of a Raft store', {}, 'v4-plain-', true],
-  ['a plain run of another system', { system: other, isSimulated: false }, 'v4-plain-', false],
+  ['a plain run of a Raft store', {}, 'v6-plain-', true],
+  ['a plain run of another system', { system: other, isSimulated: false }, 'v6-plain-', false],
   ['a run without faults', { faults: [] }, 'v4-', false],
   ['a run that checks availability', { availability: 0.5 }, 'v4-', false],
   ['a run of a released seed', {}, 'v3-', false],
@@ -82,7 +82,7 @@ test.each<[Partial<PlanOptions>, string | undefined]>([
   [{ faults: ['kill:follower'], nodes: 3 }, 'kill'],
   [{ faults: ['kill:follower'], nodes: 5 }, undefined],
   [{ system: other, isSimulated: false }, undefined],
-  [{ seed: 'v5-1' }, undefined],
+  [{ seed: 'v6-1' }, undefined],
 ])('with %j, the fault that makes a follower necessary is %s', (options, expected) => {
   const plan = planOf({ system: raft, isSimulated: true, seed: 'v6-1', ...options })
   const usedBy = (each: Plan) => tasksOf(each).flatMap((task) => ('using' in task ? task.using : []))[0]

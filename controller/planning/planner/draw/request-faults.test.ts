@@ -7,10 +7,8 @@ import { planOf } from '../planner.ts'
 const raft = join(import.meta.dirname, '../../../../docs/example/raft.yaml')
 
 /** The faults on requests in the first plans of a simulated campaign. */
-function drawn(options: Omit<PlanOptions, 'seed'>, prefix = 'v2-'): string[] {
-  const plans = Array.from({ length: 12 }, (_none, at) =>
-    planOf({ ...options, seed: `${prefix}${at}`, isSimulated: true, isVaried: true }),
-  )
+function drawn(options: Omit<PlanOptions, 'seed'>): string[] {
+  const plans = Array.from({ length: 12 }, (_none, at) => planOf({ ...options, seed: `v6-${at}`, isSimulated: true }))
   const picks = plans.flatMap(faultsOf).map(({ target }) => target.pick)
   return [...new Set(picks.filter((pick) => pick === 'reordering' || pick === 'duplicating'))].sort()
 }
@@ -19,11 +17,10 @@ test('campaigns reorder and duplicate the requests of a definition with `protoco
   expect(drawn({ system: raft })).toEqual(['duplicating', 'reordering'])
 })
 
-test.each<[string, Omit<PlanOptions, 'seed'>, string?]>([
+test.each<[string, Omit<PlanOptions, 'seed'>]>([
   ['without the protocol', { system: join(import.meta.dirname, '../../../tests/fixtures/stores/primary.yaml') }],
   ['with listed faults', { system: raft, faults: ['partition', 'weather:slow'] }],
-  ['with the seeds of 0.2.0', { system: raft }, ''],
   ['for raft-kv-blind', { system: 'raft-kv-blind' }],
-])('%s, they do not', (_when, options, prefix) => {
-  expect(drawn(options, prefix)).toEqual([])
+])('%s, they do not', (_when, options) => {
+  expect(drawn(options)).toEqual([])
 })

@@ -6,7 +6,6 @@ import type { Scenarios, Step } from '../../../../nemesis/plan/scenario.ts'
 import { isExtra, isMembership, parseFault } from '../../../../nemesis/registry.ts'
 import type { Pacing } from '../ranges/ranges.ts'
 import { single } from '../scenarios/basic-scenarios.ts'
-import { stepsOfV6 } from '../scenarios/revised-steps.ts'
 import { allScenarios, generalScenarios, scenarioNamed, whyUnplayable } from '../scenarios/scenarios.ts'
 import { allows, type Scenario, Script, type ScriptOptions } from '../scenarios/script.ts'
 
@@ -99,7 +98,7 @@ function waitsInVain(steps: readonly Step[], { without }: DrawScenariosOptions):
 
 /** The steps of a scenario, with the faults that some plays get in addition. */
 function stepsOf(
-  [name, { write, hasNoOverlap, keepsLinks, needs, uses = [] }]: Card,
+  [, { write, hasNoOverlap, keepsLinks, needs, uses = [] }]: Card,
   { isFirst, random }: { readonly isFirst: boolean; readonly random: Random },
   options: DrawScenariosOptions,
 ): readonly Step[] {
@@ -112,8 +111,7 @@ function stepsOf(
   if (isSlow) script.drawn(isCrawling ? 'weather:crawling' : 'weather:slow', 'all')
   else if (mayChangeLinks && requestFaults.length > 0 && random.chance(0.5))
     script.drawn(random.pick(requestFaults), 'all')
-  const writeSteps = (script.version >= 6 && stepsOfV6[name]) || write
-  writeSteps(script)
+  write(script)
   const own = faults.filter(
     (choice) =>
       (isExtra(choice) && parseFault(choice, options).fault !== hold) || options.overlapping?.includes(choice),

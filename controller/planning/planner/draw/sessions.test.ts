@@ -4,8 +4,8 @@ import { runSimulated } from '../../../run/simulate/simulate.ts'
 import { planOf } from '../planner.ts'
 
 const campaigns = (common: { readonly system?: string; readonly sessionTtl?: number }) => [
-  simulatedRuns({ ...common, seed: 'v2-1' }, 20),
-  realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v2-1', common } }),
+  simulatedRuns({ ...common, seed: 'v6-1' }, 20),
+  realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v6-1', common } }),
 ]
 const firstRuns = (runs: ReturnType<typeof realRuns>) => Array.from({ length: 20 }, (_none, at) => runs.at(at))
 
@@ -17,7 +17,7 @@ test.each(['raft-kv', 'raft-kv-blind'])('some runs of %s draw sessions', { tags:
 })
 
 test('a plain seed draws no sessions, and neither does a campaign with --sessions 0', () => {
-  const alone = Array.from({ length: 20 }, (_none, seed) => planOf({ seed: `v2-plain-${seed}`, isSimulated: true }))
+  const alone = Array.from({ length: 20 }, (_none, seed) => planOf({ seed: `v6-plain-${seed}`, isSimulated: true }))
   const refused = campaigns({ sessionTtl: 0 }).flatMap(firstRuns)
   expect([...alone, ...refused.map(({ plan }) => plan)].filter((plan) => 'sessionTtl' in plan)).toEqual([])
 })
@@ -27,7 +27,7 @@ test('a system without sessions refuses them', () => {
 })
 
 test('an append that is retried at another node is one op, and is applied once', { tags: ['slow'] }, async () => {
-  const options = { isVaried: false, workload: 'append', nodes: 3, durationMs: 6000, opTimeoutMs: 2000 }
+  const options = { workload: 'append', nodes: 3, durationMs: 6000, opTimeoutMs: 2000 }
   const faults = ['crash-point:after-send', 'pause:leader']
   const { history, outcome } = await runSimulated(
     planOf({ ...options, faults, sessionTtl: 1000, seed: '1', isSimulated: true }),

@@ -10,7 +10,6 @@ import type { Ranges } from '../ranges/ranges.ts'
 /** The choices of one seed. Each has its own label, so fixing one value does not change the others. */
 export interface Draw {
   readonly seed: string
-  readonly version: number
   readonly random: Random
   readonly pick: Picker
   /** Whether the run gets the faults that change the cluster. */

@@ -10,7 +10,7 @@ import { planOf } from '../planner.ts'
 
 type SwarmOptions = Partial<PlanOptions>
 
-const draw = (seed: number, options?: SwarmOptions) => planOf({ ...options, seed: `v2-${seed}`, isSimulated: true })
+const draw = (seed: number, options?: SwarmOptions) => planOf({ ...options, seed: `v6-${seed}`, isSimulated: true })
 const seeds = Array.from({ length: 400 }, (_, seed) => seed)
 const swarm = seeds.map((seed) => draw(seed))
 const timed = seeds.map((seed) => draw(seed, { hasScenarios: false, nodes: 5 }))

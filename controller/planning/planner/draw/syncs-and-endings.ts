@@ -1,4 +1,4 @@
-/** The two additions of version 5 to simulated scenarios: slow syncs, and endings in which all nodes die. */
+/** Two additions to simulated scenarios: slow syncs, and endings in which all nodes die. */
 import { type Random, seededRandom } from '../../../../cluster/base/random.ts'
 import { disk } from '../../../../nemesis/faults/node-faults.ts'
 import type { Plan } from '../../../../nemesis/plan/plan.ts'

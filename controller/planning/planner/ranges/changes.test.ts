@@ -108,7 +108,7 @@ test.each<[Changed, string | undefined]>([
 ])("with the changed fields %j, a campaign's summary says: %s", (changed, expected) => {
   const system = definitionWith(changed)
   for (const isSimulated of [false, true]) {
-    const rows = coverageRows(drawableItemsOf({ system, isSimulated, seed: 'v4-1' }), emptyTally, allScenarios)
+    const rows = coverageRows(drawableItemsOf({ system, isSimulated, seed: 'v6-1' }), emptyTally, allScenarios)
     const fields = Object.fromEntries(rows.flatMap(({ field, name }) => (field ? [[name, field]] : [])))
     expect(fieldsText(fields) || undefined).toBe(expected)
   }
@@ -118,11 +118,11 @@ test('a summary shows an own fault by its name, also if a built-in fault has tha
   const system = definitionWith({ faults: '{ hold: { begin: { request: POST /hold } } }' })
   const effective = { tries: 1, effects: 1 }
   const tally = { ...emptyTally, understood: 0, faults: { 'hold:one': effective, 'kill:one': effective } }
-  const rows = coverageRows(drawableItemsOf({ system, seed: 'v5-1' }), tally, allScenarios)
+  const rows = coverageRows(drawableItemsOf({ system, seed: 'v6-1' }), tally, allScenarios)
   expect(faultKindsOf({ operations: 0, rows }).map(({ title }) => title)).toEqual(['process kills', 'hold'])
 })
 
 test("the transfers of etcd have the title of the built-in fault, although they are the system's code", () => {
-  const item = drawableItemsOf({ system: 'etcd', seed: 'v5-1' }).find(({ name }) => name === 'move-leader')!
+  const item = drawableItemsOf({ system: 'etcd', seed: 'v6-1' }).find(({ name }) => name === 'move-leader')!
   expect(faultTitle(item)).toBe('leadership transfers')
 })

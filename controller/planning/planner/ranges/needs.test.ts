@@ -23,12 +23,11 @@ test.each(Object.keys(allScenarios))('with --scenario %s, every seed plays only 
   expect(plans.map((plan) => [...new Set(namesIn(plan))])).toEqual(Array(8).fill([name]))
 })
 
-test.each(['run --seed v2-plain-1', 'run --seed 1', 'simulate --seed v2-plain-1 --faults kill,partition'])(
+test.each(['run --seed v6-plain-1', 'run --seed 1', 'simulate --seed v6-plain-1 --faults kill,partition'])(
   'in %s, --scenario all and none draw the plans of the flags that they supersede',
   (command) => {
     const [all, none] = ['all', 'none'].map((value) => plansOf(`${command} --scenario ${value}`))
     expect(all).toEqual(plansOf(`${command} --scenarios`))
-    expect(none).toEqual(plansOf(`${command} --no-scenarios`))
     expect(all).not.toEqual(none)
   },
 )
@@ -52,7 +51,7 @@ test.each(['run', 'simulate'])(
 
 test('--scenario all keeps to a list of faults, and --scenarios only turns the general ones on', () => {
   const [all, general] = ['--scenario all', '--scenarios'].map((flag) => {
-    const [run] = runsOfCommand(`run --seed v4-plain-1 --time 200 --faults partition ${flag}`.split(' '))
+    const [run] = runsOfCommand(`run --seed v6-plain-1 --time 200 --faults partition ${flag}`.split(' '))
     expect(plansOfCommand(run!.repeat.split(' ').slice(2))).toEqual([run!.plan])
     expect(new Set(faultsOf(run!.plan).map(({ fault }) => fault))).toEqual(new Set(['partition']))
     return new Set(namesIn(run!.plan))
@@ -82,7 +81,7 @@ test('--start-with puts scenarios and faults first, and its command repeats the 
 })
 
 test('with fixed times, --start-with keeps its faults in the random subset', () => {
-  for (const plan of plansOf('simulate --no-scenarios --faults disk,kill,pause --start-with disk', 10))
+  for (const plan of plansOf('simulate --scenario none --faults disk,kill,pause --start-with disk', 10))
     expect(faultsOf(plan).map(({ fault }) => fault)).toContain('disk')
 })
 
@@ -98,7 +97,7 @@ test.each([
   ['run --scenario rivals --nodes 3', 'expected at least 4 nodes'],
   ['run --scenario sleeper --system single-copy', 'expected at least 3 nodes'],
   ['run --scenario purge --system stale-replica', 'the fault membership, which this system does not support'],
-  ['run --scenario sleeper --no-scenarios', 'in a run without scenarios'],
+  ['run --start-with sleeper --scenario none', 'in a run without scenarios'],
   ['run --scenario sleeper --seed 7', 'expected a seed with a version'],
   ['campaign --scenario sleeper --faults kill', 'expected also partition:isolate-leader, pause:leader'],
 ])('%s is refused', (command, message) => {

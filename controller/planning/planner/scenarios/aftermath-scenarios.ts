@@ -60,7 +60,7 @@ export const aftermathScenarios: Readonly<Record<string, Scenario>> = {
       const { node, cut } = deposedWithTail(s, 'short')
       s.write(s.choose('leader', 1, [node]), 1)
       const hold = s.hold('onward', 'stored', node)
-      if (s.version >= 6 && s.has('disk:slow') && s.has('power')) cutPowerAtAck(s, { node, cut }, hold)
+      if (s.has('disk:slow') && s.has('power')) cutPowerAtAck(s, { node, cut }, hold)
       else s.end(cut)
       restartAndExpose(s, node, hold)
     },
@@ -75,7 +75,7 @@ export const aftermathScenarios: Readonly<Record<string, Scenario>> = {
       const leader = s.choose('leader', 1)
       const node = s.choose('follower', 1, [leader])
       // Only half of the power cuts leave a part of a record.
-      for (let left = s.version >= 6 ? 3 : 0; left > 0; left--) {
+      for (let left = 3; left > 0; left--) {
         s.end(cutPowerInWrite(s, { leader, node }))
         s.ready(node)
         s.pass('stored', node)
@@ -109,12 +109,11 @@ function cutPowerAtAck(s: Script, { node, cut }: Isolated, hold: string): void {
   s.ready(node)
 }
 
-/** Restarts the node, keeps it alone until its requests for votes reveal its state, makes it lead, or several of these. */
+/** Restarts the node, and keeps it alone until its requests for votes reveal its state. It may then be made to lead. */
 function restartAndExpose(s: Script, node: Label, hold: string): void {
   s.held(hold)
-  // A drill plays each scenario once, so from version 6 on it leaves out neither step.
-  if (s.version >= 6 || s.random.chance(0.9)) s.endSoon(s.hit(s.anyDeath(), node))
-  if (s.version >= 6 || s.random.chance(0.75)) s.wait(1.3, 1.5)
+  s.endSoon(s.hit(s.anyDeath(), node))
+  s.wait(1.3, 1.5)
   s.end(hold)
   s.wait(0.3, 1.5)
   s.read(node)

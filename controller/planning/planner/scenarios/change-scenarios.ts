@@ -85,8 +85,7 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
       const behind = s.choose('follower', half(s) - 1)
       const lag = s.hit('partition', behind)
       // The next leader cannot commit before this node has caught up, which then takes several round trips.
-      if (s.version === 1) s.writes(30, [behind], 2)
-      else s.writes(150, [behind], 5)
+      s.writes(150, [behind], 5)
       const slow = s.has('weather:slow') ? s.drawn('weather:slow', 'all') : undefined
       const { cut, old } = loseChange(s, [behind])
       s.end(lag)
@@ -115,8 +114,7 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
       const rest = s.choose('follower', s.nodes, [old, ally])
       const [frozenAlly, frozenRest] = [s.hit('pause', ally), s.hit('pause', rest)]
       // Writes pile up at the leader, so that an ally can later confirm them together with the change.
-      if (s.version === 1) s.wait(0, 0.1)
-      else s.wait(0.1, 0.25)
+      s.wait(0.1, 0.25)
       s.change('remove-leader', { at: old })
       s.wait(0.01, 0.1)
       s.hit('partition', old, rest)

@@ -48,7 +48,7 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
       const bursts = s.random.pick([0, 0, 3, 5, 10])
       if (bursts > 0) s.manyWrites([behind], bursts)
       // Further writes would soon bring a newer snapshot, which repairs the node.
-      if (s.version >= 5 && s.random.chance(0.7)) s.silence()
+      if (s.random.chance(0.7)) s.silence()
       s.hit(stepFault(s), behind)
       s.end(cut)
       s.wait(2.5, 3.5)

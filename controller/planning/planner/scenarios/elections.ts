@@ -1,5 +1,5 @@
 /**
- * Elections with a chosen candidate, from version 6 of the seeds on.
+ * Elections with a chosen candidate.
  *
  * It is not enough to hold the requests of its rivals. Without pre-vote, each of their timeouts takes them to a new term, in
  * which they have voted for themselves. So the candidate loses its leader first, while heartbeats keep the others in their

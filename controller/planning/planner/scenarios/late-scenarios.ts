@@ -1,5 +1,6 @@
 /** Scenarios that hold a message of Raft until the cluster has moved on, and then deliver it. */
 import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import { chooseRoles, leadAgain, nominate, strandWrites } from './elections.ts'
 import type { Scenario, Script } from './script.ts'
 
 const needs = ['hold', 'partition']
@@ -58,7 +59,7 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
       s.writes(5, [], 2)
       s.silence()
       // The follower then has a newer snapshot, and no longer the last entry of the late one.
-      if (s.version >= 6) s.manyWrites([], 10)
+      s.manyWrites([], 10)
       s.wait(0.2, 0.2)
       s.end(hold)
       s.wait(0.1, 0.1)
@@ -72,17 +73,20 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
     needs: [...needs, 'pause'],
     keepsLinks: true,
     write(s) {
-      s.silence()
-      const old = s.choose('leader', 1)
-      const acks = s.hold('each', 'ack', s.choose('follower', s.nodes, [old]), old)
+      const roles = chooseRoles(s)
+      const { leader, voters, rivals } = roles
+      // The successor already stands when the acknowledgements are held, so they may arrive before their calls time out.
+      const { request } = nominate(s, roles)
+      s.end(rivals)
+      const acks = s.hold('each', 'ack', voters, leader)
       s.held(acks)
       s.wait(0.05, 0.1)
-      const pause = s.hit('pause', old)
-      // A partition would also stop the acknowledgements.
-      s.hold('onward', 'any', old)
-      writeAtSuccessor(s, old)
+      const pause = s.hit('pause', leader)
+      s.hold('onward', 'any', leader)
+      s.end(request)
+      writeAtSuccessor(s, leader)
       s.end(pause)
-      s.read(old)
+      s.read(leader)
       s.end(acks)
       s.wait(0.3, 0.3)
     },
@@ -93,34 +97,7 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
     needs,
     minNodes: 5,
     keepsLinks: true,
-    write(s) {
-      s.silence()
-      const old = s.choose('leader', 1)
-      const late = s.choose('follower', 1, [old])
-      const others = s.choose('follower', s.nodes, [old, late])
-      const acks = s.hold('each', 'stored', late, old)
-      s.hit('partition', late, others)
-      const cut = s.hold('onward', 'any', old, others)
-      s.wait(0.02, 0.02)
-      s.write(old, 10)
-      s.election([old, late])
-      s.hold('onward', 'any', old, late)
-      const truncated = s.hold('onward', 'stored', old)
-      const next = s.choose('leader', 1, [old, late])
-      s.write(next, 1)
-      s.end(cut)
-      s.held(truncated)
-      s.end(truncated)
-      s.wait(0.05, 0.05)
-      s.hit('partition', next)
-      s.hold('each', 'candidacy', others)
-      const missing = s.choose('follower', (s.nodes - 3) >> 1, [old, late, next])
-      s.held(s.hold('onward', 'entries', old, missing), 3)
-      s.end(acks)
-      s.write(old, 3)
-      s.wait(0.3, 0.3)
-      s.hit('partition', old)
-    },
+    write: (s) => leadAgain(s, 'late'),
   },
 
   /**
@@ -131,29 +108,30 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
     needs,
     keepsLinks: true,
     write(s) {
-      s.silence()
-      s.wait(0.2, 0.2)
-      const old = s.choose('leader', 1)
-      const rival = s.choose('follower', 1, [old])
-      const voters = s.hold('each', 'candidacy', s.choose('follower', s.nodes, [old, rival]))
-      const rivalCut = s.hold('onward', 'entries', rival)
-      const oldCut = s.hold('onward', 'any', old)
-      s.wait(0.02, 0.02)
+      const roles = chooseRoles(s)
+      const { leader: old, candidate: rival, voters, rivals } = roles
+      const { cut, request } = nominate(s, roles)
+      const rivalCut = s.hold('onward', 'entries', rival, voters)
+      const oldCut = strandWrites(s, roles, 3)
+      s.end(request)
       if (s.random.chance(0.75)) s.longTail(old)
-      else s.write(old, 3)
       s.election([old])
       s.write(rival, 1)
       s.held(rivalCut)
-      const commit = s.hold('onward', 'commit', old)
+      const commit = s.hold('onward', 'commit', old, voters)
       s.end(oldCut)
-      s.held(commit, 4)
-      // Until the nodes were asked again, the rival still seems to lead.
-      s.wait(0.25, 0.25)
+      headStart(s, old, voters)
+      s.election([rival, voters])
+      // A leader without a no-op commits nothing, unless it has the bug.
+      s.held(commit, 1)
+      s.wait(0.1, 0.1)
+      const gone = s.hold('onward', 'any', old, voters)
       s.end(rivalCut)
+      headStart(s, rival, voters)
       s.election([old], 2)
-      s.end(voters)
+      s.end(rivals)
       writeAtSuccessor(s, old)
-      s.end(commit)
+      for (const hold of [cut, commit, gone]) s.end(hold)
       s.wait(0.5, 0.5)
       s.makeLeader(old)
     },
@@ -164,4 +142,17 @@ export function writeAtSuccessor(s: Script, old: Label): void {
   s.election([old])
   s.write(s.choose('leader', 1, [old]), 1)
   s.writes(1, [old], 1)
+}
+
+/** The voters have no leader. They are frozen until the candidate has stood twice, as each may enter one term when it wakes. */
+function headStart(s: Script, candidate: Label, voters: Label): void {
+  if (!s.has('pause')) return
+  // Their refusals tell the candidate of the current term.
+  s.wait(0.15, 0.15)
+  const pause = s.hit('pause', voters)
+  for (let left = 2; left > 0; left--) {
+    s.pass('candidacy', candidate, voters)
+    s.wait(0.03, 0.03)
+  }
+  s.end(pause)
 }

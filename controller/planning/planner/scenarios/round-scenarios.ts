@@ -22,7 +22,7 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
       const leaders = [s.choose('leader', 1)]
       for (let left = s.random.between(2, 6); left > 0; left--) {
         const isBare = s.has('power') && mixes(s, 'bare quorums') && s.random.chance(0.25)
-        const isOutdated = s.version >= 5 && s.random.chance(0.12)
+        const isOutdated = s.random.chance(0.12)
         leaders.unshift(isBare ? bareQuorum(chain) : isOutdated ? outdatedCandidate(chain) : shortReign(chain, leaders))
       }
     },
@@ -75,7 +75,7 @@ interface Legacy {
   readonly behind?: Label
 }
 
-/** The probabilities of a short reign, each given that the round allows it. The plans of released seeds depend on them. */
+/** The probabilities of a short reign, each given that the round allows it. */
 const reignChances = {
   /** After a legacy, the successor is elected and commits without further faults. */
   orderlySuccessor: 0.75,
@@ -165,8 +165,8 @@ function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[
 function endReign(chain: Chain, leader: Label): Legacy {
   const { s } = chain
   // The leader may then still be writing a snapshot when it is deposed.
-  if (s.version >= 5 && mixes(s, 'snapshots') && s.random.chance(0.4)) s.manyWrites([], 1)
-  if (s.version >= 5 && s.has('partition:one-way') && s.random.chance(0.15)) {
+  if (mixes(s, 'snapshots') && s.random.chance(0.4)) s.manyWrites([], 1)
+  if (s.has('partition:one-way') && s.random.chance(0.15)) {
     chain.keep(s.mute(s.choose('follower', s.nodes, [leader]), leader, { isLossy: mixes(s, 'lossy heals') }))
     s.write(leader, s.random.pick([1, 3]), longTimeoutMs)
     s.wait(0.03, 0.1)

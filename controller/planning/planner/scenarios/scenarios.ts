@@ -30,8 +30,7 @@ import { ruleScenarios } from './rule-scenarios.ts'
 import type { Scenario } from './script.ts'
 import { voteScenarios } from './vote-scenarios.ts'
 
-/** `--scenario all` draws these with `v4` seeds. The tables and their order are released, so a new scenario needs a new table. */
-export const scenariosOfV4: Readonly<Record<string, Scenario>> = {
+export const allScenarios: Readonly<Record<string, Scenario>> = {
   ...basicScenarios,
   ...changeScenarios,
   ...diskScenarios,
@@ -42,17 +41,10 @@ export const scenariosOfV4: Readonly<Record<string, Scenario>> = {
   ...leaderScenarios,
   ...lifeScenarios,
   ...roundScenarios,
-}
-
-export const scenariosOfV5: Readonly<Record<string, Scenario>> = { ...scenariosOfV4, ...smallClusterScenarios }
-
-export const scenariosOfV6: Readonly<Record<string, Scenario>> = {
-  ...scenariosOfV5,
+  ...smallClusterScenarios,
   ...ruleScenarios,
   ...backlogScenarios,
 }
-
-export const allScenarios = scenariosOfV6
 
 /** The scenarios of a run that names none, and has no profile. */
 export const generalScenarios: readonly string[] = Object.keys({ ...basicScenarios, ...changeScenarios })

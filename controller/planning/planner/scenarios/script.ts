@@ -15,8 +15,6 @@ export interface ScriptOptions extends FaultNames {
   readonly without: readonly string[]
   readonly nodes: number
   readonly random: Random
-  /** That of the seed. Each version keeps the steps that were released with it. Default: the newest. */
-  readonly version?: number
 }
 
 export interface Scenario {
@@ -54,7 +52,6 @@ export class Script {
   readonly steps: Step[] = []
   readonly random: Random
   readonly nodes: number
-  readonly version: number
   readonly #options: ScriptOptions
 
   /** `options.random` is the stream of the run, and `random` that of this scenario. */
@@ -62,7 +59,6 @@ export class Script {
     this.#options = options
     this.random = random
     this.nodes = options.nodes
-    this.version = options.version ?? Number.POSITIVE_INFINITY
   }
 
   /** The size of the largest minority, or 1 if partitions may only isolate the leader. */
@@ -257,8 +253,7 @@ export class Script {
   manyWrites(outside: readonly Label[], count?: number): Label {
     const leader = this.choose('leader', 1, outside)
     // A leader that compacts every 100 entries may keep as many behind its snapshot.
-    const usual = this.version >= 6 ? 20 : 10
-    for (let bursts = count ?? this.random.pick([usual, usual, usual, usual, 50]); bursts > 0; bursts--) {
+    for (let bursts = count ?? this.random.pick([20, 20, 20, 20, 50]); bursts > 0; bursts--) {
       this.write(leader, 12)
       this.writes(12, outside, 0.5)
     }

@@ -1,6 +1,6 @@
 /** Scenarios that decide who may stand for election, and which votes reach a candidate. */
-import type { Label } from '../../../../nemesis/plan/scenario.ts'
-import type { Scenario, Script } from './script.ts'
+import { askAfterRestart, chooseRoles, freeze, nominate, settle } from './elections.ts'
+import type { Scenario } from './script.ts'
 
 const needs = ['hold', 'partition', 'kill']
 
@@ -42,18 +42,17 @@ export const voteScenarios: Readonly<Record<string, Scenario>> = {
     needs,
     keepsLinks: true,
     write(s) {
-      s.silence()
-      s.wait(0.1, 0.2)
-      const old = s.choose('leader', 1)
-      const candidate = s.choose('follower', 1, [old])
-      const voters = s.choose('follower', s.nodes, [candidate])
-      const rivals = s.hold('each', 'candidacy', voters)
+      const roles = chooseRoles(s)
+      const { leader, candidate, voters, rivals } = roles
       const votes = s.hold('each', 'voted', voters, candidate)
-      s.endSoon(s.hit('kill', old))
-      s.held(votes, 3)
-      s.wait(0.05, 0.05)
-      s.held(s.hold('each', 'vote', candidate))
+      const next = s.hold('each', 'next-term', candidate, voters)
+      const { request } = nominate(s, roles)
+      s.hit('partition', leader)
+      s.end(request)
+      s.held(votes, 4)
+      s.held(next, 4)
       s.end(votes)
+      s.wait(0.05, 0.05)
       s.end(rivals)
       s.resume()
       s.wait(0.2, 0.4)
@@ -65,7 +64,7 @@ export const voteScenarios: Readonly<Record<string, Scenario>> = {
     needs,
     minNodes: 5,
     keepsLinks: true,
-    write: (s) => askTwice(s, (voter) => s.hit(s.anyDeath(), voter)),
+    write: (s) => askAfterRestart(s, (voter) => s.hit('kill', voter)),
   },
 
   /** Three nodes stand in one term. The requests of the losers arrive when the winner has led and is gone. */
@@ -74,39 +73,53 @@ export const voteScenarios: Readonly<Record<string, Scenario>> = {
     minNodes: 5,
     keepsLinks: true,
     write(s) {
-      s.silence()
-      s.wait(0.2, 0.2)
+      settle(s)
       const winner = s.choose('leader', 1)
       const first = s.choose('follower', 1, [winner])
       const second = s.choose('follower', 1, [winner, first])
       const voters = s.choose('follower', s.nodes, [winner, first, second])
-      const losers = s.choose('follower', 2, [winner, voters])
+      const candidates = s.choose('follower', 3, [voters])
       s.hold('each', 'candidacy', voters)
-      const requests = [first, second].map((loser) => ({ loser, hold: s.hold('each', 'vote', loser) }))
+      const [soon, late] = [s.hold('each', 'vote', first), s.hold('each', 'vote', second)]
       // The responses of a candidate would tell the other nodes of its term.
-      s.hold('each', 'pre-vote', s.choose('follower', s.nodes), losers)
-      // With a longer log, the winner's first append is refused, so a loser follows it without getting its entries.
+      s.hold('each', 'pre-vote', candidates, candidates)
+      // With a longer log, the winner's first append is refused, so the others follow it without getting its entries.
       const cut = s.hit('partition', winner, undefined, { isLossy: true })
       s.write(winner, 1, 50)
       s.wait(0.1, 0.1)
-      const early = s.hold('each', 'candidacy', winner)
+
+      // The timeouts of the candidates expire while they are frozen. A restart resets those of the voters.
+      const absence = s.hit('kill', voters)
+      const resumeCandidates = freeze(s, candidates)
       s.endSoon(s.hit('kill', winner))
       s.end(cut)
-      for (const { hold, loser } of requests) {
-        s.held(hold, 3)
-        s.hold('each', 'pre-vote', loser)
-      }
-      const append = s.hold('onward', 'entries', winner, losers)
-      s.end(early)
-      s.held(append, 3)
+      const request = s.hold('onward', 'candidacy', winner)
+      s.ready(winner)
+      if (s.has('pause')) s.wait(1.2, 1.2)
+      s.end(absence)
+      s.ready(voters)
+      const resumeVoters = freeze(s, voters)
+      s.wait(0.02, 0.02)
+      resumeCandidates()
+      s.held(request, 4)
+      resumeVoters()
+      s.held(soon, 4)
+      s.hold('each', 'pre-vote', first)
+      s.held(late, 4)
+      s.hold('each', 'pre-vote', second)
+
+      const append = s.hold('onward', 'entries', winner)
+      s.end(request)
+      s.held(append, 4)
       s.wait(0.02, 0.02)
       s.end(append)
-      s.hold('each', 'entries', winner, losers)
+      s.hold('each', 'entries', winner)
       s.wait(0.05, 0.1)
       s.hit('partition', winner)
-      if (s.random.chance(0.5)) s.endSoon(s.hit(s.anyDeath(), s.random.pick([first, voters])))
+      s.end(soon)
+      // Some nodes refuse all votes until they have missed their leader for a while.
       s.wait(1, 1.2)
-      for (const { hold } of requests) s.end(hold)
+      s.end(late)
       s.wait(0.1, 0.3)
     },
   },
@@ -117,39 +130,11 @@ export const voteScenarios: Readonly<Record<string, Scenario>> = {
     minNodes: 5,
     keepsLinks: true,
     write: (s) =>
-      askTwice(s, (voter, candidate) => {
+      askAfterRestart(s, (voter, candidate) => {
         const death = s.dieAtStep(voter, s.random.between(2, 8))
         s.pass('vote', candidate, voter)
+        s.wait(0.1, 0.1)
         return death
       }),
   },
-}
-
-/** Only one node hears a candidate, and votes for it. After the fault of `kill`, the others ask it in the same term. */
-function askTwice(s: Script, kill: (voter: Label, candidate: Label) => string): void {
-  s.silence()
-  s.wait(0.2, 0.2)
-  const voter = s.choose('leader', 1)
-  const first = s.choose('follower', 1, [voter])
-  const rivals = s.choose('follower', s.nodes, [voter, first])
-  s.hold('each', 'candidacy', voter)
-  const waiting = s.hold('each', 'candidacy', rivals)
-  s.hold('each', 'vote', first, rivals)
-  // The voter's refusal would tell the rivals of the term.
-  s.hold('each', 'pre-vote', rivals, voter)
-  const vote = s.hold('each', 'voted', voter, first)
-  // A node that has just started may refuse to vote.
-  const early = s.hold('each', 'candidacy', first)
-  s.endSoon(s.hit('kill', voter))
-  s.wait(0.7, 0.7)
-  s.end(early)
-  s.held(vote)
-  const death = kill(voter, first)
-  s.wait(0.1, 0.1)
-  s.hit('partition', first)
-  s.end(death)
-  s.wait(0.7, 0.9)
-  s.end(waiting)
-  s.resume()
-  s.election([voter, first])
 }
