@@ -137,7 +137,9 @@ async function timeoutsOfSlowSystem(common: { opTimeoutMs?: number }) {
   }
   const { signal } = new AbortController()
   const running = new Campaign({ dir: root, root, signal, system: 'etcd', bug: undefined, doRuns, modes: ['real'] })
-  await running.run(realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v6-3', common: { system: 'etcd', ...common } } }))
+  await running.run(
+    realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v6-3', common: { system: 'etcd', ...common } } }),
+  )
   running.end()
   return timeouts
 }

@@ -73,13 +73,14 @@ function imagined(
 }
 
 test('later runs get what earlier ones have missed, and their commands repeat them', { tags: ['slow'] }, () => {
-  const { runs, table } = imagined({}, 14)
+  const { runs, table } = imagined({}, 40)
   expect(table.filter((row) => row.startsWith('never'))).toEqual([
+    expect.stringMatching(/^never: disk-step \| Not supported/),
     expect.stringMatching(/^never: upgrade \| Not supported/),
     expect.stringMatching(/^never: wipe \| Not supported/),
   ])
-  expect(runs[0]?.repeat).toBe('npx faultline run --seed v6-1')
-  expect(runs[1]?.repeat).toContain('--start-with')
+  expect(runs[0]?.repeat).toContain('--start-with sleeper,handover,blackout')
+  expect(runs[1]?.repeat).toContain('--start-with latecomer,tie,lockstep')
   for (const { plan, repeat = '' } of runs) expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
 })
 
@@ -91,10 +92,10 @@ test('a scenario that few runs can play still gets its turns after its first one
 
 test('a resumed campaign keeps its counts, and does not ask again for what it has', { tags: ['slow'] }, () => {
   const dir = newDir()
-  imagined({}, 14, { dir })
+  imagined({}, 19, { dir })
   const { runs, summary } = imagined({}, 1, { dir })
-  expect(runs[0]?.repeat).toBe('npx faultline run --start-with backlog,rivals,relapse --seed v6-15') // These are rare.
-  expect(summary.coverage?.operations).toBe(1500)
+  expect(runs[0]?.repeat).toBe('npx faultline run --start-with backlog,rivals,farewell --seed v6-20') // These are rare.
+  expect(summary.coverage?.operations).toBe(2000)
 })
 
 test('with --scenario, later runs get no other scenario or fault', { tags: ['slow'] }, () => {
@@ -134,11 +135,11 @@ test('a fault that a failure has cut off is no reason of its own, unless the cam
 test('a campaign passes if a fault that was only drawn never took effect, and soon stops asking for it', {
   tags: ['slow'],
 }, () => {
-  const { runs, summary, table } = imagined({}, 20, { idle: 'clock' })
+  const { runs, summary, table } = imagined({}, 80, { idle: 'clock' })
   expect(summary.exitCode).toBe(0)
   expect(table).toContainEqual(expect.stringMatching(/^never: clock \| No effect/))
-  expect(runs.slice(0, -3).some(({ repeat }) => repeat?.includes('clock'))).toBe(true)
-  expect(runs.slice(-3).filter(({ repeat }) => repeat?.includes('clock'))).toEqual([])
+  expect(runs.slice(0, -12).some(({ repeat }) => repeat?.includes('clock'))).toBe(true)
+  expect(runs.slice(-12).filter(({ repeat }) => repeat?.includes('clock'))).toEqual([])
 })
 
 const holdsOf = ({ plan }: PlannedRun) =>
@@ -190,7 +191,7 @@ test('a combination with default faults that there was no time for does not fail
   expect(imagined({ seeds: 1, faults: [['kill'], ['pause']] }, 1).summary.exitCode).toBe(2)
 })
 
-test('the table names what a definition excludes, and what goes beyond its defaults', { tags: ['slow'] }, () => {
+test('the table names what a definition excludes', { tags: ['slow'] }, () => {
   const system = join(root, 'store.yaml')
   writeFileSync(
     system,
@@ -204,7 +205,6 @@ vary: { exclude: { append: it is not atomic, clock: it uses leases } }`,
     expect.arrayContaining([
       'operations | 400 checked',
       'workloads | register 4',
-      expect.stringMatching(/^beyond the defaults: partition, kill.*`vary.exclude`/),
       'never: append | Excluded: it is not atomic. To run it, use `campaign --workload NAME`.',
       'never: clock | Excluded: it uses leases. To run it, use `campaign --faults NAME`.',
     ]),

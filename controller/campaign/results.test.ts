@@ -50,16 +50,16 @@ test('a failed retest is a run of the campaign, but takes the place of no seed',
   const results = resultsOf({ modes: ['sim'] })
   results.begin(simulatedRuns({ seed: 'v6-2' }, 3))
   const { seedNumber: _number, ...retest } = finished('retest 1', 'illegal', 'sim')
-  for (const run of [retest, finished('seed 2', 'illegal', 'sim')]) results.add(run)
+  for (const run of [retest, finished('seed v6-2', 'illegal', 'sim')]) results.add(run)
   expect([results.finished, results.left, results.firstOpenIndex]).toEqual([2, 2, 1])
-  expect(results.runs().map(({ id }) => id)).toEqual(['seed 2', 'retest 1'])
+  expect(results.runs().map(({ id }) => id)).toEqual(['seed v6-2', 'retest 1'])
 })
 
 test('a seed that was cut short stays open, although a later one has ended', () => {
   const results = resultsOf({ modes: ['sim'] })
   results.begin(simulatedRuns({ seed: 'v6-1' }, 5))
-  for (const id of ['seed 1', 'seed 3']) results.add(finished(id, 'valid', 'sim'))
-  expect([results.firstOpenIndex, results.firstOpenId]).toEqual([1, 'seed 2'])
+  for (const id of ['seed v6-1', 'seed v6-3']) results.add(finished(id, 'valid', 'sim'))
+  expect([results.firstOpenIndex, results.firstOpenId]).toEqual([1, 'seed v6-2'])
 })
 
 describe('a campaign on real processes', () => {
@@ -96,8 +96,8 @@ describe('a campaign on real processes', () => {
     ])
     expect(planned.at(3)).toMatchObject({
       group: 'append kill+pause',
-      plan: { clients: 3, workload: { name: 'append' }, seed: '1' },
-      repeat: 'npx faultline run --workload append --faults kill,pause --clients 3 --seed 1',
+      plan: { clients: 3, workload: { name: 'append' }, seed: 'v6-plain-1' },
+      repeat: 'npx faultline run --workload append --faults kill,pause --clients 3 --seed v6-plain-1',
     })
   })
 
@@ -191,20 +191,16 @@ describe('a campaign on real processes', () => {
 
   test('without an end, repeats a failure of the tester at once, and passes if it does not recur', () => {
     const results = resultsOf()
-    results.begin(realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v6-1', common: {} } }), { isTimed: true })
+    const open = realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v6-1', common: {} } })
+    results.begin(open, { isTimed: true })
     const done = (outcome: OutcomeName): string => {
       const { id } = results.next()!
       results.add(finished(id, outcome))
       return id
     }
-    expect([done('harness'), done('valid')]).toEqual(['run 1', 'run 1'])
+    expect([done('harness'), done('valid')]).toEqual([0, 0].map(open.idAt))
     expect(results.write({ isCutShort: false }).exitCode).toBe(0)
-    expect((['vacuous', 'harness', 'harness', 'valid'] as const).map(done)).toEqual([
-      'run 2',
-      'run 3',
-      'run 3',
-      'run 4',
-    ])
+    expect((['vacuous', 'harness', 'harness', 'valid'] as const).map(done)).toEqual([1, 2, 2, 3].map(open.idAt))
   })
 
   test('has a summary and has not passed if it was killed after its first run', () => {

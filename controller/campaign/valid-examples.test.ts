@@ -16,7 +16,7 @@ test('each hint keeps the run with its lowest seed, unless it is an error of a h
 }, async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
-  const planned = simulatedRuns({ faults: [], durationMs: 300, seed: '9' }, 3)
+  const planned = simulatedRuns({ faults: [], durationMs: 300, seed: 'v6-plain-9' }, 3)
   const lag = { name: 'commit-lags', text: 'n1 lags.' }
   const shown = [
     { hints: [lag], usualLogErrors: ['ERROR #'] },
@@ -33,14 +33,14 @@ test('each hint keeps the run with its lowest seed, unless it is an error of a h
   }
   await examples.store(new AbortController().signal)
   expect(tally.rows()).toMatchObject([{ ...lag, runs: 2 }])
-  expect(readSmallFiles(tally.rows()[0]?.dir ?? '').plan.seed).toBe('9')
+  expect(readSmallFiles(tally.rows()[0]?.dir ?? '').plan.seed).toBe('v6-plain-9')
   expect(readdirSync(root).filter((name) => /^\d/.test(name))).toHaveLength(1)
 })
 
 test('`latest` stays on the run that was stored before the example of a hint', async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
-  const planned = simulatedRuns({ faults: [], durationMs: 300, seed: '9' }, 2)
+  const planned = simulatedRuns({ faults: [], durationMs: 300, seed: 'v6-plain-9' }, 2)
   const { plan } = planned.at(1)
   const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })
   const finished = await simulate(planned.at(0))
@@ -55,7 +55,7 @@ test('`latest` stays on the run that was stored before the example of a hint', a
 })
 
 test.each([
-  [4, true, ['9']],
+  [4, true, ['v6-plain-9']],
   [3, true, []],
   [4, false, []],
 ])(
@@ -63,7 +63,7 @@ test.each([
   async (runs, wantsPassedRun, seeds) => {
     const root = mkdtempSync(join(tmpdir(), 'faultline-'))
     onTestFinished(() => rmSync(root, { recursive: true }))
-    const planned = simulatedRuns({ faults: [], durationMs: 300, seed: '9' }, runs)
+    const planned = simulatedRuns({ faults: [], durationMs: 300, seed: 'v6-plain-9' }, runs)
     const passedRuns: PassedRun[] = []
     const examples = new ValidExamples({ hints: new HintTally(), passedRuns }, root)
     for (let at = runs - 1; at >= 0; at--) {

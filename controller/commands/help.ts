@@ -7,7 +7,7 @@ const topics: Readonly<Record<string, string>> = {
   Runs: '--seeds --first-seed --world --plan --plain --resume --jobs --database',
   System: '--nodes --set --bug',
   Workload: '--workload --workloads --with --clients --time --op-timeout --sessions --prefer-leader',
-  Faults: '--faults --without --scenario --start-with --fault-length --calm --no-changes',
+  Faults: '--faults --without --scenario --scenarios --start-with --fault-length --calm --changes --no-changes',
   Checks: '--recovery --availability --audit --no-audit',
   Debugging: '--fail-fast --keep-running --trace --from --until',
   Output: '--root --name --quiet --json',

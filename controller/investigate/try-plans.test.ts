@@ -11,7 +11,7 @@ import { trialsWith } from './trials.fixture.ts'
 import { keepingOthers, type Trials, tryPlans } from './try-plans.ts'
 
 const names: readonly OutcomeName[] = ['valid', 'stuck', 'vacuous', 'node-crash', 'harness', 'node-crash', 'stuck']
-const plans = names.map((_name, at) => planOf({ seed: String(at), isSimulated: true }))
+const plans = names.map((_name, at) => ({ ...planOf({ seed: '1', isSimulated: true }), seed: String(at) }))
 
 test('of real runs, only the first hit and the first run that fails in an unknown way keep their files', async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-tries-'))

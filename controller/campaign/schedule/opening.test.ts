@@ -28,7 +28,3 @@ test.each(['v6-1', 'v6-1001'])('from %s, the first runs are also general with na
   const seeds = [0, 1, 2, 3].map((index) => at(index, undefined).plan.seed)
   expect(seeds.filter((seed) => hasOwnScenarios({ system, faults, seed }))).toEqual([])
 })
-
-test('released seeds keep their order', () => {
-  expect(seedsFrom('v6-1', 4)).toEqual(['v6-1', 'v6-2', 'v6-3', 'v6-4'])
-})

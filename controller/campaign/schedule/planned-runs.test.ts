@@ -44,7 +44,7 @@ test.each([
 
 test('the command of such a run has its size, and the seed alone keeps its plan', { tags: ['slow'] }, () => {
   const system = systemWith('--peers n1,n2,n3')
-  const seeds = Array.from({ length: 8 }, (_none, at) => `v6-${at + 1}`)
+  const seeds = Array.from({ length: 8 }, (_none, at) => `v6-${at + 11}`)
   expect(seeds.map((seed) => planOf({ system, seed, isSimulated: true }).system.nodes)).toContain(5)
   expect(simulatedRuns({ system, seed: 'v6-1' }, 1).at(0).repeat).toContain('--nodes 3')
 })

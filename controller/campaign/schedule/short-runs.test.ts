@@ -35,10 +35,10 @@ const kindsOf = (plans: readonly Plan[]): string[] =>
 const isShort = ({ id }: { id: string }): boolean => /v6-5\d{5}$/.test(id)
 
 test.for(['v6-1', 'v6-20261231000007'])(
-  'from %s, the first scenarios of seven runs have every kind of fault of a Raft store',
+  'from %s, the first scenarios of fourteen runs have every kind of fault of a Raft store',
   { tags: ['slow'] },
   (firstSeed) => {
-    const early = firstRuns(systemWith('protocol: raft'), 7, { firstSeed }).map(({ plan }) => ({
+    const early = firstRuns(systemWith('protocol: raft'), 14, { firstSeed }).map(({ plan }) => ({
       ...plan,
       scenarios: { ...plan.scenarios!, list: plan.scenarios?.list.slice(0, 5) ?? [] },
     }))
@@ -87,12 +87,12 @@ test.for([
   expect(kindsOf([plan]).filter((kind) => ['crash-point', 'disk', 'disk-step'].includes(kind))).toEqual([])
 })
 
-test('the first run repeats scenarios with fixed members, and the fourth changes them', { tags: ['slow'] }, () => {
-  const plans = firstRuns('raft-kv', 4).map(({ plan }) => plan)
+test('the first run repeats scenarios with fixed members, and the seventh changes them', { tags: ['slow'] }, () => {
+  const plans = firstRuns('raft-kv', 7).map(({ plan }) => plan)
   const opening = plans[0]!.scenarios!.list.slice(0, 10).map(({ name }) => name)
   expect(opening.filter((name) => name === 'latecomer').length).toBeGreaterThanOrEqual(3)
   expect(kindsOf([plans[0]!])).not.toContain('membership')
-  expect(kindsOf([plans[3]!])).toContain('membership')
+  expect(kindsOf([plans[6]!])).toContain('membership')
 })
 
 test('only every fifth run keeps its long checks, and spreads its requests', { tags: ['slow'] }, () => {
@@ -104,7 +104,8 @@ test('only every fifth run keeps its long checks, and spreads its requests', { t
     if (whole.includes(run)) expect([opening.includes('followers-away'), prefersLeader]).toEqual([true, undefined])
     else {
       expect([opening, prefersLeader, sweep]).toEqual([['leader-away'], true, undefined])
-      for (const scenario of scenarios?.list ?? []) expect(scenario.examination).toEqual([{ task: 'catch-up' }])
+      for (const { examination, keepsCheck } of scenarios?.list ?? [])
+        if (!keepsCheck) expect(examination).toMatchObject([{ task: 'catch-up' }])
     }
     expect(plansOfCommand(split(run.repeat).slice(2))).toEqual([run.plan])
   }
@@ -134,7 +135,6 @@ test.each<[string, Partial<OpenCampaign>]>([
   ['faults', { faultSets: [['kill']] }],
   ['scenarios', { common: { scenarios: ['tie'] } }],
   ['several workloads', { workloads: ['register', 'register'] }],
-  ['a seed of an earlier version', { firstSeed: 'v6-1' }],
 ])('a campaign with %s has none', (_name, open) => {
   const definition = definitionOf(systemWith('protocol: raft'), open)
   const ids = [campaignRuns, realRuns].map((runs) => [0, 1, 2].map(runs(definition).idAt))

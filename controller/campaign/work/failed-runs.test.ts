@@ -4,7 +4,7 @@ import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { bySimplicity } from './failed-runs.ts'
 
-const planWith = (seed: string) => planOf({ system: 'docs/example/raft.yaml', seed: `v6-${seed}` })
+const planWith = (seed: string) => planOf({ system: 'docs/example/raft.yaml', seed })
 
 test('a real search starts from the fewest faults, but from backlogs only if no other run has failed', () => {
   const plans = ['v6-1', 'v6-2', 'v6-3', 'v6-4'].map(planWith).sort(bySimplicity)

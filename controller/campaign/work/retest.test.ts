@@ -54,7 +54,7 @@ async function night(seconds: number, outcomeOf: (plan: Plan) => FakeOutcome, sy
   const { signal } = new AbortController()
   const settings = { system, bug: undefined, systemOptions }
   const campaign = new Campaign({ dir, root, signal, ...settings, modes: ['real'], doRuns, doTries: doRuns, nowMs })
-  const open = { firstSeed: 'v6-1', common: { system, systemOptions } }
+  const open = { firstSeed: 'v6-plain-11', common: { system, systemOptions } }
   await campaign.run(realRuns({ campaign: 1, runs: [], open }), { forMs: seconds * 1000 })
   const order = plans.map((each) => (isTry(each) ? 't' : 'r')).join('')
   return { exitCode: campaign.end(), order, last: readFindings(root)[0]?.sightings.at(-1) }
@@ -139,7 +139,7 @@ test('a cause that was joined to a fixed finding is new, and its issue does not 
   const hidden = `${system}/illegal/stale-read`
   const sightings = first!.sightings.map((each) => ({ ...each, joined: { [hidden]: 1 } }))
   storeFindings(root, [{ ...first!, sightings, issue: knownIssue('1', sightings) }])
-  const { exitCode } = await night(160, ({ seed }) => (seed === 'v6-1' ? illegalRun().outcome! : {}))
+  const { exitCode } = await night(160, ({ seed }) => (seed === 'v6-plain-11' ? illegalRun().outcome! : {}))
   const statuses = readFindings(root).map(({ signature, sightings }) => [signature, sightings.at(-1)?.status])
   expect([exitCode, Object.fromEntries(statuses)]).toEqual([1, { [hidden]: 'new', [`${system}/stuck`]: 'gone' }])
 })
@@ -157,7 +157,7 @@ test.each([
     storeFinding()
     if (status === 'gone') record(root, { type: 'fixed', signature, by: { campaign: 'second', runs: 1 } })
     await night(320, (each) =>
-      each.seed === 'v6-1' || (isTry(each) && result === 'fails') ? { outcome: 'stuck' } : {},
+      each.seed === 'v6-plain-11' || (isTry(each) && result === 'fails') ? { outcome: 'stuck' } : {},
     )
     const findings = readFindings(root)
     const histories = findings.map((each) => [
@@ -178,7 +178,7 @@ test.each<[string, FakeOutcome, string]>([
   async (_what, other, status) => {
     storeFinding()
     const whole = { ...other, counts: { ok: 1_000, fail: 0, info: 0, keys: 1 } }
-    await night(200, (each) => (each.seed === 'v6-1' ? { outcome: 'stuck' } : isTry(each) ? whole : {}))
+    await night(200, (each) => (each.seed === 'v6-plain-11' ? { outcome: 'stuck' } : isTry(each) ? whole : {}))
     expect(findingNamed(readFindings(root), `${system}/stuck`)?.sightings.at(-1)?.status).toBe(status)
   },
 )

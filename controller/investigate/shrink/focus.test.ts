@@ -9,24 +9,20 @@ import type { Outcome } from '../../../results/store/outcome.ts'
 import { ruleProblem } from '../../../results/store/problems.ts'
 import { withoutSteps } from '../../planning/inputs/fewer-faults.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { storedPlan } from '../../tests/fixtures/stored-plans.ts'
 import { candidatesOf, focusedPlans } from './focus.ts'
 import { candidatesWithLeadUp } from './lead-up.ts'
 import { unrolled } from './loop.ts'
 import { finePasses, mainPasses } from './smaller.ts'
 
-const scripted = planOf({
-  system: 'raft-kv-blind',
-  hasScenarios: true,
-  seed: 'v6-2',
-  isSimulated: true,
-})
+const scripted = storedPlan('general-scenarios')
 const kill = (id: string, atMs: number): PlannedFault => ({
   ...{ id, fault: 'kill', target: { pick: 'one', draw: 7 } },
   ...{ begin: { atMs }, forMs: 2_000 },
 })
 const everyFourSeconds = (idAt: (at: number) => string): PlannedFault[] =>
   [0, 1, 2, 3, 4, 5].map((at) => kill(idAt(at), 1_000 + 4_000 * at))
-const timed: Plan = { ...planOf({ seed: '1' }), faults: everyFourSeconds((at) => `f${at + 1}`) }
+const timed: Plan = { ...planOf({ seed: '1', faults: [] }), faults: everyFourSeconds((at) => `f${at + 1}`) }
 
 /** A run in which a node crashed at this time. */
 function crashed(plan: Plan, faults: readonly PlannedFault[], atMs: number) {

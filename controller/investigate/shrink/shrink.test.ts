@@ -11,6 +11,7 @@ import { illegalRun } from '../../../results/store/examples.fixture.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
 import { experimentSentences } from '../../../results/text/run/experiments.ts'
 import { simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
+import { withTasks } from '../../planning/inputs/fewer-faults.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { type FinishedRun, simulate } from '../../run/parallel/finished-run.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
@@ -25,7 +26,10 @@ import { beginMs } from './loop.ts'
 import { type Progress, shrink } from './shrink.ts'
 
 const stuck = soughtOf({ signature: 'raft-kv/stuck', outcome: 'stuck', symptoms: [], explains: [] })
-const plan = planOf({ durationMs: 60_000, seed: '1', isSimulated: true })
+const plan = withTasks(
+  planOf({ durationMs: 60_000, seed: '1', isSimulated: true, faults: ['partition', 'kill', 'pause'] }),
+  () => [],
+)
 const forMs = Number.POSITIVE_INFINITY
 const has = (tried: Plan, kind: string): boolean => faultsOf(tried).some(({ fault }) => fault === kind)
 

@@ -6,6 +6,7 @@ import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import { judge } from '../../run/judge/judge.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
 import { planOf } from '../planner/planner.ts'
+import { withTasks } from './fewer-faults.ts'
 import { faultsFor, partsOf, systemNamed } from './parts.ts'
 import { checkedPlan } from './read-plan.ts'
 
@@ -37,7 +38,7 @@ test.each([
 ])('%s hits only that node, at fixed times and in scenarios', async (choice, target) => {
   for (const hasScenarios of [false, true]) {
     const options = { seed: '1', isSimulated: true, nodes: 3, clients: 2, durationMs: 6000, hasScenarios }
-    const plan = planOf({ ...options, faults: [choice], workloadOptions: { rate: 5 } })
+    const plan = withTasks(planOf({ ...options, faults: [choice], workloadOptions: { rate: 5 } }), () => [])
     expect(checkedPlan(JSON.parse(JSON.stringify(plan)), { mode: 'real' })).toEqual(plan)
     for (const planned of faultsOf(plan)) expect(planned.target).toMatchObject(target)
     const { evidence, events } = await runSimulated(plan)

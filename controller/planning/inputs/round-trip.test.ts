@@ -16,6 +16,7 @@ import { mistakesIn, printedCommands, wordsOf } from '../../tests/fixtures/print
 import { plansOfCommand, runsOfCommand } from '../planner/commands.fixture.ts'
 import { drawableItemsOf } from '../planner/drawable-items.ts'
 import { planOf, repeatablePlan } from '../planner/planner.ts'
+import { withTasks } from './fewer-faults.ts'
 import { systemNamed } from './parts.ts'
 import { checkedPlan } from './read-plan.ts'
 
@@ -78,7 +79,7 @@ test.each([{ system: example }, { system: example, isSimulated: true }, { system
 
 test('the commands of a campaign name the faults that its machine lacks', { tags: ['slow'] }, () => {
   const [run] = onMachine(noStrace, () => runsOfCommand(wordsOf('campaign --for 1h --system etcd --first-seed v6-1')))
-  expect(run?.repeat).toBe('npx faultline run --system etcd --without crash-point,disk,power --seed v6-1')
+  expect(run?.repeat).toBe(`npx faultline run --system etcd --without crash-point,disk,power --seed ${run?.plan.seed}`)
 })
 
 test.each([
@@ -94,7 +95,10 @@ describe('a stored plan', () => {
   test.each([example, 'raft-kv-blind'])(
     'of %s blames the machine that lacks a fault, and runs without it',
     (system) => {
-      const plan = planOf({ system, seed: 'v6-plain-1', faults: ['disk:slow', 'kill'], hasScenarios: true })
+      const plan = withTasks(
+        planOf({ system, seed: 'v6-plain-1', faults: ['disk:slow', 'kill'], hasScenarios: true }),
+        () => [],
+      )
       onMachine(noStrace, () => {
         expect(() => checkedPlan(plan, use)).toThrow(
           /this machine does not support: no strace.*Try: npx faultline run --plan plan.json --without disk$/,

@@ -5,6 +5,7 @@ import { bugs } from '../../../cluster/systems/raft-kv.ts'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import { basicFaults as allFaults } from '../../../nemesis/registry.ts'
 import { workloads } from '../../../workloads/index.ts'
+import { withTasks } from '../inputs/fewer-faults.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { refuseUnsupported } from '../inputs/subject.ts'
 import * as planner from './planner.ts'
@@ -71,11 +72,12 @@ test('a node without data on its disk is not killed by default', () => {
 })
 
 test('everything that is not given has its default', () => {
-  const { faults, ...plan } = planOf({ seed: '1' })
+  const { faults, ...plan } = withTasks(planOf({ seed: '1' }), () => [])
   expect(plan).toEqual({
     plan: 1,
     seed: 'v6-plain-1',
     hasDrawnFaults: true,
+    openSettings: ['nodes', 'workload', 'clients'],
     system: { name: 'raft-kv', nodes: 5, options: defaultsOf(systems['raft-kv'].options) },
     workload: { name: 'register', options: { ...defaultsOf(workloads.register.options), payloads: undefined } },
     clients: 10,

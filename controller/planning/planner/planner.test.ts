@@ -42,10 +42,10 @@ test.each([
 
 test('a run is marked as steered if its campaign has added to the seed', () => {
   const runs = realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v6-1', common: {} } })
-  expect(runs.at(0, emptyTally)).not.toHaveProperty('isSteered')
+  expect(runs.at(0)).not.toHaveProperty('isSteered')
   const { isSteered, plan, repeat } = runs.at(1, { ...emptyTally, runs: 1 })
   expect(isSteered).toBe(true)
-  expect(runsOf('run --seed v6-2')[0]?.plan).not.toEqual(plan)
+  expect(runsOf(`run --seed ${plan.seed}`)[0]?.plan).not.toEqual(plan)
   expect(runsOf(repeat.replace('npx faultline ', ''))[0]?.plan).toEqual(plan)
 })
 

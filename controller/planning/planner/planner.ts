@@ -46,7 +46,7 @@ export function hasOwnScenarios(given: PlanOptions): boolean {
   const seed = parseSeed(given.seed)
   if (!seed.isVaried) return false
   const subject = restricted(subjectOf(withOneBug(given)), given.without ?? [], new Set())
-  return profileOf(rangesFor(subject, given, seed), seed).row.scenarios !== undefined
+  return namingVary(subject, (each) => profileOf(rangesFor(each, given, seed), seed).row.scenarios !== undefined)
 }
 
 /** The whole way from a seed to its plan. */

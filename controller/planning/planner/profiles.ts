@@ -7,7 +7,7 @@ import { hold } from '../../../nemesis/faults/hold-fault.ts'
 import { workloadFor } from '../inputs/parts.ts'
 import type { Seed } from '../inputs/seed.ts'
 import { simulatesPrograms } from '../inputs/subject.ts'
-import { changesMembers, supportAtLargest } from './ranges/needs.ts'
+import { changesMembers, highestNamedNode, supportAtLargest } from './ranges/needs.ts'
 import type { Ranges } from './ranges/ranges.ts'
 
 export interface Profile {
@@ -197,9 +197,10 @@ export const profiles: Readonly<Record<string, Profile>> = {
 }
 
 /** Empty if every size is even, as each run then has one. */
-function evenSizes({ nodes, rareNodes }: Ranges): number[] {
+function evenSizes({ given, nodes, rareNodes }: Ranges): number[] {
   const isEven = (size: number): boolean => size % 2 === 0
-  return nodes.every(isEven) ? [] : [...nodes, ...rareNodes].filter(isEven)
+  const fewest = highestNamedNode(given.faults ?? [])
+  return nodes.every(isEven) ? [] : [...nodes, ...rareNodes].filter((size) => isEven(size) && size >= fewest)
 }
 
 function drawsMembership(ranges: Ranges): boolean {

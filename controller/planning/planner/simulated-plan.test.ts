@@ -90,14 +90,15 @@ describe('a bug', () => {
   })
 })
 
-test.each<Partial<PlanOptions>>([{ nodes: 3 }, { bug: 'leader-local-read' }, { system: 'stale-replica' }])(
-  'a plain plan with %j is the same for both runtimes',
-  (options) => {
-    expect(planOf({ ...options, seed: 'v6-plain-9', isSimulated: true })).toEqual(
-      planOf({ ...options, seed: 'v6-plain-9' }),
-    )
-  },
-)
+test.each<Partial<PlanOptions>>([
+  { nodes: 3, hasScenarios: false },
+  { bug: 'leader-local-read' },
+  { system: 'stale-replica' },
+])('a plain plan with %j is the same for both runtimes', (options) => {
+  expect(planOf({ ...options, seed: 'v6-plain-9', isSimulated: true })).toEqual(
+    planOf({ ...options, seed: 'v6-plain-9' }),
+  )
+})
 
 test.each(['v6-4', 'v6-plain-4'])('another world seed changes neither ops nor faults of %s', (seed) => {
   const plan = planOf({ seed, isSimulated: true })

@@ -178,7 +178,7 @@ test('a campaign for a time has no end, and draws more than the default faults',
   const runs = realRuns(campaignFrom({ ...typed, system: 'zookeeper', for: 1000 }))
   const planned = Array.from({ length: 30 }, (_none, at) => runs.at(at))
   expect(runs.count).toBe(Infinity)
-  expect(planned[1]?.repeat).toBe('npx faultline run --system zookeeper --seed v6-8')
+  expect(planned[1]?.repeat).toBe(`npx faultline run --system zookeeper --seed ${planned[1]?.plan.seed}`)
   expect(
     valuesOf(
       planned.map(({ plan }) => plan),
@@ -188,7 +188,7 @@ test('a campaign for a time has no end, and draws more than the default faults',
 })
 
 test.each<[Partial<PlanOptions>, number]>([
-  [{ system: 'etcd' }, 13],
+  [{ system: 'etcd' }, 2],
   [{ system: 'etcd', workload: 'bank' }, 0],
   [{ system: 'etcd', workloadOptions: { cas: 0 } }, 0],
   [{ system: 'raft-kv' }, 0],

@@ -59,7 +59,7 @@ test('clients differ in each run, and writes are repeated only after a promise',
 })
 
 test('a campaign leaves a run with its own scenarios as it is', () => {
-  const asked = seeds.map((seed) => ({ system, seed })).find(hasOwnScenarios)!
+  const asked = seeds.map((seed) => ({ system, seed, isSimulated: true })).find(hasOwnScenarios)!
   expect(new Steering().steered(asked, { ...emptyTally, runs: 5 })).toBe(asked)
 })
 

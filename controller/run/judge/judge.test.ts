@@ -13,7 +13,7 @@ import { judge } from './judge.ts'
 import type { SessionResult } from './session-result.ts'
 
 const crash = (node: string, how: string) => ({ timeUs: 1, type: 'node-dead', node, wanted: false, how }) as const
-const plan = planOf({ seed: '1', nodes: 3 })
+const plan = planOf({ seed: '1', nodes: 3, faults: ['partition', 'kill', 'pause'] })
 const calm: Conditions = { lagMs: 4.4 }
 
 const events = served(60)

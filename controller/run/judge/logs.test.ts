@@ -7,7 +7,7 @@ import { judge } from './judge.ts'
 
 type Step = readonly [f: string, value: Json, result: Json]
 
-const plan = { ...planOf({ seed: '1', nodes: 3 }), faults: [] }
+const plan = planOf({ seed: '1', nodes: 3, faults: [] })
 const pairs = Array.from({ length: 60 }, (_, position) => [position, 100 + position] as const)
 const sends = pairs.map(([position, value]): Step => ['send', value, position])
 const withHole = pairs.toSpliced(7, 1)

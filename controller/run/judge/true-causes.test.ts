@@ -7,13 +7,14 @@ import { causeOfProblem } from '../../../results/findings/origins.ts'
 import { explain } from '../../../results/headline/why.ts'
 import type { Problem } from '../../../results/store/problems.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { storedPlan } from '../../tests/fixtures/stored-plans.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { withResponders } from './responses.ts'
 import { falseSentences, isOnlyAtLeaders } from './true-causes.fixture.ts'
 
 /**
- * Where a known bug fails blind: seeds of `simulate --system raft-kv-blind --set bug=NAME --scenarios --time 12`, and
- * `plan` for its plan in `regressions/`. The other bugs run that plan on the nodes that it was made for.
+ * Where a known bug fails blind. A number stands for the stored plan `causes/BUG-NUMBER`, and `plan` for its plan in
+ * `regressions/`. The other bugs run that plan on the nodes that it was made for.
  */
 const blindFailures: Readonly<Record<string, readonly (number | 'plan')[]>> = {
   'ack-before-commit': [1, 2, 'plan'],
@@ -39,9 +40,6 @@ const blindFailures: Readonly<Record<string, readonly (number | 'plan')[]>> = {
   'vote-no-log-check': [2, 3],
   'vote-not-persisted': [1, 5],
 }
-/** The seeds of these bugs also need `--changes`. */
-const withChanges = ['overlapping-changes', 'snapshot-forgets-members']
-
 const cases = Object.keys(bugs).flatMap((bug) =>
   (blindFailures[bug] ?? ['audited' as const]).map((source) => ({ bug, source })),
 )
@@ -120,10 +118,7 @@ test('the check refuses a cause with another node or time, or with a guess', { t
 
 function planFor(bug: string, source: number | 'plan' | 'audited'): Plan {
   const system = 'raft-kv-blind'
-  if (typeof source === 'number') {
-    const options = { system, systemOptions: { bug }, isSimulated: true, hasScenarios: true, durationMs: 12_000 }
-    return planOf({ ...options, seed: String(source), ...(withChanges.includes(bug) && { hasChanges: true }) })
-  }
+  if (typeof source === 'number') return storedPlan(`causes/${bug}-${source}`)
   // The main plan of this bug shows only lost time.
   const name = bug === 'heartbeat-stale-prev-term' ? `${bug}-lost-writes` : bug
   const file = new URL(`../../../regressions/bug-${name}.json`, import.meta.url)

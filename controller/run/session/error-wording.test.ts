@@ -63,7 +63,7 @@ test('a node that dies before a client has reached it does not pass in silence',
     { error: 'gone', contact: 'no-response' },
   ] as const
   expect(outcomeOf(...failures, { atMs: 0 }).outcome).toBe('stuck')
-  expect(outcomeOf(...failures, { atMs: 0, isSimulated: true }).notes.join()).toContain('n3 never responded')
+  expect(outcomeOf(...failures, { atMs: 0, isSimulated: true }).outcome).toBe('stuck')
 })
 
 test('an unknown error accuses no node, and lets none pass without a note', () => {

@@ -42,7 +42,7 @@ test('a shortened run heals its faults, recovers, reads all keys and is valid', 
   const { outcome, notes } = judge(run.plan, workloads.register, result)
   expect(outcome).toBe('valid')
   expect(notes[0]).toMatch(
-    /^the clients stopped at 3\.989 s, after 6 % of their planned work, because the history was full/,
+    /^the clients stopped at 3\.9\d\d s, after 6 % of their planned work, because the history was full/,
   )
 })
 

@@ -76,7 +76,10 @@ describe('a run differs', () => {
 test('another world seed changes neither ops nor faults', () => {
   const plan = planOf({ seed: '7', faults: ['kill'] })
   expect(plan.faults.length).toBeGreaterThan(0)
-  expect(inOtherWorld(plan, '3')).toEqual({ ...plan, world: { seed: '7/3' } })
+  expect(inOtherWorld(plan, '3')).toEqual({ ...plan, world: { seed: 'v6-plain-7/3' } })
   const swarm = { ...plan, world: { seed: 'x', crashPoints: 0.1, encodesMessages: true } }
-  expect(inOtherWorld(swarm, '3')).toEqual({ ...plan, world: { seed: '7/3', crashPoints: 0.1, encodesMessages: true } })
+  expect(inOtherWorld(swarm, '3')).toEqual({
+    ...plan,
+    world: { seed: 'v6-plain-7/3', crashPoints: 0.1, encodesMessages: true },
+  })
 })

@@ -82,7 +82,7 @@ test('a node that joins while another fault keeps it dead starts when that fault
 
 test('move-leader hands over to the named node', async () => {
   const run = await simulate(
-    ['n2', 'n3'].map((node, at) => fault('move-leader', 'these', 1000 * (at + 1), 900, { nodes: [node] })),
+    ['n2', 'n3'].map((node, at) => fault('move-leader', 'these', 2000 * (at + 1), 1900, { nodes: [node] })),
   )
   expect(run.evidence[1]?.effect).toMatch(/^n3 took over from/)
   expect(run.events.findLast(isElection)).toMatchObject({ node: 'n3' })
@@ -127,7 +127,7 @@ test.each([[['move-leader']], [[]]])('the absentee misses a change, restarts, an
 })
 
 test.each<[Partial<PlanOptions>, string[]]>([
-  [{}, []],
+  [{ hasChanges: false }, []],
   [{ hasChanges: true }, ['membership', 'move-leader']],
   [{ hasChanges: true, faults: ['kill'] }, []],
   [{ hasChanges: true, system: 'raft-kv-blind' }, ['membership']],

@@ -1,10 +1,12 @@
 /** @module-tag slow */
+
 import { describe, expect, test } from 'vitest'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import { basicFaults as faults } from '../../../nemesis/registry.ts'
 import { caseCount, sampled } from '../../../scripts/case-count.ts'
 import { kvWorkloads } from '../../../workloads/index.ts'
+import { withTasks } from '../../planning/inputs/fewer-faults.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
 
@@ -75,7 +77,10 @@ test.each(simulated)(
 test('op k of client c is the same under all faults', async () => {
   const invocations = async (faultNames: readonly string[]): Promise<string[][]> => {
     const { history } = await runSimulated(
-      planOf({ isSimulated: true, seed: '7', durationMs: 6_000, faults: faultNames, workload: 'append' }),
+      withTasks(
+        planOf({ isSimulated: true, seed: '7', durationMs: 6_000, faults: faultNames, workload: 'append' }),
+        () => [],
+      ),
     )
     const clients: string[][] = Array.from({ length: 10 }, () => [])
     for (const { type, f, key, value, client, timeUs } of history) {

@@ -8,6 +8,7 @@ import { systems } from '../../../cluster/systems/index.ts'
 import { basicFaults, builtInFaults, diskHarmOf, faultsWith, traitsOf } from '../../../nemesis/registry.ts'
 import { setupOf } from '../../../nemesis/setup.ts'
 import { workloads } from '../../../workloads/index.ts'
+import { withTasks } from '../../planning/inputs/fewer-faults.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 
 // No runtime knows the names of these faults.
@@ -38,7 +39,7 @@ test.each([
 })
 
 test('the runtime prepares its nodes for the controls of a fault that it does not know', () => {
-  const plan = planOf({ seed: 'v6-plain-1', faults: ['kill'] })
+  const plan = withTasks(planOf({ seed: 'v6-plain-1', faults: ['kill'] }), () => [])
   const renamed = { ...plan, faults: plan.faults.map((each) => ({ ...each, fault: 'read-only' })) }
   const { usedControls } = setupOf(renamed, workloads.register, { 'read-only': readOnly })
   expect(usedControls).toEqual(['disk'])

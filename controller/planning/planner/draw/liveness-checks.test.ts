@@ -9,24 +9,24 @@ import { planOf } from '../planner.ts'
 const raft = 'calibration/progress/kv.yaml'
 const other = 'docs/example/store.yaml'
 
-const plansOf = (options: Partial<PlanOptions>, prefix = 'v4-'): Plan[] =>
+const plansOf = (options: Partial<PlanOptions>, prefix = 'v6-'): Plan[] =>
   Array.from({ length: 12 }, (_none, at) =>
     planOf({ system: raft, isSimulated: true, ...options, seed: `${prefix}${at}` }),
   )
 
 beforeAll(() => assumeMachine({}))
 
-test('each run takes a minority from the calm cluster, and checks its liveness after each scenario', {
+test('each real run takes a minority from the calm cluster, and checks its liveness after each scenario', {
   tags: ['slow'],
 }, () => {
-  for (const plan of plansOf({})) {
+  for (const plan of plansOf({ isSimulated: false })) {
     expect(planProblem(plan)).toBeUndefined()
     expect(plan.examination?.map(({ task }) => task).slice(-3)).toEqual(['leader-away', 'followers-away', 'catch-up'])
     for (const { examination: livenessCheck } of plan.scenarios?.list ?? [])
       expect(livenessCheck?.at(-1)).toEqual({ task: 'catch-up' })
   }
   const kinds = new Set(
-    plansOf({})
+    plansOf({ isSimulated: false })
       .flatMap(tasksOf)
       .map(({ task }) => task),
   )
@@ -45,18 +45,17 @@ test.each([
   [['kill:all', 'weather:slow'], ''],
   [['kill:one'], 'followers-away kill 1, leader-away kill 1, restart kill 1'],
 ])('liveness checks keep to the faults %j', (faults, expected) => {
-  const tasks = plansOf({ faults }).flatMap(tasksOf)
+  const tasks = plansOf({ faults, isSimulated: false }).flatMap(tasksOf)
   const used = tasks.flatMap((task) => ('fault' in task ? `${task.task} ${task.fault} ${task.most ?? ''}`.trim() : []))
   expect([...new Set(used)].sort().join(', ')).toBe(expected)
 })
 
 test.each<[string, Partial<PlanOptions>, string, boolean]>([
-  ['a varied run of another system', { system: other, isSimulated: false }, 'v4-', true],
+  ['a varied run of another system', { system: other, isSimulated: false }, 'v6-', true],
   ['a plain run of a Raft store', {}, 'v6-plain-', true],
   ['a plain run of another system', { system: other, isSimulated: false }, 'v6-plain-', false],
-  ['a run without faults', { faults: [] }, 'v4-', false],
-  ['a run that checks availability', { availability: 0.5 }, 'v4-', false],
-  ['a run of a released seed', {}, 'v3-', false],
+  ['a run without faults', { faults: [] }, 'v6-', false],
+  ['a run that checks availability', { availability: 0.5 }, 'v6-', false],
 ])('%s has liveness checks: %#', (_name, options, prefix, hasLivenessCheck) => {
   expect(new Set(plansOf(options, prefix).map((plan) => tasksOf(plan).length > 0))).toEqual(new Set([hasLivenessCheck]))
 })
@@ -82,7 +81,6 @@ test.each<[Partial<PlanOptions>, string | undefined]>([
   [{ faults: ['kill:follower'], nodes: 3 }, 'kill'],
   [{ faults: ['kill:follower'], nodes: 5 }, undefined],
   [{ system: other, isSimulated: false }, undefined],
-  [{ seed: 'v6-1' }, undefined],
 ])('with %j, the fault that makes a follower necessary is %s', (options, expected) => {
   const plan = planOf({ system: raft, isSimulated: true, seed: 'v6-1', ...options })
   const usedBy = (each: Plan) => tasksOf(each).flatMap((task) => ('using' in task ? task.using : []))[0]

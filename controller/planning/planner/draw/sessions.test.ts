@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { realRuns, simulatedRuns } from '../../../campaign/schedule/planned-runs.ts'
 import { runSimulated } from '../../../run/simulate/simulate.ts'
+import { storedPlan } from '../../../tests/fixtures/stored-plans.ts'
 import { planOf } from '../planner.ts'
 
 const campaigns = (common: { readonly system?: string; readonly sessionTtl?: number }) => [
@@ -27,11 +28,7 @@ test('a system without sessions refuses them', () => {
 })
 
 test('an append that is retried at another node is one op, and is applied once', { tags: ['slow'] }, async () => {
-  const options = { workload: 'append', nodes: 3, durationMs: 6000, opTimeoutMs: 2000 }
-  const faults = ['crash-point:after-send', 'pause:leader']
-  const { history, outcome } = await runSimulated(
-    planOf({ ...options, faults, sessionTtl: 1000, seed: '1', isSimulated: true }),
-  )
+  const { history, outcome } = await runSimulated(storedPlan('retried-append'))
   const asked = new Map<unknown, unknown>()
   const moved = history.filter(({ f, node, process, type }) => {
     if (type === 'invoke') asked.set(process, node)

@@ -4,7 +4,7 @@ import type { Picker, Random } from '../../../../cluster/base/random.ts'
 import type { Plan } from '../../../../nemesis/plan/plan.ts'
 import { workloadFor } from '../../inputs/parts.ts'
 import { planWithoutFaults } from '../../inputs/validate.ts'
-import { changesMembers, fewestNodes, fits, type OpenFaults, wantedFaults } from '../ranges/needs.ts'
+import { changesMembers, fewestNodes, fits, highestNamedNode, type OpenFaults, wantedFaults } from '../ranges/needs.ts'
 import type { Ranges } from '../ranges/ranges.ts'
 
 /** The choices of one seed. Each has its own label, so fixing one value does not change the others. */
@@ -93,7 +93,7 @@ function drawSize(ranges: Ranges, pick: Picker, open: OpenFaults): number {
   const { faults } = open
   const isChanging = changesMembers(ranges, open)
   const sizes = isChanging ? ranges.nodesForMembership : ranges.nodes
-  const fewest = Math.max(...faults.map((fault) => Number(/:n(\d+)$/.exec(fault)?.[1] ?? 0)))
+  const fewest = highestNamedNode(faults)
   const large = sizes.filter((size) => size >= fewest)
   const rare = isChanging ? [] : ranges.rareNodes.filter((size) => size >= fewest)
   const drawn = rarely(pick, 'rare nodes', rare, 4) ?? pick('nodes', large.length > 0 ? large : sizes)

@@ -1,4 +1,4 @@
-/** What version 5 of the seeds adds to a plan, and when it must not. */
+/** Which plans get slow syncs and endings. */
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
@@ -8,9 +8,9 @@ import { planOf } from '../planner.ts'
 
 beforeAll(() => assumeMachine({}))
 
-const plansOf = (options: Partial<PlanOptions>, prefix = 'v5-'): Plan[] =>
+const plansOf = (options: Partial<PlanOptions>): Plan[] =>
   Array.from({ length: 45 }, (_none, at) =>
-    planOf({ system: 'calibration/library/members.yaml', isSimulated: true, ...options, seed: `${prefix}${at}` }),
+    planOf({ system: 'calibration/library/members.yaml', isSimulated: true, ...options, seed: `v6-${at}` }),
   )
 const scenariosOf = (plans: readonly Plan[]) => plans.flatMap(({ scenarios }) => scenarios?.list ?? [])
 const hasSlowSyncs = (plan: Plan): boolean => faultsOf(plan).some(({ target }) => target.isOfSyncs)
@@ -29,15 +29,14 @@ test('some runs have slow syncs in all their scenarios, and some scenarios end i
   expect(scenariosOf(plans).map(({ name }) => name)).toContain('dwindle')
 })
 
-test.each<[string, Partial<PlanOptions>, string?]>([
+test.each<[string, Partial<PlanOptions>]>([
   ['real processes', { isSimulated: false }],
   ['a list of faults without disks and deaths', { faults: ['partition', 'pause'] }],
   ['deaths of single nodes', { faults: ['partition', 'kill:leader'] }],
   ['a required availability', { availability: 0.5 }],
   ['a program without disks', { system: 'calibration/systems/maelstrom.yaml', workload: 'unique-ids' }],
-  ['v4 seeds', {}, 'v4-'],
-])('neither is drawn with %s', { tags: ['slow'] }, (_what, options, prefix) => {
-  const plans = plansOf(options, prefix)
+])('neither is drawn with %s', { tags: ['slow'] }, (_what, options) => {
+  const plans = plansOf(options)
   expect([plans.filter(hasSlowSyncs), scenariosOf(plans).filter(({ isCutShort }) => isCutShort)]).toEqual([[], []])
 })
 

@@ -23,15 +23,6 @@ test.each(Object.keys(allScenarios))('with --scenario %s, every seed plays only 
   expect(plans.map((plan) => [...new Set(namesIn(plan))])).toEqual(Array(8).fill([name]))
 })
 
-test.each(['run --seed v6-plain-1', 'run --seed 1', 'simulate --seed v6-plain-1 --faults kill,partition'])(
-  'in %s, --scenario all and none draw the plans of the flags that they supersede',
-  (command) => {
-    const [all, none] = ['all', 'none'].map((value) => plansOf(`${command} --scenario ${value}`))
-    expect(all).toEqual(plansOf(`${command} --scenarios`))
-    expect(all).not.toEqual(none)
-  },
-)
-
 test.each(['run', 'simulate'])(
   '%s --scenario all draws every scenario, and its command repeats it',
   { tags: ['slow'] },
@@ -59,9 +50,12 @@ test('--scenario all keeps to a list of faults, and --scenarios only turns the g
   expect([...all!].filter((name) => !general!.has(name)).sort()).toEqual([
     'exile',
     'holdout',
+    'long-backlog',
     'long-reign',
+    'no-majority',
     'returnee',
     'rounds',
+    'short-backlog',
     'unheard',
   ])
 })
@@ -98,7 +92,6 @@ test.each([
   ['run --scenario sleeper --system single-copy', 'expected at least 3 nodes'],
   ['run --scenario purge --system stale-replica', 'the fault membership, which this system does not support'],
   ['run --start-with sleeper --scenario none', 'in a run without scenarios'],
-  ['run --scenario sleeper --seed 7', 'expected a seed with a version'],
   ['campaign --scenario sleeper --faults kill', 'expected also partition:isolate-leader, pause:leader'],
 ])('%s is refused', (command, message) => {
   expect(() => plansOf(command)).toThrow(message)

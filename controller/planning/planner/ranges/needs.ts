@@ -92,6 +92,11 @@ export function choiceFor(fault: string, faults: readonly string[]): string {
   return faults.includes(fault) ? fault : (faults.find((choice) => nameIn(choice) === fault) ?? fault)
 }
 
+/** 5 for `kill:n5`, and 0 if no fault names a node. */
+export function highestNamedNode(faults: readonly string[]): number {
+  return Math.max(0, ...faults.map((fault) => Number(/:n(\d+)$/.exec(fault)?.[1] ?? 0)))
+}
+
 export function fewestNodes(ranges: Ranges): number {
   return Math.max(1, ...namedScenarios(ranges).map((name) => minNodesOf(scenarioNamed(name))))
 }

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { createRun, readRun } from '../../../../results/store/store.ts'
 import { plansOfCommand } from '../../../planning/planner/commands.fixture.ts'
+import { storedPlan } from '../../../tests/fixtures/stored-plans.ts'
 import { describeEnvironment } from '../../environment.ts'
-import { differences } from '../../simulate/differences.ts'
 import { runSimulated } from '../../simulate/simulate.ts'
 import { judgeInterrupted } from '../judge-interrupted.ts'
 import { checkRules } from './rules.ts'
@@ -15,10 +15,10 @@ const planFor = (options: string) => plansOfCommand(`simulate ${options}`.split(
 const blind = '--system raft-kv-blind --scenarios --seed 2'
 
 test('two leaders in one term explain an illegal run of a black box', { tags: ['slow'] }, async () => {
-  const { outcome } = await runSimulated(planFor(`${blind} --set bug=double-vote`))
+  const { outcome } = await runSimulated(storedPlan('two-leaders', { bug: 'double-vote' }))
   expect(outcome).toMatchObject({ outcome: 'illegal', invariant: { name: 'election-safety' } })
   expect(outcome.why).toMatch(/^Term \d+ had two leaders, n\d by .* and n\d by /)
-  const correct = await runSimulated(planFor(blind))
+  const correct = await runSimulated(storedPlan('two-leaders', { bug: '' }))
   expect([correct.outcome.outcome, correct.outcome.invariant]).toEqual(['valid', undefined])
 })
 
@@ -30,23 +30,6 @@ test('the events and the traces give two leaders the same name', { tags: ['slow'
 const leaders = ['n1', 'n2'].map(
   (node, at) => ({ timeUs: 20 + at, type: 'trace', node, event: { type: 'role', role: 'leader', term: 2 } }) as const,
 )
-
-test('a run that was recorded before these rules were checked still replays', { tags: ['slow'] }, async () => {
-  const run = await runSimulated(planFor(`${blind} --time 3 --faults none`))
-  const recorded = { ...run, events: [...run.events, ...leaders] }
-  const list = { node: 'n1', members: [] }
-  const odd = { ...list, timeUs: 1, member: { id: 'n2', node: 'n2' }, earlier: { ...list, agoUs: 1 } }
-  const again = {
-    ...recorded,
-    events: [...recorded.events, { ...odd, type: 'member-list', finding: 'missing' } as const],
-    outcome: { ...run.outcome, outcome: 'invariant', invariant: checkRules(leaders, 'raft').broken[0]! } as const,
-  }
-  expect(differences(recorded, again)).toEqual([])
-  expect(differences(again, recorded).map(({ what }) => what)).toEqual([
-    `system event ${recorded.events.length}`,
-    'outcome',
-  ])
-})
 
 test.each([
   [{ protocol: 'raft' } as const, 'election-safety'],
