@@ -13,6 +13,10 @@ test.each<[string, unknown]>([
   expect(stringifyExact(value)).toBe(text)
 })
 
+test('the last of two equal names counts, as in `JSON.parse`', () => {
+  expect(parseExact('{"a":1,"a":9007199254740993}')).toEqual({ a: 9007199254740993n })
+})
+
 test.each(['{9007199254740993:1}', '09007199254740993', '[9007199254740993'])('%s is refused', (text) => {
   expect(() => parseExact(text)).toThrow(SyntaxError)
 })

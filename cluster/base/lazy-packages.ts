@@ -11,5 +11,6 @@ const call =
 
 export const execa = call('execa') as Execa['execa']
 export const execaSync = call('execaSync') as Execa['execaSync']
+export const dnsPacket = () => load('dns-packet') as typeof import('dns-packet')
 export const undici = () => load('undici') as typeof import('undici')
 export const yaml = () => load('yaml') as typeof import('yaml')

@@ -4,11 +4,12 @@
  * `{key}`, `{value}`, `{value.NAME}`, `{from}` and `{to}` are the arguments. Filters follow the name: `{value|json|base64}`.
  */
 
+import { distance } from 'fastest-levenshtein'
 import { DefinitionError } from './definition-error.ts'
 import { parseExact, stringifyExact } from './exact-json.ts'
 import { isObject } from './schema.ts'
 import { addSecret, environmentVariable } from './secrets.ts'
-import { distance, nearest } from './usage.ts'
+import { nearest } from './usage.ts'
 
 /** The value of a placeholder that stands for several words of a command, or for no word. */
 export class Words {

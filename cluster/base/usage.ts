@@ -1,4 +1,5 @@
 /** Mistakes in the user's input. All folders but `checker` report them in this way. */
+import { closest } from 'fastest-levenshtein'
 
 export interface Usage {
   readonly given: string
@@ -81,19 +82,5 @@ export function lookUp<Entry>(
 
 /** Returns the known name that is most similar to what the user typed. */
 export function nearest(typed: string, names: readonly string[]): string | undefined {
-  return names.toSorted((a, b) => distance(typed, a) - distance(typed, b))[0]
-}
-
-/** Levenshtein's edit distance. */
-export function distance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_none, at) => at)
-  for (const [i, letter] of [...a].entries()) {
-    const next = [i + 1]
-    for (let j = 1; j <= b.length; j++) {
-      const replace = (row[j - 1] ?? 0) + (letter === b[j - 1] ? 0 : 1)
-      next.push(Math.min(replace, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1))
-    }
-    row = next
-  }
-  return row.at(-1) ?? 0
+  return closest(typed, names)
 }

@@ -143,7 +143,7 @@ const tops = ['checker', 'cluster', 'controller', 'nemesis', 'results', 'workloa
 
 test('no module imports a package that `lazy-packages.ts` loads on demand', () => {
   const sources = tops.flatMap(filesIn).filter((file) => !file.includes('fixture'))
-  const eager = /^import (?!type ).* from '(execa|undici|yaml)'/m
+  const eager = /^import (?!type ).* from '(dns-packet|execa|undici|yaml)'/m
   expect(sources.filter((file) => eager.test(readFileSync(join(root, file), 'utf8')))).toEqual([])
 })
 

@@ -8,7 +8,13 @@ const header = 'abcd 0100 0001 0000 0000 0001'
 const extension = '00 0029 1000 00000000 0000'
 
 test.each([
-  ['the address of N2', '024e32 00 0001 0001', '8580 0001 0001', 'c00c 0001 0001 00000000 0004 7f010002', undefined],
+  [
+    'the address of N2',
+    '024e32 00 0001 0001',
+    '8580 0001 0001',
+    '024e32 00 0001 0001 00000000 0004 7f010002',
+    undefined,
+  ],
   ['the IPv6 address of n2', '026e32 00 001c 0001', '8580 0001 0000', '', undefined],
   ['the address of a.b', '0161 0162 00 0001 0001', '8583 0001 0000', '', 'a.b'],
   ['the TXT records of a.b', '0161 0162 00 0010 0001', '8583 0001 0000', '', undefined],

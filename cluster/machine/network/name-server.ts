@@ -4,12 +4,10 @@
  */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
+import type { Packet } from 'dns-packet'
+import { dnsPacket } from '../../base/lazy-packages.ts'
 
-const headerBytes = 12
-const types = { a: 1, aaaa: 28 }
-/** An authoritative response from a server that offers recursion. */
-const responseFlags = 0x8480
-const recursionDesired = 0x0100
+/** The response code NXDOMAIN. */
 const noSuchName = 3
 
 /** `addresses` has the names in lower case. `onUnknown` is called once for each other name whose address is asked for. */
@@ -38,26 +36,27 @@ export function respond(
   query: Buffer,
   addresses: ReadonlyMap<string, string>,
 ): { readonly response: Buffer; readonly unknown?: string } | undefined {
-  const labels: string[] = []
-  let at = headerBytes
-  for (let length = query[at]; length; length = query[at]) {
-    labels.push(query.toString('latin1', at + 1, at + 1 + length))
-    at += 1 + length
-  }
-  // A zero ends the name. The type and the class follow it.
-  const questionEnd = at + 5
-  if (questionEnd > query.length) return undefined
-  const name = labels.join('.').toLowerCase()
-  const type = query.readUInt16BE(at + 1)
+  const { flags = 0, id, questions: [question] = [] } = decoded(query)
+  if (question === undefined) return undefined
+  const name = question.name.toLowerCase()
   const address = addresses.get(name)
-  // The record points to the name in the question. It has the type A, the class IN, no time to live, and four bytes.
-  const record = [0xc0, headerBytes, 0, types.a, 0, 1, 0, 0, 0, 0, 0, 4]
-  const answer = address !== undefined && type === types.a ? [...record, ...address.split('.').map(Number)] : []
-  const response = Buffer.concat([query.subarray(0, questionEnd), Buffer.from(answer)]).fill(0, 4, headerBytes)
   const code = address === undefined ? noSuchName : 0
-  response.writeUInt16BE(responseFlags | (query.readUInt16BE(2) & recursionDesired) | code, 2)
-  response.writeUInt16BE(1, 4)
-  response.writeUInt16BE(answer.length > 0 ? 1 : 0, 6)
-  const isMissed = address === undefined && Object.values(types).includes(type) && /^[\w.-]+$/.test(name)
+  const dns = dnsPacket()
+  const response = dns.encode({
+    id,
+    type: 'response',
+    flags: dns.AUTHORITATIVE_ANSWER | dns.RECURSION_AVAILABLE | (flags & dns.RECURSION_DESIRED) | code,
+    questions: [question],
+    answers: address !== undefined && question.type === 'A' ? [{ type: 'A', name: question.name, data: address }] : [],
+  })
+  const isMissed = address === undefined && ['A', 'AAAA'].includes(question.type) && /^[\w.-]+$/.test(name)
   return { response, ...(isMissed && { unknown: name }) }
+}
+
+function decoded(query: Buffer): Packet {
+  try {
+    return dnsPacket().decode(query)
+  } catch {
+    return {}
+  }
 }
