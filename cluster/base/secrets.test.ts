@@ -1,3 +1,4 @@
+import { quote } from 'shlex'
 import { afterEach, expect, test, vi } from 'vitest'
 import {
   environmentVariable,
@@ -24,6 +25,11 @@ test('a secret is masked in each form in which programs print it', () => {
   expect(forms.map((form) => masked(`-p${form}.`))).toEqual(Array(3).fill('-p{env.FORMS}.'))
   expect(masked(Buffer.from(secret).toString('base64'))).toBe('{env.FORMS|base64}')
   expect(maskedBytes(Buffer.from(`ü ${secret}\0`)).toString()).toBe(`ü ${'*'.repeat(13)}\0`)
+})
+
+test.each(["it's a phrase", "'first phrase", "last phrase''"])('the secret %j is masked in a quoted word', (secret) => {
+  use('QUOTED', secret)
+  for (const word of [secret, `--key=${secret}.`]) expect(masked(quote(word))).not.toContain('phrase')
 })
 
 test.each(['\n', '\r\n', '\n    ', '\\n'])('a secret is masked in Base64 that is wrapped with %j', (lineBreak) => {

@@ -4,6 +4,7 @@
  * masked. A secret that the user wrote out is first moved into a variable of this process, so it is handled in the same way.
  */
 import { unescape as unescapeUrl } from 'node:querystring'
+import { quote } from 'shlex'
 import { replaceAssigned } from './assignments.ts'
 import { UsageError } from './usage.ts'
 
@@ -197,12 +198,13 @@ function isTooCommon(value: string): boolean {
   return value.trim().length < 4 || /^(\d{1,5}|true|false)$/.test(value)
 }
 
-/** As it is, in JSON, in a URL, decoded from a URL, in quotes of a shell, and line by line. */
+/** As it is, in JSON, in a URL, decoded from a URL, in the quotes of a shell and of shlex, and line by line. */
 function spellingsOf(value: string): string[] {
   const inJson = JSON.stringify(value).slice(1, -1)
   const inUrl = encodeURIComponent(value.toWellFormed())
   const lines = value.split('\n').map((line) => line.trim())
-  return [value, inJson, inUrl, unescapeUrl(value), value.replaceAll("'", "'\\''"), ...lines]
+  const inQuotes = [value.replaceAll("'", "'\\''"), quote(value).replace(/^'|'$/g, '')]
+  return [value, inJson, inUrl, unescapeUrl(value), ...inQuotes, ...lines]
 }
 
 /**

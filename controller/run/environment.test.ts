@@ -12,7 +12,7 @@ test.each([
   ['k=1', 'k=1'],
   ['', "''"],
   ['two words', "'two words'"],
-  ["it's", "'it'\\''s'"],
+  ["it's", `'it'"'"'s'`],
   ['$HOME;ls', "'$HOME;ls'"],
   ["it's \u001b[31m\\\n", "$'it\\'s \\u001b[31m\\\\\\u000a'"],
 ])('the word %j is quoted for the shell as %j', (word, typed) => {

@@ -1,12 +1,12 @@
 /** Writes the commands that reports and messages suggest. */
 
+import { quote } from 'shlex'
 import { defaultRoot } from '../store/run.ts'
 import { type Html, html, visible } from './html.ts'
 
 /** Quotes a word for the shell if needed. Characters that a report cannot show are written as `$'\u001b'`. */
 export function quoted(word: string): string {
-  if (/^[\w.,:=/@+-]+$/.test(word)) return word
-  if (visible(word) === word) return `'${word.replaceAll("'", "'\\''")}'`
+  if (visible(word) === word) return quote(word)
   const escaped = [...word].map((character) => {
     if (visible(character) === character) return /[\\']/.test(character) ? `\\${character}` : character
     return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`

@@ -2,6 +2,7 @@
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { quote } from 'shlex'
 import { execa } from '../../base/lazy-packages.ts'
 import { fillEnvironment } from '../../base/placeholders.ts'
 import { masked } from '../../base/secrets.ts'
@@ -73,6 +74,5 @@ export async function runCommand(
 
 /** A command as one would type it. */
 export function shown(command: readonly string[]): string {
-  const typed = (word: string): string => (/^[\w./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)
-  return command.map(typed).join(' ')
+  return command.map(quote).join(' ')
 }
