@@ -3,7 +3,6 @@
  * git. It is JavaScript because `npx` may run it before `npm ci` has installed a Node.js that runs TypeScript.
  */
 import { spawnSync } from 'node:child_process'
-import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 
 // `npx faultline` links a clone into the cache of npm, which also runs this script. A clone runs from its sources.
@@ -12,8 +11,4 @@ if (process.env.npm_command !== 'exec') {
     const { status } = spawnSync(process.execPath, [join(import.meta.dirname, script)], { stdio: 'inherit' })
     if (status !== 0) process.exit(status ?? 1)
   }
-  // 0.7.0 and 0.8.0 shipped the host in docs/, and users' scripts may copy it from there. Git ignores these copies.
-  const root = join(import.meta.dirname, '..')
-  const filter = (path) => !path.endsWith('README.md')
-  cpSync(join(root, 'cluster/runtimes/raft-host'), join(root, 'docs/example/host'), { recursive: true, filter })
 }

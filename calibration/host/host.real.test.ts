@@ -129,16 +129,14 @@ test('the log drops a record that is torn at any byte, and refuses any flipped b
   expect((await start()).stdout).toBe('checked')
 })
 
-test('a host of 0.7.0 passes a campaign, which names its gaps but none of its functions', async () => {
-  const cwd = project(exampleCore('saved: host.load()'))
-  const archive = join(repository, 'controller/tests/fixtures/released/977253b.tar.gz')
-  await execa('tar', ['xzf', archive, '--strip-components=2', './host/raft-host.mts', './host/my-raft.yaml'], { cwd })
-  const command = 'simulate --system ./my-raft.yaml --name old --runs 1 --jobs 1 --nodes 3 --time 3 --with rate=5'
+test('a passed campaign names the gaps of the host, but none of its functions', async () => {
+  const cwd = project(exampleCore('saved: host.load()'), template('my-raft.yaml'))
+  const command = 'simulate --system ./my-raft.yaml --name host --runs 1 --jobs 1 --nodes 3 --time 3 --with rate=5'
   const { stdout } = await execa(process.execPath, [join(repository, 'controller/launch.js'), ...command.split(' ')], {
     cwd,
   })
   expect(stdout).toContain("The library's own reads and membership changes were not tested.")
-  const functions = readFileSync(join(cwd, 'results/campaigns/old/lcov.info'), 'utf8')
+  const functions = readFileSync(join(cwd, 'results/campaigns/host/lcov.info'), 'utf8')
   expect(functions).toContain('core.mts')
   expect(functions).not.toContain('raft-host.mts')
 })

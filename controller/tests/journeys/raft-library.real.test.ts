@@ -12,9 +12,4 @@ test('a library without a server passes in the host, and fails with a bug', asyn
   }
   expect(user.read('my-raft.yaml')).not.toContain('faults')
   expect(outputs.at(-1)).toMatch(/Stale read.*committed-entry-replaced/s)
-
-  // The package also has the host where 0.7.0 and 0.8.0 had it.
-  const packed = (path: string) => user.read(`node_modules/faultline/${path}`)
-  for (const name of ['raft-host.mts', 'my-raft.mts', 'my-raft.yaml'])
-    expect(packed(`docs/example/host/${name}`)).toBe(packed(`cluster/runtimes/raft-host/${name}`))
 })
