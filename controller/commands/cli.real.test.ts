@@ -218,14 +218,6 @@ describe('a usage error exits with 254 and says what was given, what was expecte
   })
 })
 
-test('zoo --write docs/known-bugs.md updates the table to which that page links', { tags: ['long'] }, async () => {
-  const [pointer, table] = ['docs/known-bugs.md', 'cluster/raft-kv/known-bugs.md']
-  for (const page of [pointer, table]) cpSync(join(import.meta.dirname, '../..', page), join(cwd, page))
-  const { code } = await typed(`zoo --runs 0 --simulated 1 --write ${pointer} none`.split(' '))
-  expect(code).toBe(0)
-  expect(readFileSync(join(cwd, table), 'utf8')).toMatch(/^\| `none` .*\| 0 of 1 \|/m)
-})
-
 test('zoo writes the row of a bug, and keeps the cells without a new result', { tags: ['long'] }, async () => {
   const others = '| `double-vote` | old | 1 of 2 | 3 of 4 | old |\n'
   writeFileSync(join(cwd, 'table.md'), `${others}| \`none\` | old | 1 of 2 | 3 of 4 | old |\n`)

@@ -1,7 +1,6 @@
 /** `faultline zoo`: measures how often each known bug is found, in simulation and on real processes. */
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
 import { Command, Option } from 'commander'
 import type { KnownBug } from '../../../cluster/base/settings.ts'
 import { lookUp, UsageError } from '../../../cluster/base/usage.ts'
@@ -92,7 +91,7 @@ function timeOption(flag: string, what: string, minutes: number): Option {
 
 async function zoo(names: readonly string[], options: ZooOptions): Promise<number> {
   for (const name of names) if (name !== noBug) lookUp('bug', bugs, name, (similar) => `npx faultline zoo ${similar}`)
-  const file = options.write === undefined ? undefined : tableFile(options.write)
+  const file = options.write
   if (file !== undefined) requireRows(file, names)
   const { signal } = interruptSignal()
   if (options.blind) {
@@ -196,14 +195,6 @@ function named(runs: readonly Outcome[]): string {
 function counted(names: readonly string[]): string {
   const groups = [...Map.groupBy(names, (name) => name)].sort(([, a], [, b]) => b.length - a.length)
   return groups.map(([name, { length }]) => `${name} ${length}`).join(', ')
-}
-
-/** Earlier releases advised `--write docs/known-bugs.md`. That page now only links to the table. */
-function tableFile(given: string): string {
-  const link = '../cluster/raft-kv/known-bugs.md'
-  const text = existsSync(given) ? readFileSync(given, 'utf8') : ''
-  const isPointer = text.includes(`](${link})`) && !/^\|/m.test(text)
-  return isPointer ? join(dirname(given), link) : given
 }
 
 /** Checks the file before the runs, which may take hours. */
