@@ -185,8 +185,8 @@ function assignments(flag: string, text: string): Option {
   return new Option(`${flag} <name=value>`, text).argParser(assignment).default({}, 'none')
 }
 
-export function addYes(command: Command, more = ''): Command {
-  return command.option('--yes', `do not ask for confirmation before testing a running cluster${more}`, false)
+export function addYes(command: Command): Command {
+  return command.option('--yes', 'do not ask for confirmation before testing a running cluster', false)
 }
 
 export interface CampaignOptions extends SetupOptions {

@@ -1,6 +1,6 @@
 /** `faultline verify FINDING|RUN|FILE`: repeats a reproducer until it can say whether the bug is fixed. */
 
-import { basename, join } from 'node:path'
+import { basename } from 'node:path'
 import { Command, Option } from 'commander'
 import pc from 'picocolors'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
@@ -13,7 +13,7 @@ import { readFindings } from '../../../results/findings/store.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { commandOn } from '../../../results/format/shell.ts'
-import { defaultRoot, olderCodeFile } from '../../../results/store/run.ts'
+import { defaultRoot } from '../../../results/store/run.ts'
 import { triesIn } from '../../investigate/ledger/counting.ts'
 import { idOf } from '../../investigate/ledger/rated-plan.ts'
 import { progressText } from '../../investigate/shrink/shrink.ts'
@@ -21,7 +21,7 @@ import { nowOf, type Runner } from '../../investigate/try-plans.ts'
 import { nearbyPlansIn } from '../../investigate/verify/nearby/nearby.ts'
 import { stateOf } from '../../investigate/verify/next.ts'
 import { type Assignments, changesOf } from '../../investigate/verify/options.ts'
-import { reproducerOfFinding, runOf } from '../../investigate/verify/reproducer.ts'
+import { reproducerOfFinding } from '../../investigate/verify/reproducer.ts'
 import { reproducerNamed } from '../../investigate/verify/reproducer-file.ts'
 import { storeRates } from '../../investigate/verify/stored-rates.ts'
 import {
@@ -36,7 +36,6 @@ import {
 import { type Answer, usualVerifyMs, type VerifyOptions, verify } from '../../investigate/verify/verify.ts'
 import { verifyResultOf } from '../../library/verify.ts'
 import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
-import { hasUntrustedCode } from '../../run/simulate/old-code.ts'
 import { showProgress, wrapped } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { withJson } from '../../terminal/json-output.ts'
@@ -83,25 +82,22 @@ export function verifyCommand(runner: Runner = {}): Command {
     .addOption(jobsOption())
     .addOption(jsonOption('the answer'))
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
-  return addYes(command, ', and allow old code from the folder of a run').action(
-    async (given: string | undefined, options: VerifyCommandOptions) => {
-      const { root, yes, jobs = 'auto' as const } = options
-      const doRuns = (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } })
-      const trials = { root, jobs, signal: interruptSignal({ isAfterPlanning: true }).signal, doRuns, ...runner }
-      const call = { trials, yes, set: storedOptions(options.set), forMs: timeLeft(options.for) }
-      const { exitCode } = await withJson(options.json, async () => {
-        const { answer, facts, step } = await (given === undefined ? verifyOpen(call) : verifyOne(given, call))
-        if (step) console.log(`${wrapped(visible(`${step.purpose}:`))}\n  ${visible(step.command)}`)
-        return { answer, exitCode: answers[answer].exitCode, ...facts, next: step ? [step] : [] }
-      })
-      process.exitCode = exitCode
-    },
-  )
+  return addYes(command).action(async (given: string | undefined, options: VerifyCommandOptions) => {
+    const { root, yes, jobs = 'auto' as const } = options
+    const doRuns = (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } })
+    const trials = { root, jobs, signal: interruptSignal({ isAfterPlanning: true }).signal, doRuns, ...runner }
+    const call = { trials, set: storedOptions(options.set), forMs: timeLeft(options.for) }
+    const { exitCode } = await withJson(options.json, async () => {
+      const { answer, facts, step } = await (given === undefined ? verifyOpen(call) : verifyOne(given, call))
+      if (step) console.log(`${wrapped(visible(`${step.purpose}:`))}\n  ${visible(step.command)}`)
+      return { answer, exitCode: answers[answer].exitCode, ...facts, next: step ? [step] : [] }
+    })
+    process.exitCode = exitCode
+  })
 }
 
 interface Call extends Pick<VerifyOptions, 'forMs' | 'storedRun' | 'trials'> {
   readonly set: Assignments
-  readonly yes: boolean
 }
 
 interface Answered {
@@ -175,7 +171,7 @@ function forStoreOf(
 }
 
 async function verifyOne(given: string, call: Call): Promise<Answered & Proof> {
-  const { forMs, set, yes } = call
+  const { forMs, set } = call
   const { root } = call.trials
   const leftMs = timer(call)
   const reproducer = reproducerNamed(root, given)
@@ -196,7 +192,7 @@ async function verifyOne(given: string, call: Call): Promise<Answered & Proof> {
     refutes: true,
     storedRun: call.storedRun,
     forMs: leftMs(),
-    keptCode: { trustsRuns: yes, onOldCode: (source) => print(`Running the old code ${source}.`) },
+    keptCode: { onOldCode: (source) => print(`Running the old code ${source}.`) },
     search: searched && {
       onExample: (failed, example) => storeExample(failed, example, { root, campaign }),
       onProgress(now) {
@@ -205,11 +201,6 @@ async function verifyOne(given: string, call: Call): Promise<Answered & Proof> {
     },
     onBegin(evidence) {
       openingText(reproducer, evidence, forMs).split('\n').forEach(print)
-      const run = yes ? undefined : runOf(reproducer)
-      if (run && hasUntrustedCode(run))
-        print(
-          `The old code in ${join(run.dir, olderCodeFile)} is not executed. It can shorten the proof. If you trust this run, add --yes.`,
-        )
     },
     onExperiment: (experiment) => print(experimentText(experiment)),
     onTry(made, evidence) {

@@ -114,7 +114,7 @@ export class Experiments {
       candidates: [candidateOf(given)],
       failedCode: Object.keys(this.changes).length === 0 ? given.codeFingerprint : undefined,
       events: this.#storedEvents(),
-      old: run && hasOldCode(run, keptCode) ? 'kept code' : this.#oldOptions(),
+      old: run && hasOldCode(run) ? 'kept code' : this.#oldOptions(),
       searches: search && [],
       // The files of releases up to 0.5.0 keep their tries.
       refutation: refutes && (!isFromFile || given.otherPlans) ? refutationOf(given) : undefined,

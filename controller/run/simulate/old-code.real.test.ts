@@ -7,13 +7,11 @@ import { execa } from 'execa'
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { collectingWarnings } from '../../../cluster/base/warnings.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
-import { olderCodeFile } from '../../../results/store/run.ts'
 import { systemNamed, workloadFor } from '../../planning/inputs/parts.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import { launch } from '../../tests/fixtures/launch.ts'
 import { packed } from './kept-code/archive.ts'
 import { isKept, keep, keptAs } from './kept-code/cache.ts'
-import { hasOldCode, hasUntrustedCode, oldCodeOf } from './old-code.ts'
+import { hasOldCode, oldCodeOf } from './old-code.ts'
 import { runSimulated } from './simulate.ts'
 import { storeSimulated } from './store-simulated.ts'
 
@@ -92,20 +90,16 @@ test.skipIf(!hasGit)('a commit of the branch stands in for the cache (needs git)
   await git('commit -q -a -m fix')
   expect((await oldCodeOf(run))?.again.outcome.outcome).toBe('illegal')
   const { commit = '' } = run.environment.revision ?? {}
-  expect(hasOldCode({ ...run, environment: { ...run.environment, revision: { commit, dirty: true } } }, {})).toBe(false)
+  expect(hasOldCode({ ...run, environment: { ...run.environment, revision: { commit, dirty: true } } })).toBe(false)
   await git('reset -q --soft HEAD~2')
-  expect(hasOldCode(run, {})).toBe(false)
+  expect(hasOldCode(run)).toBe(false)
 })
 
-test('the code that 0.4.0 has put into a run is executed only with consent', { tags: ['slow'] }, async () => {
-  const { cwd, failedRun } = project()
-  const run = await failedRun()
-  fs.writeFileSync(join(run.dir, olderCodeFile), packed(keptAs(run.environment.codeHash)!))
+test('code in the folder of a run is never executed', { tags: ['slow'] }, async () => {
+  const run = await project().failedRun()
+  fs.writeFileSync(join(run.dir, 'code.json.gz'), packed(keptAs(run.environment.codeHash)!))
   clearCache()
-  expect([hasUntrustedCode(run), await oldCodeOf(run)]).toEqual([true, undefined])
-  expect((await oldCodeOf(run, { trustsRuns: true }))?.again.outcome.outcome).toBe('illegal')
-  const { stdout } = await launch(['verify', run.dir, '--for', '1s', '--root', join(cwd, 'runs')], { cwd })
-  expect(stdout).toMatch(/code\.json\.gz is not executed\. .* add --yes/)
+  expect(await oldCodeOf(run)).toBeUndefined()
 })
 
 test('no definition or workload is loaded from the folder of a run', () => {

@@ -2,7 +2,7 @@
  * Finds the code with which a simulation has failed, so that its bug can be shrunk and measured after it was fixed. That code
  * is used only if it still repeats its run.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { warn } from '../../../cluster/base/warnings.ts'
@@ -10,10 +10,10 @@ import { useScriptsOf } from '../../../cluster/definitions/project/scripts/last-
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { reasonOf } from '../../../results/store/disk.ts'
 import { readRun } from '../../../results/store/load.ts'
-import { olderCodeFile, type RunWithoutHistory, shortCommit } from '../../../results/store/run.ts'
+import { type RunWithoutHistory, shortCommit } from '../../../results/store/run.ts'
 import { freezingIf } from '../session/end-policy.ts'
 import { differences, differenceText } from './differences.ts'
-import { type Archive, baseOf, mirrorOf, unpacked } from './kept-code/archive.ts'
+import { type Archive, baseOf, mirrorOf } from './kept-code/archive.ts'
 import { isKept, keptAs } from './kept-code/cache.ts'
 import { archiveOfCommit, hasCommit } from './kept-code/commit.ts'
 import { checkNodeSupport, Interrupted, isIsolated, runSimulated, type SimulatedRun } from './simulate.ts'
@@ -31,8 +31,6 @@ export interface OldCode {
 }
 
 export interface OldCodeOptions {
-  /** The user allows code from the folder of a run, where version 0.4.0 has put it. Default: false. */
-  readonly trustsRuns?: boolean | undefined
   /** Called before any old code runs. `source` completes "the old code …". */
   readonly onOldCode?: ((source: string) => void) | undefined
   /** Ends the repetition of the run. There is then no old code. */
@@ -44,13 +42,8 @@ interface Source {
   read(): Archive | undefined
 }
 
-export function hasOldCode(run: RunWithoutHistory, options: OldCodeOptions): boolean {
-  return sourceOf(run, options) !== undefined
-}
-
-/** Whether the only old code of a run is in its own folder, which needs consent. */
-export function hasUntrustedCode(run: RunWithoutHistory): boolean {
-  return !hasOldCode(run, {}) && hasOldCode(run, { trustsRuns: true })
+export function hasOldCode(run: RunWithoutHistory): boolean {
+  return sourceOf(run) !== undefined
 }
 
 /**
@@ -58,7 +51,7 @@ export function hasUntrustedCode(run: RunWithoutHistory): boolean {
  * other bugs, and their rate would make an unfixed bug look fixed.
  */
 export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions = {}): Promise<OldCode | undefined> {
-  const source = sourceOf(run, options)
+  const source = sourceOf(run)
   if (source === undefined) return undefined
   const { name } = run.plan.system
   const { cutoff, hasFailedFast } = run.environment
@@ -92,8 +85,8 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
   return undefined
 }
 
-/** This machine has written its cache, and the user has checked out the commit. Only the last source comes with the run. */
-function sourceOf({ dir, environment, plan }: RunWithoutHistory, options: OldCodeOptions): Source | undefined {
+/** This machine has written its cache, and the user has checked out the commit. No code comes from the run itself. */
+function sourceOf({ environment, plan }: RunWithoutHistory): Source | undefined {
   const { codeHash, mode, revision } = environment
   const { name } = plan.system
   if (mode !== 'sim' || !existsSync(name) || !isIsolated(name)) return undefined
@@ -101,7 +94,5 @@ function sourceOf({ dir, environment, plan }: RunWithoutHistory, options: OldCod
   const base = baseOf(name)
   if (hasCommit(base, revision))
     return { text: `of commit ${shortCommit(revision)}`, read: () => archiveOfCommit(base, revision) }
-  const file = join(dir, olderCodeFile)
-  if (options.trustsRuns && existsSync(file)) return { text: `in ${file}`, read: () => unpacked(readFileSync(file)) }
   return undefined
 }

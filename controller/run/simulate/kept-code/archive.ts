@@ -17,8 +17,7 @@ const mostBytes = 5_000_000
 /** All paths start in the directory of the definition. */
 const schema = v.object({
   code: v.literal(1),
-  /** `null`: version 0.4.0 has left the file out, because it seemed to contain a secret. */
-  files: v.record(v.string(), v.nullable(v.string())),
+  files: v.record(v.string(), v.string()),
   /** The symbolic links through which files were found, as in a workspace, and their targets. */
   links: v.record(v.string(), v.string()),
 })
@@ -95,7 +94,7 @@ export function mirrorOf({ files, links }: Archive, base: string): string {
   const paths = [...Object.keys(files), ...Object.keys(links)].map((path) => resolve(base, path))
   const directories = new Set(paths.flatMap(ancestorsOf))
   for (const dir of directories) makeDirectory(placeOf(dir))
-  for (const [path, text] of Object.entries(files)) if (text !== null) fs.writeFileSync(placeOf(path), text)
+  for (const [path, text] of Object.entries(files)) fs.writeFileSync(placeOf(path), text)
   for (const [link, target] of Object.entries(links)) fs.symlinkSync(placeOf(target), placeOf(link))
   const withCode = new Set(paths.map(dirname))
   for (const path of [...directories].flatMap(entriesOf)) {
