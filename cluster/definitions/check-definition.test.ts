@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { DefinitionError } from '../base/definition-error.ts'
-import { collectingWarnings } from '../base/warnings.ts'
 import { readDefinition } from '../systems/load.ts'
 import { checkForm, definitionWarnings } from './check-definition.ts'
 import { printedVersion } from './programs.ts'
@@ -61,32 +60,24 @@ test.each([
   [{ options: { password: 'made-up' } }, 'options.password is a string; expected an object'],
   [{ retries: 'yes' }, 'retries is "yes"; expected true or false'],
   [{ defaults: { timeLimitS: '5' } }, 'defaults.timeLimitS is "5"; expected a number'],
-])('%o ran in earlier versions, so it is kept with a warning', (fields, message) => {
-  const warnings: string[] = []
-  expect(collectingWarnings(warnings, () => readDefinition({ ...system, ...fields }, '/'))).toMatchObject(fields)
-  expect(warnings).toEqual([expect.stringContaining(message)])
+])('%o is refused when it is loaded', (fields, message) => {
+  expect(() => readDefinition({ ...system, ...fields }, '/')).toThrow(message)
 })
 
 test.each([
   [system, 'faults', ['kill']],
   [cluster, 'faults', ['kill']],
   [system, 'faults', { kill: true }],
-  [system, 'workloads', ['kv']],
   [system, 'workloads', 'kv'],
   [system, 'packages', null],
   [cluster, 'pause', false],
-])('stray field %# is ignored with a warning, as earlier versions ignored it', (definition, name, value) => {
-  const warnings: string[] = []
-  const read = collectingWarnings(warnings, () => readDefinition({ ...definition, [name]: value }, '/'))
-  expect(read).not.toHaveProperty(name)
-  expect(warnings).toEqual([expect.stringMatching(`^In the definition, ${name}.* is ignored.$`)])
+])('wrong field %# is refused by its name', (definition, name, value) => {
+  expect(() => readDefinition({ ...definition, [name]: value }, '/')).toThrow(new RegExp(`^${name}.*; expected `))
 })
 
-test('retries: yes in YAML counts as false, with a warning', () => {
+test('retries: yes in YAML is refused', () => {
   const text = '{ start: store, ports: { http: both }, operations: { read: { request: GET / } }, retries: yes }'
-  const warnings: string[] = []
-  expect(collectingWarnings(warnings, () => templateDefinition(text)).retries).toBeUndefined()
-  expect(warnings).toEqual([expect.stringContaining('retries is "yes"; expected true or false')])
+  expect(() => templateDefinition(text)).toThrow('retries is "yes"; expected true or false')
 })
 
 test.each([
@@ -97,7 +88,6 @@ test.each([
   for (const name of Object.keys(schema.pipe[1].entries)) {
     const wrong = { ...definition, [name]: Symbol('wrong') }
     const message = `${name} is Symbol(wrong); expected `
-    if (definitionWarnings(wrong).some((warning) => warning.includes(message))) continue
     expect(() => checkForm(wrong), name).toThrow(DefinitionError)
     expect(() => checkForm(wrong), name).toThrow(message)
   }

@@ -1,11 +1,9 @@
 /** Finds mistakes in a definition before a run begins. */
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import * as v from 'valibot'
 import { DefinitionError } from '../base/definition-error.ts'
 import { isObject, problemOf, unknownFields } from '../base/schema.ts'
 import { nearest } from '../base/usage.ts'
-import { warn } from '../base/warnings.ts'
 import type { MaelstromDefinition, ReadyCheck, SystemDefinition } from './definition.ts'
 import { fixedPorts } from './nodes.ts'
 import { clusterSchema, commandFields, maelstromSchema, systemSchema } from './schema.ts'
@@ -17,7 +15,7 @@ export function checkDefinition(value: unknown): asserts value is SystemDefiniti
 
 /** The same for a definition of any kind, also that of a running cluster. */
 export function checkForm(value: unknown): void {
-  const problem = problemOf(schemaOf(value), without(value, toleratedFields(value)), 'the definition')
+  const problem = problemOf(schemaOf(value), value, 'the definition')
   // A misspelled name may be the reason why a field is missing.
   if (problem !== undefined) throw new DefinitionError([problem, ...definitionWarnings(value)].join('\n'))
   const { options = {}, upgrade, vary } = value as Pick<SystemDefinition, 'options' | 'upgrade' | 'vary'>
@@ -61,75 +59,7 @@ export function definitionWarnings(value: unknown): string[] {
   )
   const isUnused = isObject(value) && isObject(value.audit) && value.protocol === undefined
   const unused = isUnused ? ['The field audit is ignored without `protocol: raft`.'] : []
-  return [...unknown, ...unused, ...toleratedFields(value).map(({ problem }) => `In the definition, ${problem}.`)]
-}
-
-/**
- * Earlier versions ignored `audit`, `faults`, `members`, `promises`, `steps`, `upgrade` and `workloads`, and most fields that are `null`. Removes such a field with a warning,
- * unless it has something that only later versions know.
- */
-export function withoutStrayFields(value: unknown): unknown {
-  const stray = wrongFields(value, isStray)
-  const { workloads } = isObject(value) ? value : {}
-  if (Array.isArray(workloads) && workloads.length > 0 && workloads.every(isBareName))
-    stray.push({ name: 'workloads', problem: 'workloads is a list of names; expected workloads or their files' })
-  for (const { problem } of stray) warn(`In the definition, ${problem}. The field is ignored.`)
-  return without(value, stray)
-}
-
-function isStray(name: string, given: unknown): boolean {
-  if (name === 'faults') return ![given].flat().some((each) => isObject(each) && 'resolve' in each)
-  if (name === 'steps') return !isObject(given) || !Object.values(given).some((each) => isObject(each) && 'run' in each)
-  if (name === 'members') return !isObject(given) || !['list', 'add', 'remove'].some((field) => field in given)
-  if (['audit', 'clientErrors', 'promises', 'upgrade', 'workloads'].includes(name)) return !isObject(given)
-  const isOff = given === null || (given === false && Object.hasOwn(commandFields, name))
-  return isOff && !plainFields.includes(name)
-}
-
-function isBareName(given: unknown): boolean {
-  return typeof given === 'string' && /^[\w-]+$/.test(given)
-}
-
-/** Earlier versions ran with any value in these fields. So a wrong type is only a warning, and the value is used. */
-const plainFields = [
-  'summary',
-  'install',
-  'retries',
-  'startsInOrder',
-  'hosts',
-  'hostname',
-  'amnesia',
-  'minNodes',
-  'startTimeoutMs',
-]
-
-function toleratedFields(value: unknown): WrongField[] {
-  return wrongFields(value, (name, given) => {
-    if (name === 'options')
-      return isObject(given) && !Object.values(given).some((spec) => spec === null || spec === undefined)
-    if (name === 'defaults') return isObject(given) && Array.isArray(given.faults ?? [])
-    return plainFields.includes(name)
-  })
-}
-
-interface WrongField {
-  readonly name: string
-  readonly problem: string
-}
-
-/** The optional fields that are among the chosen ones, and do not fit their schema. */
-function wrongFields(value: unknown, isChosen: (name: string, given: unknown) => boolean): WrongField[] {
-  if (!isObject(value)) return []
-  return Object.entries<v.GenericSchema>(schemaOf(value).pipe[1].entries).flatMap(([name, field]) => {
-    if (!v.is(field, undefined) || !isChosen(name, value[name])) return []
-    const problem = problemOf(v.object({ [name]: field }), { [name]: value[name] }, 'the definition')
-    return problem === undefined ? [] : { name, problem }
-  })
-}
-
-function without(value: unknown, fields: readonly WrongField[]): unknown {
-  if (!isObject(value) || fields.length === 0) return value
-  return Object.fromEntries(Object.entries(value).filter(([name]) => !fields.some((field) => field.name === name)))
+  return [...unknown, ...unused]
 }
 
 const jepsenNames = new Map([['nemesis', 'faults']])

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { checkDefinition, definitionWarnings } from './check-definition.ts'
+import { checkDefinition } from './check-definition.ts'
 import { membersIn } from './clients/change-requests.ts'
 import type { SystemDefinition } from './definition.ts'
 import { hostnameAdvice, hostTable } from './host-names.ts'
@@ -56,11 +56,8 @@ test.each([
   expect(() => nodesOf(defined(`hostname: ${hostname}`))).toThrow(message)
 })
 
-test('a definition in TypeScript that has its own string in this field still loads', () => {
-  const definition: unknown = { ...defined(''), hostname: 'localhost' }
-  checkDefinition(definition)
-  expect(definitionWarnings(definition).join()).toContain('hostname')
-  expect(nodesOf(definition as SystemDefinition).map(({ hostname }) => hostname)).toEqual(['n1', 'n2'])
+test('a string in this field of a definition in TypeScript is refused', () => {
+  expect(() => checkDefinition({ ...defined(''), hostname: 'localhost' })).toThrow('hostname is "localhost"; expected')
 })
 
 test.each([

@@ -174,20 +174,15 @@ export function definedNodes(given: NodeViewOptions, subnet = subnetFor(given)):
       steps: {},
     })
   }
-  if (!hasHostnames(definition)) return all
-  for (const node of all) Object.assign(node, { hostname: definition.hostname?.(node) })
+  if (definition.hostname === undefined) return all
+  for (const node of all) Object.assign(node, { hostname: definition.hostname(node) })
   checkHostNames(all)
   return all
 }
 
-/** Earlier versions allowed any value in this field, which a definition may use through `this`. */
-export function hasHostnames({ hostname }: Pick<SystemDefinition, 'hostname'>): boolean {
-  return typeof hostname === 'function'
-}
-
 /** The name that a node sees as that of its machine. Without `hostname` in the definition, the machine keeps its name. */
 export function ownHostname(node: DefinedNode, definition: Pick<SystemDefinition, 'hostname'>): string | undefined {
-  return hasHostnames(definition) ? node.hostname : undefined
+  return definition.hostname && node.hostname
 }
 
 function addressesOf(host: string, ports: Readonly<Record<string, number>>): Record<string, string> {

@@ -7,7 +7,7 @@ import { storedOption, storedOptions } from '../base/secrets.ts'
 import { type Options, optionsToUse } from '../base/settings.ts'
 import { warn } from '../base/warnings.ts'
 import { parseYaml } from '../base/yaml-text.ts'
-import { checkDefinition, definitionWarnings, withoutStrayFields } from '../definitions/check-definition.ts'
+import { checkDefinition, definitionWarnings } from '../definitions/check-definition.ts'
 import type { MaelstromDefinition, SystemDefinition } from '../definitions/definition.ts'
 import { definedIn, type InProject } from '../definitions/project/project-files.ts'
 import { maelstromTemplate, templateDefinition } from '../definitions/yaml/template.ts'
@@ -61,8 +61,7 @@ export function readDefinition(
   return definition
 }
 
-function checkedDefinition(given: unknown, directory: string): ReturnType<typeof readDefinition> {
-  const definition = withoutStrayFields(given)
+function checkedDefinition(definition: unknown, directory: string): ReturnType<typeof readDefinition> {
   if (isCluster(definition)) checkCluster(definition)
   else checkDefinition(definition)
   for (const warning of definitionWarnings(definition)) warn(warning)

@@ -35,9 +35,10 @@ ${fields}`,
   return path
 }
 
-const sloppy = definition('sloppy', 'retries: yes')
-const warning = 'In the definition, retries is "yes"; expected true or false. It counts as false.'
-const times = (text: string): number => text.split('It counts as false').length - 1
+const sloppy = definition('sloppy', 'options: { level: 1.0 }')
+const warning =
+  'In the definition, options.level is 1.0, which is read as the number 1. Put it in quotes to keep it as it is written.'
+const times = (text: string): number => text.split('Put it in quotes').length - 1
 const timesIn = (dir: string, files: readonly string[]): number[] =>
   files.map((file) => times(readFileSync(join(dir, file), 'utf8')))
 

@@ -97,7 +97,7 @@ export function readFields<Schema extends v.GenericSchema>(
   text: string,
   inTypeScript?: v.GenericSchema,
 ): v.InferOutput<Schema> {
-  const value = withBooleanRetries(parseText(text, checkValues))
+  const value = parseText(text, checkValues)
   // A misspelled name is reported before the right one is found missing.
   const [unknown] = unknownFields(schema, value, 'the definition')
   if (unknown !== undefined) {
@@ -120,13 +120,6 @@ export function readFields<Schema extends v.GenericSchema>(
   const problem = problemOf(schema, value, 'the definition')
   if (problem !== undefined) throw new DefinitionError(problem)
   return value
-}
-
-/** Earlier versions read every value but `true` as false, also `yes`. */
-function withBooleanRetries(value: unknown): unknown {
-  if (!isObject(value) || typeof (value.retries ?? false) === 'boolean') return value
-  warn(`In the definition, retries is ${JSON.stringify(value.retries)}; expected true or false. It counts as false.`)
-  return { ...value, retries: false }
 }
 
 /** Makes the secrets of a definition known before a node or command can print them. */

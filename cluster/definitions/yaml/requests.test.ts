@@ -289,14 +289,14 @@ test.each(['$.kvs[0].value', '.kvs.0.value', '$body.kvs.0.value', '{key|base64}'
   },
 )
 
-test('a command finds the files beside its definition, unless the current directory has them', async () => {
+test('a command finds the files beside its definition, even if the current directory has them too', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'faultline-command-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   for (const name of ['read.sh', 'package.json']) writeFileSync(join(directory, name), 'echo 5')
   const outputOf = (command: string) =>
     clientOf(`operations: { read: { command: ${command} } }`, [1], directory).call({ f: 'read', key: 'k' })
   expect(await outputOf('sh read.sh')).toMatchObject({ output: { value: 5 } })
-  expect(await outputOf("sh -c 'read line <package.json; echo $line'")).toMatchObject({ output: { value: '{' } })
+  expect(await outputOf("sh -c 'read line <package.json; echo $line'")).toMatchObject({ output: { value: 'echo 5' } })
 })
 
 const large = '1152921504606846977'

@@ -1,6 +1,5 @@
 /** Sends a request of a definition in YAML to one node: over HTTP or gRPC, as a line over TCP, by a command, or through its client. */
-import { existsSync, statSync } from 'node:fs'
-import { basename, isAbsolute, resolve } from 'node:path'
+import { basename } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { stringifyExact } from '../../base/exact-json.ts'
 import { execa } from '../../base/lazy-packages.ts'
@@ -17,7 +16,6 @@ import { exchangeLine } from '../clients/line.ts'
 import { noteContact, noteRequest, noteResponse } from '../clients/raw-responses.ts'
 import { words } from '../command-words.ts'
 import { type DefinedNode, SurelyFailed } from '../definition.ts'
-import { possiblePaths } from '../shell-text.ts'
 import type { Client } from './client.ts'
 import { checkedMethod } from './grpc-methods.ts'
 import { headersOf } from './http-access.ts'
@@ -190,10 +188,10 @@ function clientTransport(f: string): Transport {
 function commandTransport(command: readonly string[]): Transport {
   const wordsOf = ({ context }: Call): string[] => fillWords(command, context)
   // With `cleanup`, execa would install signal handlers in a program that calls `run`.
-  const optionsOf = (call: Call) =>
+  const optionsOf = ({ client }: Call) =>
     ({
-      cwd: directoryFor(command, call),
-      cancelSignal: call.client.signal,
+      cwd: client.directory,
+      cancelSignal: client.signal,
       killSignal: 'SIGKILL',
       cleanup: false,
       reject: false,
@@ -237,22 +235,6 @@ function contactOfExit(file: string, code: number | undefined): Contact | undefi
   if ([0, 22].includes(code)) return 'responded'
   if ([6, 7].includes(code)) return 'not-sent'
   return [18, 28, 52, 55, 56].includes(code) ? 'no-response' : undefined
-}
-
-/**
- * A command runs in the directory of the definition if it names a file there. The current directory comes first, because
- * definitions for earlier releases name their files from it.
- */
-function directoryFor(command: readonly string[], { client, context }: Call): string {
-  const names = command
-    .flatMap((word) => [word, ...word.split(/[=@]/).flatMap((part) => part.match(possiblePaths) ?? [])])
-    .map((name) => name.replace(/\{(options|env)\.[\w-]+\}/g, (placeholder) => fill(placeholder, context)))
-    .filter((name) => !isAbsolute(name))
-  // A bare word such as `get` is more likely a subcommand than a folder.
-  const isIn = (directory: string, name: string): boolean =>
-    existsSync(resolve(directory, name)) && (name.includes('/') || statSync(resolve(directory, name)).isFile())
-  const current = process.cwd()
-  return [current, client.directory].find((directory) => names.some((name) => isIn(directory, name))) ?? current
 }
 
 function addressOf(field: string, { port }: Sender, node: DefinedNode): string {

@@ -83,7 +83,8 @@ test.each(
 
 const document = methodsIn('proto', [join(import.meta.dirname, 'fixtures/struct.proto')]).get('/Documents/Put')!.request
 
-test.each(['number_value', 'numberValue'])('a field of google.protobuf.Value is sent and read as %s', (name) => {
+test('a field of google.protobuf.Value is sent and read by its name in the .proto file', () => {
+  const name = 'number_value'
   const bytes = encodeMessage('body', document, { fields: { a: { [name]: 5 } } })
   const read = decodeMessage(document, bytes)
   expect(Buffer.from(bytes).toString('hex')).toBe('0a0e0a01611209110000000000001440')
@@ -93,7 +94,8 @@ test.each(['number_value', 'numberValue'])('a field of google.protobuf.Value is 
 
 test.each([
   [{ string_valu: 'x' }, "did you mean 'string_value'?"],
-  [{ string_value: 'x', boolValue: true }, 'has string_value and boolValue; the oneof kind allows one'],
+  [{ stringValue: 'x' }, "did you mean 'string_value'?"],
+  [{ string_value: 'x', bool_value: true }, 'has string_value and bool_value; the oneof kind allows one'],
 ])('the google.protobuf.Value %j is refused', (value, message) => {
   expect(() => encodeMessage('body', document, { fields: { a: value } })).toThrow(message)
 })

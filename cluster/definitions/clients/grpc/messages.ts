@@ -161,13 +161,7 @@ function jsonOf(type: Type, message: Record<string, unknown>): Record<string, un
     const isUnset = sent === undefined && field.hasPresence && field.options?.default === undefined
     return isUnset ? null : jsonElement(field, sent ?? field.typeDefault)
   }
-  const json = Object.fromEntries(
-    type.fieldsArray.map((field) => [nameOf(field), jsonField(field, message[field.name])]),
-  )
-  // Paths still find a field by its other name, which quoted responses do not show.
-  for (const field of type.fieldsArray)
-    if (field.name !== nameOf(field)) Object.defineProperty(json, field.name, { value: json[nameOf(field)] })
-  return json
+  return Object.fromEntries(type.fieldsArray.map((field) => [nameOf(field), jsonField(field, message[field.name])]))
 }
 
 /** protobufjs turns a key of 64 bits into a string of its eight bytes. */
@@ -196,12 +190,12 @@ export function messageTypeOf({ resolvedType }: Field): Type | undefined {
 }
 
 function fieldNamed(type: Type, name: string): Field | undefined {
-  return type.fieldsArray.find((field) => nameOf(field) === name || field.name === name)
+  return type.fieldsArray.find((field) => nameOf(field) === name)
 }
 
 /**
  * The name in the `.proto` file. protobufjs has its own copy of `struct.proto`, with names such as `stringValue` for
- * `string_value`. Older definitions use those, so both are accepted.
+ * `string_value`.
  */
 function nameOf({ name, parent }: Field): string {
   return parent?.fullName === '.google.protobuf.Value' ? name.replace(/Value$/, '_value') : name
