@@ -202,7 +202,7 @@ export function drawTarget({ picks, places }: Pick<Fault, 'picks' | 'places'>, r
   return places === undefined ? target : { ...target, at: placeOf(target, places) }
 }
 
-/** Returns the nodes to hit. Plans of the first versions do not say it, so there the draw decides. */
+/** Returns the nodes to hit. If the target of a plan does not say it, the draw decides. */
 export function placeOf({ at, draw }: Target, places: readonly Place[]): Place {
   return at ?? places[draw % places.length] ?? 'one'
 }

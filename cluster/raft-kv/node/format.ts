@@ -1,9 +1,9 @@
 /**
- * The versions of a node's files. A file states the lowest version that can read it, so a node can go back to an older
- * release until it uses a newer feature. Version 1 has values. Version 2 adds sessions and configurations.
+ * The versions of the format of a node's files. Version 1 has values. Version 2 adds sessions and configurations. A file
+ * states the lowest version that can read it.
  *
- * A log without the record `log version N` has version 1. That record is not JSON on purpose: releases that know no
- * versions of the log fail at it, before they change any file.
+ * A log without the record `log version N` has version 1. That record is not JSON on purpose: a reader of version 1 expects
+ * JSON in each record, so it fails there before it changes any file.
  */
 import { isSessionChunk, isSessionPayload } from '../kv/sessions.ts'
 import type { Entry, SnapshotChunk } from '../raft/message.ts'

@@ -30,7 +30,7 @@ export interface OpenFault {
   /** The command that ends it, and its working directory. */
   readonly end: readonly string[]
   readonly directory: string
-  /** The addresses of the cluster. Absent in faults that version 0.1.0 has written down. */
+  /** The addresses of the cluster. A record without them is ended by its own command, which is never corrected. */
   readonly nodes?: Readonly<Record<string, string>>
 }
 

@@ -34,7 +34,7 @@ test('each node has an interface with its own address', async () => {
   expect(await run(main)).toEqual(['127.1.0.1', '127.1.0.2'])
 })
 
-test('a machine that the definition does not name keeps the name of earlier versions', async () => {
+test('a machine that the definition does not name has the name `simulated`', async () => {
   expect(await onTwo({ 'main.cjs': "console.log(require('os').hostname())" })).toEqual(['simulated', 'simulated'])
 })
 
