@@ -7,7 +7,6 @@ import {
   damageOf,
   defineWorkload,
   drawOps,
-  type Finding,
   type Generator,
   type Op,
   opsOf,
@@ -15,6 +14,7 @@ import {
   resultOf,
   seconds,
   type Violation,
+  type WorkloadVerdict,
 } from '../definition/api.ts'
 
 const form = 'expected balances such as { "a": -3, "e": 3 }'
@@ -101,7 +101,7 @@ function wrongTotal(reads: readonly Read[]): Violation | undefined {
 }
 
 /** One final read that fits is enough, as other nodes may be stale, unless all reads after it are wrong for long. */
-function wrongFinalBalance(history: readonly BankOp[], reads: readonly Read[]): Finding {
+function wrongFinalBalance(history: readonly BankOp[], reads: readonly Read[]): WorkloadVerdict {
   const transfers = history.filter((op) => op.f === 'transfer')
   const lastIndex = transfers.reduce((last, op) => Math.max(last, op.type === 'ok' ? op.endIndex : op.index), 0)
   const finals = reads.filter(({ index }) => index > lastIndex)

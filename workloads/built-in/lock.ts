@@ -3,7 +3,14 @@
  * So an indeterminate op, a late response or a paused client cannot blame a correct system.
  */
 import * as v from 'valibot'
-import { defineWorkload, type Finding, type Op, type RunFacts, seconds, type Violation } from '../definition/api.ts'
+import {
+  defineWorkload,
+  type Op,
+  type RunFacts,
+  seconds,
+  type Violation,
+  type WorkloadVerdict,
+} from '../definition/api.ts'
 
 const token = 'true, false, or a fencing token: a positive integer, as a string if it is large'
 const operations = {
@@ -59,7 +66,7 @@ export const lock = defineWorkload({
     'each lock had one holder at a time' +
     (mayExpireEarly(earlyExpiry, run) ? ' (leases were allowed to expire early)' : '') +
     (fencing ? ', and fencing tokens increased' : ''),
-  check(history, { earlyExpiry, fencing }, run): Finding {
+  check(history, { earlyExpiry, fencing }, run): WorkloadVerdict {
     const locks = [...Map.groupBy(history, ({ key }) => key).values()].map((ofLock) =>
       holdsOf(ofLock, mayExpireEarly(earlyExpiry, run)),
     )

@@ -5,7 +5,6 @@ import {
   defineWorkload,
   drawOperation,
   drawOps,
-  type Finding,
   type Generator,
   type Json,
   type Op,
@@ -15,6 +14,7 @@ import {
   steadyOps,
   uniqueValue,
   type WorkloadOptions,
+  type WorkloadVerdict,
   weightOf,
 } from '../definition/api.ts'
 import { stored } from './results.ts'
@@ -89,7 +89,7 @@ function staysEmpty(timeUs: number, sinceUs = timeUs): boolean {
   return timeUs - sinceUs >= emptyUs
 }
 
-function violationOf(operations: readonly Op[], { ordered, repeats }: WorkloadOptions): Finding {
+function violationOf(operations: readonly Op[], { ordered, repeats }: WorkloadOptions): WorkloadVerdict {
   const seen = new Set<Json>([trialItem])
   const counted = operations.filter(({ result: item = null }) => {
     const isIgnored = item === trialItem || (repeats === true && seen.has(item))
@@ -102,7 +102,7 @@ function violationOf(operations: readonly Op[], { ordered, repeats }: WorkloadOp
 }
 
 /** An item that is missing is lost only if the queue was emptied at the end, and no unanswered dequeue can have got it. */
-function lostItem(operations: readonly Op[]): Finding {
+function lostItem(operations: readonly Op[]): WorkloadVerdict {
   const dequeues = operations.filter(({ f, type }) => f === 'dequeue' && type !== 'fail')
   const answered = dequeues.filter(({ type }) => type === 'ok').sort((a, b) => a.endIndex - b.endIndex)
   const last = answered.at(-1)

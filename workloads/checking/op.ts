@@ -66,7 +66,7 @@ export interface Violation {
 
 /**
  * `undefined`: the history is valid. `undecided`: it does not show whether it is; the reason may follow. `vacuous`: it has
- * nothing to check. The package exports this type as `Finding`.
+ * nothing to check.
  */
 export type WorkloadVerdict = Violation | 'undecided' | `undecided: ${string}` | `vacuous: ${string}` | undefined
 

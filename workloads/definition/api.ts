@@ -23,7 +23,7 @@ export {
   type SequentialModel,
   seconds,
   type Violation,
-  type WorkloadVerdict as Finding,
+  type WorkloadVerdict,
 } from '../checking/op.ts'
 export { drawKey, drawOperation, drawReadDestination, keyOptions, uniqueValue, weightOf } from '../generators/draw.ts'
 export {
