@@ -89,7 +89,7 @@ for (const name of Object.hasOwn(commands, typed) ? [typed] : all) {
 
 let stopWatching: (() => void) | undefined
 program.hook('preAction', (_program, command) => {
-  stopWatching = watchCommand(command)
+  stopWatching = watchCommand(command, commands[command.name()])
 })
 
 try {

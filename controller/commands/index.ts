@@ -1,19 +1,14 @@
 /** All commands, grouped by task in the order of the help. Each is loaded only when it is needed, to start faster. */
 import type { Command } from 'commander'
+import type { HeartbeatTraits } from './waiting.ts'
 
-export interface Entry {
+export interface Entry extends HeartbeatTraits {
   /** One short line for the list of commands. */
   readonly summary: string
   /** The flags that its help shows first, separated by spaces. A command with only a few flags needs no such list. */
   readonly common?: string
   /** Arguments that follow the name of the command, shown at the end of its help. */
   readonly examples?: readonly string[]
-  /** It is idle until it gets a request, so it has no heartbeat. */
-  readonly isServer?: true
-  /** It is mostly so short that a thread would cost much of its time, so it calls `beginHeartbeat` itself. */
-  readonly delaysHeartbeat?: true
-  /** Its standard output is meant for a file or a program, so its heartbeat goes to standard error. */
-  readonly printsData?: true
   /** It has a result also after an early Ctrl-C, so it catches signals before it is loaded. */
   readonly catchesSignals?: true
   /** It runs in `withJson`, so with `--json` it also prints its errors as an object. */

@@ -1,6 +1,7 @@
 /** @module-tag slow */
 import { expect, test } from 'vitest'
 import { loadCommand } from './help.ts'
+import { commands } from './index.ts'
 import { heartbeatStreamOf } from './waiting.ts'
 
 test.for([
@@ -16,5 +17,6 @@ test.for([
 ])('the heartbeat of `%s` goes to %s', async ([line = '', stream]) => {
   const [name = '', ...words] = line.split(' ')
   const command = (await loadCommand(name)) ?? expect.unreachable()
-  expect(heartbeatStreamOf(command.action(() => undefined).parse(words, { from: 'user' }))).toBe(stream)
+  command.action(() => undefined).parse(words, { from: 'user' })
+  expect(heartbeatStreamOf(command, commands[name]!)).toBe(stream)
 })

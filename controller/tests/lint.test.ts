@@ -153,14 +153,17 @@ test.each(tops)('no two folders of %s import each other', (top) => {
   expect(pairs.filter(([from, to]) => from !== to && known.has(`${to} ${from}`))).toEqual([])
 })
 
-test.each(tops)('the files of %s have no import cycle, not even of types', (top) => {
-  const left = importsIn(top)
-  // Removes the files that import no remaining file. Only cycles and their importers stay.
-  for (let size = -1; size !== left.size; ) {
-    size = left.size
-    for (const [file, imported] of left) if (!imported.some((to) => left.has(to))) left.delete(file)
-  }
-  expect([...left.keys()]).toEqual([])
+test.each([
+  ['an import', 'values', imports('./a.ts')],
+  ['an import of a type', 'types', "import type { Thing } from './a.ts'\n\nexport type Other = Thing\n"],
+  ['an import on demand', 'lazy', "export const load = () => import('./a.ts')\n"],
+])('a cycle that %s closes is an error', (_, folder, closing) => {
+  const [first, second] = [`nemesis/${folder}/a.ts`, `nemesis/${folder}/b.ts`]
+  const broken = lint([
+    [first, imports('./b.ts')],
+    [second, closing],
+  ])
+  expect(broken).toEqual(new Set([first, second].map((file) => `${file} lint/suspicious/noImportCycles`)))
 })
 
 function importsIn(top: string): Map<string, string[]> {

@@ -28,11 +28,11 @@ export function checkCommand(): Command {
     .description('Check whether histories from faultline or other tools are linearizable.')
     .argument('[files...]')
     .allowUnknownOption()
-    .action(async (_files, _options, command: Command) => {
+    .action(async () => {
       const words = process.argv.slice(3)
       process.exitCode = await runWatched(words, 'faultline check')
       if (process.exitCode !== undefined) return
-      beginShortCheck(() => beginHeartbeat(command))
+      beginShortCheck(beginHeartbeat)
       const output: Output = {
         out: (text) => process.stdout.write(text),
         err: (text) => process.stderr.write(text),
