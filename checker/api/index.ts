@@ -17,7 +17,12 @@ export type { CallOrReturn, SequencedOperation } from '../engines/check/events.t
 export type { Progress } from '../engines/check/watch.ts'
 export { nothingPolled } from '../engines/logs/model.ts'
 export { explainIsolation, type IsolationContext, type IsolationExplanation } from '../engines/transactions/explain.ts'
-export { type WeakerConsistency, type WeakerConsistencyOptions, weakerConsistency } from '../explain/consistency.ts'
+export {
+  type WeakerConsistency,
+  type WeakerConsistencyOptions,
+  weakerConsistency,
+  weakerConsistency as weaker,
+} from '../explain/consistency.ts'
 export type { Answer, Guarantees } from '../explain/consistency-sessions.ts'
 export type { AnomalyKind, Explanation } from '../explain/evidence.ts'
 export { type ExplainContext, explain } from '../explain/explain.ts'
@@ -33,5 +38,4 @@ export { appendDamage, type LostAppends, lostAppends } from './final-reads.ts'
 export { check } from './guarded-check.ts'
 export { type Recorder, type RecorderOptions, recorder } from './recorder.ts'
 export type { CallCounts } from './recorder-calls.ts'
-export { type Weaker, type WeakerOptions, weaker } from './released.ts'
 export { type Unexamined, unexaminedNote } from './survey.ts'

@@ -1,16 +1,7 @@
 import { expect, expectTypeOf, test } from 'vitest'
 import type { Model } from '../base/model.ts'
 import type { Operation } from '../base/operation.ts'
-import {
-  appendKv,
-  casRegister,
-  type InputOf,
-  type OutputOf,
-  objects,
-  register,
-  wholeKv,
-  withInitial,
-} from '../models/index.ts'
+import { appendKv, casRegister, type InputOf, type OutputOf, objects, register, withInitial } from '../models/index.ts'
 import type { ObjectName } from '../models/objects.ts'
 import { check, minimize, recorder } from './index.ts'
 import { checkInWorker } from './threads/worker.ts'
@@ -67,8 +58,6 @@ test.each<[AnyModel, unknown, unknown, string]>([
   [register, { f: 'get' }, {}, `input.f is 'get'; expected "read" or "write"`],
   [register, 'read', {}, `input is 'read'; expected an object like { f }`],
   [withInitial(casRegister, 0), { f: 'cas', value: 1 }, {}, 'input.value is 1; expected a list of length 2'],
-  [wholeKv(register), { f: 'txn', value: [read] }, { results: [8] }, 'output.results[0] is 8'],
-  [wholeKv(register), { f: 'txn', value: [] }, { results: [{}] }, 'output.results[0] is {}; expected no result'],
   [objects.counter, read, { value: 0 }, 'output is { value: 0 }; expected a number'],
   [objects.counter, { f: 'add', value: '1' }, null, "input.value is '1'"],
   [objects.set, read, new Map(), 'output is an instance of Map; expected a list'],

@@ -2,6 +2,6 @@
 
 export { type LogAlarm, LogMonitor } from './log-monitor.ts'
 export { type HistoryAlarm, HistoryMonitor, kvReductions } from './monitor/history-monitor.ts'
-export type { Alarm, KeyReport, OperationEvent, OperationEvent as Happening } from './monitor/key-monitor.ts'
+export type { Alarm, KeyReport, OperationEvent } from './monitor/key-monitor.ts'
 export { Monitor, type MonitorOptions, type MonitorReport } from './monitor/monitor.ts'
 export type { Moment, Reduction, Residue } from './monitor/reduction.ts'

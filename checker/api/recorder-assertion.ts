@@ -155,7 +155,7 @@ function valuelessNotes(model: AnyModel, operations: readonly AnyOperation[]): r
 function withoutVersions(output: unknown): unknown {
   if (!isRecord(output)) return output
   const { version: _version, revision: _revision, tag: _tag, ...rest } = output
-  return Array.isArray(rest.results) ? { ...rest, results: rest.results.map(withoutVersions) } : rest
+  return rest
 }
 
 /** Empty if the partition is valid and there are no notes. */

@@ -19,7 +19,7 @@ export interface Completion {
   readonly time: number
   readonly output: unknown
   readonly isVoid: boolean
-  readonly replies: readonly Reply[]
+  readonly reply: Reply | undefined
 }
 
 /** What the result of a change says about its success. */

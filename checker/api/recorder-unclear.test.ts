@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Model } from '../base/model.ts'
-import { objects, register, wholeKv } from '../models/index.ts'
+import { objects, register } from '../models/index.ts'
 import { recorder } from './recorder.ts'
 
 type AnyModel = Model<unknown, unknown, unknown>
@@ -22,8 +22,6 @@ const writes = (first: unknown, second: unknown, seen = 1): Calls => [
   [read, seen],
 ]
 const create = { ...write(1), ifExists: false }
-const inTransactions = (calls: Calls): Calls =>
-  calls.map(([part, result]) => [{ f: 'txn', value: [part] }, result && [result]])
 
 async function recorded(model: AnyModel, calls: Calls, strict = false) {
   const result = recorder(model, { strict })
@@ -41,8 +39,6 @@ test.each<[string, AnyModel, Calls]>([
   ['an instance, from a write', register, writes(new Handle(), new Handle())],
   ['a bare status', register, writes(200, 503)],
   ['null', objects.cache, writes('OK', null)],
-  ['null, from a transaction', wholeKv(register), inTransactions(writes('OK', null))],
-  ['an instance, from a part', wholeKv(register), inTransactions(writes('OK', new Handle()))],
 ])('a system that refuses with %s is not accused', async (_name, model, calls) => {
   const { assertLinearizable, operations } = await recorded(model, calls)
   for (const each of [assertLinearizable, operations]) expect(each).toThrow(/^the verdict depends on results/)

@@ -15,22 +15,16 @@ export interface Unclear {
   readonly unlike?: Reply
 }
 
-/** The replies of a change, or of the changes in a transaction. A read has none, because its result is a value. */
-export function repliesOf(signatures: Signatures, input: unknown, result: unknown): readonly Reply[] {
+/** The reply of a change. A read has none, because its result is a value. */
+export function replyOf(signatures: Signatures, input: unknown, result: unknown): Reply | undefined {
   const signature = signatureOf(signatures, input)
-  if (signature === undefined || !fits(signature.input, input)) return []
+  if (signature === undefined || !fits(signature.input, input)) return undefined
   const isRefusable = signature.isBlind?.(undefined, input) === true
   const group = `${fieldOf(input, signatures.by ?? 'f')} ${isRefusable}`
   const isNothing = result === undefined || result === null
-  const parts = fieldOf(input, 'f') === 'txn' && fieldOf(input, 'value')
-  if (Array.isArray(parts)) {
-    const results = fieldOf(result, 'results') ?? result
-    const ofParts = Array.isArray(results) ? parts.flatMap((part, i) => repliesOf(signatures, part, results[i])) : []
-    return [{ group, result, kind: isNothing ? 'nothing' : 'clear' }, ...ofParts]
-  }
   const takesAcknowledgement = isEqualValue(signature.outputOf('OK', input), signature.outputOf(undefined, input))
-  if (!takesAcknowledgement) return []
-  return [{ group, result, kind: isNothing ? 'nothing' : kindOf(signature, input, result, isRefusable) }]
+  if (!takesAcknowledgement) return undefined
+  return { group, result, kind: isNothing ? 'nothing' : kindOf(signature, input, result, isRefusable) }
 }
 
 /**
@@ -38,7 +32,7 @@ export function repliesOf(signatures: Signatures, input: unknown, result: unknow
  * resolve to a function, it may be the refusal of a try-lock.
  */
 export function unclearIn(calls: readonly Call[]): readonly Unclear[] {
-  const all = calls.filter(isCompleted).flatMap((call) => call.end.replies.map((reply) => ({ call, reply })))
+  const all = calls.filter(isCompleted).flatMap((call) => (call.end.reply ? [{ call, reply: call.end.reply }] : []))
   const groups = new Map<string, { readonly first: Reply; other?: Reply; isRepeated?: true }>()
   for (const { reply } of all) {
     if (reply.kind === 'refusal') continue

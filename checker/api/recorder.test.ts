@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import type { Model } from '../base/model.ts'
-import { casRegister, objects, register, wholeKv } from '../models/index.ts'
+import { casRegister, objects, register } from '../models/index.ts'
 import { recorder } from './index.ts'
 
 afterEach(() => void vi.useRealTimers())
@@ -232,7 +232,6 @@ test.each<[string, Model<unknown, unknown, unknown>, Calls, unknown]>([
     ],
     true,
   ],
-  ['a whole store', wholeKv(register), [[{ f: 'txn', value: [write(1), read] }, [undefined, 1]]], undefined],
   [
     'counter',
     objects.counter,

@@ -10,7 +10,7 @@ import { DataValues } from '../models/shape-data.ts'
 import { shown } from './inspect.ts'
 import { assertRecorded, recordedOperations } from './recorder-assertion.ts'
 import type { Call, CallCounts } from './recorder-calls.ts'
-import { repliesOf } from './recorder-unclear.ts'
+import { replyOf } from './recorder-unclear.ts'
 
 export interface RecorderOptions<I> {
   /**
@@ -112,8 +112,8 @@ export function recorder(
       throw error
     }
     const output = copyOf(outputOf(signatures, result, call.input, isValue))
-    const replies = signatures === undefined ? [] : repliesOf(signatures, call.input, result)
-    call.end = { time: clock++, output, isVoid: result === undefined, replies }
+    const reply = signatures && replyOf(signatures, call.input, result)
+    call.end = { time: clock++, output, isVoid: result === undefined, reply }
     return result
   }
 
@@ -173,8 +173,7 @@ function outputOf(
 
 function keepValues(written: DataValues, input: unknown): void {
   const [f, value] = [fieldOf(input, 'f'), fieldOf(input, 'value')]
-  if (f === 'txn' && Array.isArray(value)) for (const part of value) keepValues(written, part)
-  else for (const each of f === 'cas' && Array.isArray(value) ? value : [value]) if (isLiteral(each)) written.keep(each)
+  for (const each of f === 'cas' && Array.isArray(value) ? value : [value]) if (isLiteral(each)) written.keep(each)
 }
 
 function isThenable<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Model } from '../base/model.ts'
-import { appendKv, casRegister, objects, register, wholeKv } from '../models/index.ts'
+import { appendKv, casRegister, objects, register } from '../models/index.ts'
 
 export interface Reference<S = unknown, I = unknown> {
   readonly model: Model<unknown, unknown, unknown>
@@ -140,7 +140,6 @@ export const references: Readonly<Record<string, Reference>> = {
   'cas-register with versions': keyValue(casRegister, [...writes, ...swaps], true),
   'append-kv': keyValue(appendKv, appends, false),
   'append-kv with versions': keyValue(appendKv, appends, true),
-  'a whole store': keyValue(wholeKv(casRegister), [...writes, ...swaps], true),
   'conditional-kv': reference<Key, ConditionalInput>({
     model: objects['conditional-kv'],
     initial: { value: null, version: 0 },

@@ -17,7 +17,7 @@ export interface Procedure<S, I, O> {
  * and the sign of zero are ignored. Two instances of a class count as different values, which is correct but slow. For
  * states, `equal` and `hash` replace these rules.
  */
-export interface Model<S, I, O> extends ReleasedHints<I, O> {
+export interface Model<S, I, O> {
   init(): S
   /**
    * The possible states after this operation with this output: an empty list if the output is impossible in `state`,
@@ -117,12 +117,4 @@ export interface Shrinking<S, I, O> {
    * legal history legal. `stuck` is the operation where the search got stuck (`PartitionResult.stuck`).
    */
   pairs?<Op extends Operation<I, O>>(operations: readonly Op[], stuck: Op): Iterable<readonly Op[]>
-}
-
-/** Hints that models of the first release may have. No search uses them any more. */
-interface ReleasedHints<I, O> {
-  /** An operation after which `lost` may be wrong. A model with this function is never asked for `lost`. */
-  resets?(input: I): boolean
-  observes?(input: I, output: O): boolean
-  order?(operation: Operation<I, O>): number
 }

@@ -126,8 +126,6 @@ function parsed(given: readonly string[]) {
         'failed-cas-observes': { type: 'boolean' },
         budget: { type: 'string' },
         'time-limit': { type: 'string' },
-        // Once a number of threads. Accepted so that older scripts keep working.
-        workers: { type: 'string' },
         brief: { type: 'boolean' },
         json: { type: 'boolean' },
         html: { type: 'string' },

@@ -1,6 +1,5 @@
 /** The functions for command lines that check histories. */
 
-export { load, Misfit, UnknownModel } from '../api/released.ts'
 export { isWorkloadName } from '../formats/recorded/jepsen/maelstrom.ts'
 export {
   type Cause,
@@ -12,5 +11,4 @@ export {
 export { type BareDuration, type Duration, readDuration } from './duration.ts'
 export { type Harness, main, type Output } from './main.ts'
 export { runWatched } from './memory.ts'
-export { asJson, type Damage, exitCodeOf, type Report, reportLines as told, schemaVersion } from './report.ts'
 export { beginShortCheck, endShortCheck } from './short-check.ts'

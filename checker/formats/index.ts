@@ -1,11 +1,10 @@
 /** Reads and writes histories in faultline's own format and in those of Jepsen, Porcupine and etcd. */
 
-import type { History, HistoryEvent, ReadOptions } from '../base/history/history.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
 import { decodedOperations } from '../base/history/pairs.ts'
 import { type Codec, UnreadableOp } from '../base/object-model.ts'
 import type { Operation } from '../base/operation.ts'
 import { expandDrains } from './events/order.ts'
-import { formats } from './guess.ts'
 
 export type { Json } from '../base/data/json.ts'
 export type { Header, History, HistoryEvent, ReadOptions, RecordReader } from '../base/history/history.ts'
@@ -39,21 +38,3 @@ export function operationsOf<I, O>(events: readonly HistoryEvent[], codec: Codec
   }
   return decodedOperations(events, codec)
 }
-
-// Names of earlier versions, so that programs written for them keep working.
-
-export { readEtcdOperations } from './etcd-report.ts'
-export { readJsonl } from './events/jsonl.ts'
-export { writeJepsen, writeJepsenJson, writeJsonl, writePorcupine } from './write.ts'
-
-export type JepsenOptions = ReadOptions
-
-export const readJepsen = (text: string, options: ReadOptions = {}): History => formats.jepsen(text, options)
-export const readKvText = readJepsen
-export const readJepsenJson = (text: string, options: ReadOptions = {}): History =>
-  formats['jepsen-json'](text, options)
-export const readPorcupine = readJepsenJson
-export const readEtcdLog = (text: string): History => formats['etcd-log'](text, {})
-
-/** Was thrown for histories that a format has no words for. Nothing throws it any more. */
-export class NotWritable extends Error {}

@@ -20,7 +20,7 @@ export const writers = {
 export type WriterName = keyof typeof writers
 
 /** Writes one op per line in EDN, as Knossos and Elle read them. */
-export function writeJepsen(history: History): string {
+function writeJepsen(history: History): string {
   const lines = opsOf(history).map(({ type, f, ...fields }) => {
     const others = Object.entries(fields).map(([name, value]) => `:${name} ${toEdn(value)}`)
     return `{${[`:type :${type}`, `:f :${f}`, ...others].join(', ')}}\n`
@@ -29,7 +29,7 @@ export function writeJepsen(history: History): string {
 }
 
 /** Writes the same ops as a list in JSON, as elle-cli reads them. */
-export function writeJepsenJson(history: History): string {
+function writeJepsenJson(history: History): string {
   const lines = opsOf(history).map((op) => JSON.stringify(op))
   return `[${lines.join(',\n')}]\n`
 }
@@ -114,7 +114,7 @@ function toEdn(value: Json): string {
  * Writes operations as JSON: `Input` is `{f, key, value}`, `Output` the answer. Failed operations are left out, because
  * Porcupine has no way to mark them.
  */
-export function writePorcupine(history: History): string {
+function writePorcupine(history: History): string {
   const { events, model } = withNamedConditions(history)
   if (lacksInvocations(events)) throw new HistoryError(noInvocations, events[0]?.index ?? 0)
   const lines = matched(inRealTime(events)).flatMap(({ invocation, completion }) => {

@@ -28,13 +28,6 @@ export {
   objects,
 } from './objects.ts'
 export type { VersionedInput, VersionedOutput } from './versioned-kv.ts'
-export {
-  type WholeKvInput,
-  type WholeKvModel,
-  type WholeKvOutput,
-  type WholeKvState,
-  wholeKv,
-} from './whole-kv.ts'
 
 /** A history's header names its model by one of these keys. */
 export const models = {

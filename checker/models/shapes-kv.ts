@@ -8,7 +8,6 @@ import {
   isLiteral,
   isRecord,
   item,
-  listOf,
   oneOf,
   optional,
   record,
@@ -16,9 +15,7 @@ import {
   type Signature,
   type Signatures,
   shape,
-  signatureOf,
   stored,
-  text,
   tuple,
   whole,
 } from './shape.ts'
@@ -76,36 +73,6 @@ export const kvFunctions: Readonly<Record<KvInput['f'], Signature<KvInput, KvOut
 
 export function kvSignatures(functions: readonly KvInput['f'][]): Signatures {
   return { by: 'f', functions: Object.fromEntries(functions.map((f) => [f, kvFunctions[f]])) }
-}
-
-/** Adds `txn`, whose value is a list of inputs, and whose `results` are their outputs. */
-export function wholeKvSignatures(each: Signatures): Signatures {
-  type Results = { readonly results: readonly unknown[] }
-  const unknownPart = record({ f: oneOf(...Object.keys(each.functions)) })
-  const surplus = shape('no result, as the transaction has no such part', () => false)
-  const txn: Signature<{ readonly value: readonly KvInput[] }, Results> = {
-    input: record({ f: text, value: listOf((_index, part) => signatureOf(each, part)?.input ?? unknownPart) }),
-    output({ value: parts }) {
-      const resultAt = (index: number, result: unknown) =>
-        optional(signatureOf(each, parts[index])?.output(parts[index], result) ?? surplus)
-      return record({ results: listOf(resultAt) })
-    },
-    isBlind: (output, { value: parts }) =>
-      parts.some((part, index) => signatureOf(each, part)?.isBlind?.(output?.results[index], part)),
-    outputOf(result, { value: parts }, isValue) {
-      const given = fieldOf(result, 'results') ?? result ?? parts.map(() => undefined)
-      if (!Array.isArray(given) || given.length !== parts.length) return result
-      const results = parts.map((part, index) => signatureOf(each, part)?.outputOf(given[index], part, isValue))
-      return { ...(isRecord(result) && result), results }
-    },
-    normalOutput(output) {
-      const results = output.results.map((result) =>
-        isRecord(result) ? kvFunctions.read.normalOutput?.(result) : result,
-      )
-      return results.every((result, index) => result === output.results[index]) ? output : { ...output, results }
-    },
-  }
-  return { by: 'f', functions: { ...each.functions, txn } }
 }
 
 const cached = record({ value: optional(stored) })

@@ -64,11 +64,6 @@ export class HistoryMonitor {
     return this.#monitor.observe({ kind: event.type === 'fail' ? 'fail' : 'lost', id, time })
   }
 
-  /** The name of `observe` in the first release. */
-  see(event: HistoryEvent): HistoryAlarm | undefined {
-    return this.observe(event)
-  }
-
   /** Promises that all later events have at least this time. */
   advance(timeUs: number): HistoryAlarm | undefined {
     return this.#monitor.advance(Math.max(timeUs, this.#time))

@@ -84,11 +84,6 @@ export class Monitor<S, I, O> {
     return this.#alarm
   }
 
-  /** The name of `observe` in the first release. */
-  see(event: OperationEvent<I, O>): Alarm<S, I, O> | undefined {
-    return this.observe(event)
-  }
-
   /** Promises that all later events have at least this time. */
   advance(time: number): Alarm<S, I, O> | undefined {
     if (!(time >= this.#time)) throw new RangeError(`time went back from ${this.#time} to ${time}`)

@@ -12,8 +12,6 @@ import type { CheckOptions } from '../../engines/check/check.ts'
 import type { Progress } from '../../engines/check/watch.ts'
 import type { ModelName } from '../../models/index.ts'
 
-export { checkColumnsInWorkers } from '../released.ts'
-
 /** Names a model, since functions cannot be sent to a thread: one of `models`, or an export of a module. */
 export type ModelSource =
   | { readonly name: ModelName; readonly initial?: KvValue }

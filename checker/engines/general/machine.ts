@@ -75,8 +75,7 @@ export class Machine<S, I, O> {
   /** Whether the model says that neither these states nor any later ones accept an operation of this class. */
   isLost(set: number, operationClass: number): boolean {
     const model = this.#model
-    // A model of the first release with `resets` may have a `lost` that is wrong.
-    if (model.lost === undefined || model.resets !== undefined) return false
+    if (model.lost === undefined) return false
     if (this.successor(set, operationClass) !== refused) return false
     const { input, output } = this.#classAt(operationClass)
     return this.#membersOf(set).every((state) => model.lost?.(this.#states.values[state] as S, input, output) === true)
