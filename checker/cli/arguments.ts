@@ -218,7 +218,7 @@ Input
                       read:empty=MEANING  what a read of "" means: ${meanings.read.join(', ')}
                       lock:release=WHO    who may release a lock if no value names its owner: ${meanings.lock.join(', ')}
                       cell:spellings=WHAT what "1" and 1, or the cells 1.10 and 1.1, are: ${meanings.cell.join(', ')}
-                      mapping:version=2   tells a mapping from one that 0.8.0 or an earlier release printed
+                      mapping:version=2   the version of this notation; optional
   --reader FILE       a module that exports reader, a function from a record of any shape to an operation such as
                       { client, f, key, value, result, outcome, start, end }, or to undefined to skip the record
   --ignore-field NAME a field that does not change the verdict; can be repeated

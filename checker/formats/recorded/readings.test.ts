@@ -78,7 +78,7 @@ test.each([
 test.each([
   [get(null, { status: 400, error: 'NoSuchKey' })],
   [cas(1, 2, { status: 400, error: 'ConditionalCheckFailedException' })],
-])('the mapping that 0.7.0 printed does not hide the error of %j', (record) => {
+])('the entry status:400=fail does not hide the error of %j', (record) => {
   expect(outcomeOf(lines(put(1, http), record), fieldsIn('status:200=ok,status:400=fail')).verdict).toBe('illegal')
 })
 

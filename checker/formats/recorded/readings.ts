@@ -173,21 +173,17 @@ class Readings {
     return { ...joined([...all.values()], group), entries: {} }
   }
 
-  #checkOne(read: Read, entries: Entries): Checked | undefined {
-    return checkOne(read, entries, this.#options)
-  }
-}
-
-/** Returns `undefined` if the reading does not fit the model. */
-export function checkOne({ history }: Read, entries: Entries, options: ReadOptions): Checked | undefined {
-  if (history instanceof Error) return undefined
-  try {
-    const verdict = verdictOf(history, options)
-    const illegalKeys = verdict === 'illegal' ? illegalKeysIn(history, options) : 0
-    return { entries, verdict, illegalKeys, deciding: [] }
-  } catch (error) {
-    if (error instanceof FormatError || error instanceof HistoryError || error instanceof ModelError) return undefined
-    throw error
+  /** Returns `undefined` if the reading does not fit the model. */
+  #checkOne({ history }: Read, entries: Entries): Checked | undefined {
+    if (history instanceof Error) return undefined
+    try {
+      const verdict = verdictOf(history, this.#options)
+      const illegalKeys = verdict === 'illegal' ? illegalKeysIn(history, this.#options) : 0
+      return { entries, verdict, illegalKeys, deciding: [] }
+    } catch (error) {
+      if (error instanceof FormatError || error instanceof HistoryError || error instanceof ModelError) return undefined
+      throw error
+    }
   }
 }
 

@@ -88,7 +88,7 @@ function decide(file: string, format: string): string {
   return verdictOf(text)
 }
 
-/** Lines with a file that an earlier version refused or got wrong, its exit codes, and its options. */
+/** Lines with a file that is easy to misread, its exit codes, and its options. */
 function wantedCases(): readonly string[] {
   return recordedCases('cases', 72, () =>
     readFileSync(join(data, 'cases', 'wanted.txt'), 'utf8')

@@ -14,14 +14,12 @@
  *
  * A step that does not know what something means adds an open item. `readings.ts` checks the readings of such items, and
  * `refusal.ts` asks the user if they disagree. "The mapping" in the README has the rules.
- * `earlier-mappings.ts` keeps the verdicts of the mappings that earlier releases printed.
  */
 
 import type { History, ReadOptions } from '../../base/history/history.ts'
 import { isStoreName } from '../../models/index.ts'
 import { plainName } from '../events/functions.ts'
 import { FormatError, type Text } from '../text/text.ts'
-import { underEarlierMapping } from './earlier-mappings.ts'
 import { readOps, refuseEmptyKeys } from './history.ts'
 import { isKafka, kafkaHistory, takeKafkaFields } from './jepsen/kafka.ts'
 import { isFinalMark, takeWorkloadFields, workloadHistory } from './jepsen/maelstrom.ts'
@@ -39,7 +37,7 @@ import { Kinds } from './outcomes/kinds.ts'
 import { addRecordedFields } from './own-model/added-fields.ts'
 import { readAsRecorded } from './own-model/as-recorded.ts'
 import { type Reread, settled } from './readings.ts'
-import { attempt, MappingError, type Read } from './refusal.ts'
+import { attempt, type Read } from './refusal.ts'
 import { readCsv } from './table/csv.ts'
 import { type Notation, readRecords } from './table/records.ts'
 import type { Table } from './table/table.ts'
@@ -63,13 +61,7 @@ export function readRecorded(text: Text, notation: Source['notation'], given: Re
       given.fields === undefined && Object.keys(more).length === 0 ? given : { ...given, fields },
     )
   }
-  try {
-    return settled(reread, given)
-  } catch (error) {
-    const history = error instanceof MappingError ? underEarlierMapping(error, reread, given) : undefined
-    if (history === undefined) throw error
-    return history
-  }
+  return settled(reread, given)
 }
 
 function readForOwnModel(source: Source, given: ReadOptions): Read {

@@ -1,7 +1,6 @@
 /**
  * Suggests meanings for each field or function that the reader does not know. The suggestions appear in a refusal, and
- * never pass a history. With the mapping of an earlier release, they are checked too, and can only withhold its verdict.
- * Users copy them, so `unused` is not suggested for a field that seems to matter.
+ * never pass a history. Users copy them, so `unused` is not suggested for a field that seems to matter.
  */
 
 import { isFields, type Json } from '../../../base/data/json.ts'

@@ -43,7 +43,7 @@ export const meanings: Readonly<
   mapping: ['2'],
 }
 
-/** Begins each printed mapping, and tells it from those of 0.8.0 and earlier (`earlier-mappings.ts`). */
+/** Begins each printed mapping. Users save mappings, so each names the version of its notation. */
 export const versionEntry: Entries = { 'mapping:version': '2' }
 
 /** Marks an open item in a printed mapping. Such an entry states nothing. */

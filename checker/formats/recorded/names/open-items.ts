@@ -25,8 +25,6 @@ export interface OpenItem {
    * are checked only before a history is called illegal.
    */
   readonly hasUsualChoice?: boolean
-  /** Set for an unknown field that only responses such as failures and refusals have. 0.8.0 dropped such a field. */
-  readonly isDropped?: boolean
 }
 
 export class OpenItems {
@@ -58,8 +56,7 @@ export class OpenItems {
     const known = this.all.get(item.subject) ?? item
     const further = item.choices.filter(({ text }) => !known.choices.some((each) => each.text === text))
     const joined = further.length === 0 ? known : { ...known, choices: [...known.choices, ...further] }
-    // The step that takes a successful response apart adds its unknown fields again.
-    this.all.set(item.subject, known.isDropped && !item.isDropped ? { ...joined, isDropped: false } : joined)
+    this.all.set(item.subject, joined)
     return joined
   }
 }

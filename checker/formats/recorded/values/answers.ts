@@ -98,10 +98,7 @@ export function isOpaque(value: Json): boolean {
 export function withResponse(op: Op, response: Json, reading: Reading): Answer {
   const { answer: beside, row } = op
   const addOpen = (name: string, value: Json | undefined) =>
-    void reading.open.add({
-      ...openResponseField(name, { value: value ?? null, row }, reading),
-      isDropped: op.status === 'mismatch',
-    })
+    void reading.open.add(openResponseField(name, { value: value ?? null, row }, reading))
   const { version, revision, done, exists, outcome, error, unknown, failed } = beside
   const value: Json | undefined = isFields(response) ? undefined : response
   const answer: Record<keyof Answer, Json | undefined> = {

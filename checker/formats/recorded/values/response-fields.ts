@@ -36,8 +36,7 @@ export function addOpenResponseFields(ops: Ops, names: ReadonlySet<string>, read
     for (const [name, value = null] of Object.entries(response)) {
       if (name === 'Ok') visit(op, value)
       else if (roleOf(name) !== undefined || isNothing(value) || repeatsKey(op, name, value)) continue
-      else if (!isDetail(op, response, value))
-        open.add({ ...openResponseField(name, { value, row: op.row }, reading), isDropped: true })
+      else if (!isDetail(op, response, value)) open.add(openResponseField(name, { value, row: op.row }, reading))
       else if (op.type === 'ok') unchecked.add(name, op.f)
     }
   }
