@@ -1,4 +1,7 @@
-/** Reads the bytes of a file, a pipe or a gzip archive in chunks, and refuses a line that no string could hold. */
+/**
+ * Reads a file, a pipe or a gzip archive in chunks, and decodes them as UTF-8. The readers are synchronous and pass over
+ * a text several times, so a stream of lines would have to keep the whole file in memory.
+ */
 import { constants } from 'node:buffer'
 import { fstatSync, readSync } from 'node:fs'
 import { FormatError, tooLong } from '../formats/text/text.ts'
@@ -11,6 +14,31 @@ const newline = 0x0a
 export interface Chunks {
   readonly all: Iterable<Buffer>
   readonly bytes: number
+}
+
+/** Thrown for a file that is not UTF-8. */
+export class EncodingError extends Error {}
+
+/**
+ * Returns pieces of whole lines. With `fatal`, invalid bytes throw an `EncodingError`; otherwise they become U+FFFD.
+ * `name` is the file in its message.
+ */
+export function* decoded(chunks: Iterable<Buffer>, { fatal = true, name = 'this file' } = {}): Generator<string> {
+  const decoder = new TextDecoder('utf-8', { fatal })
+  let unfinished = ''
+  try {
+    for (const chunk of chunks) {
+      const text = decoder.decode(chunk, { stream: true })
+      const end = text.lastIndexOf('\n') + 1
+      // Unlike `+`, `join` gives a flat string, which the readers scan faster.
+      if (end > 0) yield [unfinished, text.slice(0, end)].join('')
+      unfinished = end > 0 ? text.slice(end) : unfinished + text
+    }
+    yield unfinished + decoder.decode()
+  } catch (cause) {
+    if (cause instanceof RangeError) throw new FormatError(tooLong, 1, 1, { cause })
+    throw cause instanceof TypeError ? new EncodingError(`${name} is not UTF-8; save it as UTF-8`, { cause }) : cause
+  }
 }
 
 /**
@@ -66,7 +94,7 @@ async function unpacked(archive: Iterable<Buffer>): Promise<readonly Buffer[]> {
 }
 
 /** Reads from the offset `start`, or from the current position if that is `null`. */
-function* chunksIn(file: number, start: number | null): Generator<Buffer> {
+export function* chunksIn(file: number, start: number | null): Generator<Buffer> {
   const buffer = Buffer.allocUnsafe(chunkBytes)
   for (let read = 0; ; ) {
     const length = readSync(file, buffer, 0, chunkBytes, start === null ? null : start + read)

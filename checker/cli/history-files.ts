@@ -1,23 +1,15 @@
 /** Reads the history at a path: a file, the standard input, the folder of a run, or one with a file for each client. */
 
-import { closeSync, existsSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readdirSync, statSync } from 'node:fs'
 import { extname, join } from 'node:path'
 import type { History, ReadOptions } from '../base/history/history.ts'
 import { piecesOf, type ReportFile, readEtcdReport } from '../formats/etcd-report.ts'
 import { type FormatName, guessFormat, readHistory } from '../formats/guess.ts'
 import { seemsPlain } from '../formats/plain-operations.ts'
 import { MappingError } from '../formats/recorded/refusal.ts'
-import {
-  decodeChunks,
-  FormatError,
-  type IfInvalid,
-  lineBreaksIn,
-  piecesIn,
-  startOf,
-  type Text,
-} from '../formats/text/text.ts'
+import { FormatError, lineBreaksIn, piecesIn, startOf, type Text } from '../formats/text/text.ts'
 import { isStoreName } from '../models/index.ts'
-import { type Chunks, chunksOf } from './file-chunks.ts'
+import { chunksIn, chunksOf, decoded } from './file-chunks.ts'
 import { collectSooner, tuneForLongFile } from './memory.ts'
 import { noteFile } from './short-check.ts'
 
@@ -29,7 +21,13 @@ export interface ReadHistory {
   readonly history: History
 }
 
-/** Throws a `FormatError` for invalid contents, and an error of the file system if the file cannot be read. */
+interface Contents {
+  readonly bytes: number
+  /** With `fatal`, invalid bytes throw an `EncodingError`. */
+  decode(fatal: boolean): Iterator<string>
+}
+
+/** Throws a `FormatError` or an `EncodingError` for invalid contents, and an error of the file system if the file cannot be read. */
 export async function historyAt(
   path: string,
   format: FormatName | undefined,
@@ -42,9 +40,11 @@ export async function historyAt(
     return { format: 'etcd-report', history: readEtcdReport(report, { ...options, keepsLines: true }) }
   const ofClients = isFolder ? clientFilesIn(path) : []
   if (ofClients.length > 1) return joinedHistory(path, ofClients, format, options)
-  const file = path === '-' ? 0 : openSync(isFolder ? fileIn(path) : path, 'r')
+  const name = isFolder ? historyNameIn(path) : undefined
+  const file = path === '-' ? 0 : openSync(name === undefined ? path : join(path, name), 'r')
   try {
-    return await historyIn(await chunksOf(file), format, options)
+    const { all, bytes } = await chunksOf(file)
+    return await historyIn({ bytes, decode: (fatal) => decoded(all, { fatal, name }) }, format, options)
   } finally {
     if (file !== 0) closeSync(file)
   }
@@ -66,30 +66,30 @@ async function joinedHistory(
   format: FormatName | undefined,
   options: ReadOptions,
 ): Promise<ReadHistory> {
-  const chunks: Buffer[] = []
-  const files: { name: string; firstLine: number }[] = []
-  let firstLine = 1
+  const files: { name: string; firstLine: number; chunks: readonly Buffer[] }[] = []
+  let [firstLine, bytes] = [1, 0]
   for (const name of all) {
-    files.push({ name, firstLine })
     const file = openSync(join(folder, name), 'r')
     try {
-      const [start = Buffer.alloc(0), ...others] = (await chunksOf(file)).all
-      const hasMark = start.toString('utf8', 0, 3) === '\ufeff'
-      for (const chunk of [start.subarray(hasMark ? 3 : 0), ...others, Buffer.from('\n')]) {
-        chunks.push(chunk)
+      const chunks = [...(await chunksOf(file)).all, Buffer.from('\n')]
+      files.push({ name, firstLine, chunks })
+      for (const chunk of chunks) {
         firstLine += lineBreaksIn(chunk.toString('latin1'))
+        bytes += chunk.length
       }
     } finally {
       closeSync(file)
     }
+  }
+  function* decode(fatal: boolean): Generator<string> {
+    for (const { name, chunks } of files) yield* decoded(chunks, { fatal, name })
   }
   const placeOf = (line = 1) => {
     const { name = '', firstLine: first = 1 } = files.findLast((each) => each.firstLine <= line) ?? {}
     return { file: name, line: line - first + 1 }
   }
   try {
-    const bytes = chunks.reduce((sum, { length }) => sum + length, 0)
-    const read = await historyIn({ all: chunks, bytes }, format, { ...options, files })
+    const read = await historyIn({ bytes, decode }, format, { ...options, files })
     for (const event of read.history.events) Object.assign(event, placeOf(event.line))
     const note = `${all.length} files were joined, so their times must come from one clock: ${all.join(', ')}`
     return { ...read, history: { ...read.history, notes: [note, ...read.history.notes] } }
@@ -101,24 +101,29 @@ async function joinedHistory(
   }
 }
 
-async function historyIn(chunks: Chunks, format: FormatName | undefined, options: ReadOptions): Promise<ReadHistory> {
-  const textWith = (ifInvalid: IfInvalid): Text => ({
-    [Symbol.iterator]: () => decodeChunks(chunks.all, ifInvalid)[Symbol.iterator](),
-  })
-  const text = textWith('mark')
+async function historyIn(
+  { bytes, decode }: Contents,
+  format: FormatName | undefined,
+  options: ReadOptions,
+): Promise<ReadHistory> {
+  const text: Text = { [Symbol.iterator]: () => decode(false) }
+  const validText: Text = { [Symbol.iterator]: () => decode(true) }
   if (isBlank(text)) throw new FormatError('the file is empty', 1, 1)
   const known = format ?? guessFormat(text, options) ?? (options.reader && 'jepsen-text')
-  if (known === undefined) throw new FormatError(unknownFormat, 1, 1)
+  if (known === undefined) {
+    for (const _piece of validText); // Another encoding is the more likely cause, and throws here.
+    throw new FormatError(unknownFormat, 1, 1)
+  }
   // The other readers leave little garbage.
   const isGeneral = known !== 'faultline' && known !== 'etcd-report'
-  const endTuning = isGeneral && chunks.bytes > longFileBytes && !hasLists(text) ? await tuneForLongFile() : undefined
+  const endTuning = isGeneral && bytes > longFileBytes && !hasLists(text) ? await tuneForLongFile() : undefined
   const savesMemory =
-    isGeneral && hasManyLines(text, chunks.bytes) && (!seemsPlain(text) || hasFewKeys(text)) && !hasLists(text)
+    isGeneral && hasManyLines(text, bytes) && (!seemsPlain(text) || hasFewKeys(text)) && !hasLists(text)
   // Most of what a reader builds is needed until it ends, so collections free less than during the check.
   if (savesMemory) await collectSooner(60)
   // Jepsen writes its log in the code page of the machine, and most of its lines are not events.
-  const isLog = known === 'jepsen-text' || known === 'etcd-log'
-  const history = readHistory(isLog ? text : textWith('fail'), known, { ...options, keepsLines: true })
+  const isLog = (known === 'jepsen-text' || known === 'etcd-log') && options.reader === undefined
+  const history = readHistory(isLog ? text : validText, known, { ...options, keepsLines: true })
   endTuning?.()
   if (isGeneral && hasLongKey(history)) await collectSooner(15)
   else if (savesMemory) await collectSooner(30)
@@ -163,12 +168,21 @@ function reportIn(folder: string): readonly ReportFile[] {
   const names = readdirSync(folder).flatMap((client) => [join(client, 'operations.json'), join(client, 'watch.json')])
   return names
     .filter((name) => existsSync(join(folder, name)))
-    .map((name) => ({ name, pieces: () => piecesOf(readFileSync(join(folder, name))) }))
+    .map((name) => ({ name, pieces: () => piecesOf(textOf(folder, name)) }))
 }
 
-function fileIn(folder: string): string {
+function* textOf(folder: string, name: string): Generator<string> {
+  const file = openSync(join(folder, name), 'r')
+  try {
+    yield* decoded(chunksIn(file, 0), { name })
+  } finally {
+    closeSync(file)
+  }
+}
+
+function historyNameIn(folder: string): string {
   const name = names.find((each) => existsSync(join(folder, each)))
-  if (name !== undefined) return join(folder, name)
+  if (name !== undefined) return name
   const found = readdirSync(folder).slice(0, 5).join(', ')
   throw new FormatError(
     `this folder has no history (${names.join(', ')}), ${found === '' ? 'as it is empty' : `only ${found}`}`,
@@ -178,6 +192,6 @@ function fileIn(folder: string): string {
 }
 
 function isBlank(text: Text): boolean {
-  for (const piece of piecesIn(text)) if (/[^\s\ufeff]/.test(piece)) return false
+  for (const piece of piecesIn(text)) if (/\S/.test(piece)) return false
   return true
 }

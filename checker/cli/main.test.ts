@@ -418,13 +418,35 @@ test('a file can be compressed; an empty, truncated or binary file is an error, 
   ]
   const latin = join(dir, 'latin.edn')
   writeFileSync(latin, Buffer.from('[0 :invoke :write "\xfc"]\n[0 :ok :write "\xf6"]', 'latin1'))
-  for (const [path, message] of [...odd, [latin, /line 1, column 20: this is not valid UTF-8/]] as const) {
+  for (const [path, message] of [
+    ...odd,
+    [latin, /latin\.edn: not \w+: this file is not UTF-8; save it as UTF-8\n$/],
+  ] as const) {
     const { code, out, err } = await run(path)
     expect([code, out, err]).toEqual([254, '', expect.stringMatching(message)])
     const converted = await run('--convert', 'jepsen', path)
     expect([converted.code, converted.out]).toEqual([254, ''])
   }
   expect((await run('--format', 'jepsen', file('nothing.edn', ' '))).code).toBe(254)
+})
+
+test('a file in UTF-16 is refused with its name, also in a folder; in UTF-8, a byte order mark changes nothing', async () => {
+  const folder = join(dir, 'clients')
+  mkdirSync(folder)
+  const second = join(folder, '2.csv')
+  const table = (row: string) => `\ufeff"op",value,start,end\r\n${row}`
+  writeFileSync(join(folder, '1.csv'), table('put,é,1,2'))
+  writeFileSync(second, table('get,é,3,4'))
+  expect((await run(folder)).code).toBe(0)
+  writeFileSync(second, table('get,é,3,4'), 'utf16le')
+  expect(await run(folder)).toMatchObject({
+    code: 254,
+    err: `${folder}: not checked: 2.csv is not UTF-8; save it as UTF-8\n`,
+  })
+  for (const text of [table('get,é,3,4'), `\ufeff${valid}`]) {
+    writeFileSync(second, text, 'utf16le')
+    expect((await run(second)).err).toBe(`${second}: not checked: this file is not UTF-8; save it as UTF-8\n`)
+  }
 })
 
 test.each([
@@ -462,8 +484,8 @@ describe("Jepsen's log", () => {
   test.each([
     ['a byte that is not UTF-8 in another line', `caf\xe9\n${write}`, 0, 'valid'],
     ['such a byte in an error', write + event(':invoke\t:read\tnil') + event(':fail\t:read\tnil\tung\xfcltig'), 0, 'valid'],
-    ['such a byte in a value', write + event(':invoke\t:write\t"\xe9"'), 254, 'line 5, column 55: this is not valid UTF-8'],
-    ['such a byte in a type', write + event(':inv\xe9ke\t:write\t2'), 254, 'this is not valid UTF-8'],
+    ['such a byte in a value', write + event(':invoke\t:write\t"\xe9"'), 254, 'line 5, column 55: this line has bytes that are not UTF-8'],
+    ['such a byte in a type', write + event(':inv\xe9ke\t:write\t2'), 254, 'this line has bytes that are not UTF-8'],
     ['an earlier test without events', core('Running test:').repeat(2) + write + core('Run complete, writing'), 0, 'valid'],
     ['a second test after an aborted one', write + core('Running test:') + write, 254, 'line 6, column 37: this log holds two tests'],
     ['events after the end of the test', write + core('Run complete, writing') + write, 254, 'this log holds two tests'],

@@ -19,6 +19,7 @@ import { isModelName } from '../models/index.ts'
 import { type Arguments, helpFor, readArguments, UsageError } from './arguments.ts'
 import { type CheckedHistory, type CheckHistoryOptions, checkHistory, type Headline } from './check-history.ts'
 import { withEvidenceRequired } from './evidence.ts'
+import { EncodingError } from './file-chunks.ts'
 import { historyAt } from './history-files.ts'
 import { isOutOfMemory, outOfMemory } from './memory.ts'
 import { asJson, type Damage, damageLine, exitCodeOf, headline, type Report, reportLines } from './report.ts'
@@ -190,7 +191,7 @@ function damageOf(error: unknown): Damage {
   }
   if (error instanceof UnknownModel) throw new UsageError(error.message, { cause: error })
   const isKnown = error instanceof HistoryError || error instanceof OptionError || error instanceof ModelError
-  if (isKnown || isSystemError(error)) return { message: error.message }
+  if (isKnown || error instanceof EncodingError || isSystemError(error)) return { message: error.message }
   throw error
 }
 

@@ -11,7 +11,7 @@ import { UnreadableOp } from '../base/object-model.ts'
 import { answerOf, isDefault, requestOf } from '../engines/etcd/requests.ts'
 import { spanOf } from '../engines/etcd/watches.ts'
 import { type Draft, inOrder, type Timed } from './events/order.ts'
-import { FormatError, lineBreaksIn, textOf } from './text/text.ts'
+import { FormatError, joined, lineBreaksIn } from './text/text.ts'
 import { ValueReader } from './text/value-reader.ts'
 
 export interface ReportFile {
@@ -46,26 +46,16 @@ export function readEtcdOperations(text: string, options: ReadOptions): History 
   return report.history()
 }
 
-const pieceSize = 1 << 20
-
-/** Splits the bytes of a file that may be too large for one string. */
-export function* piecesOf(bytes: Uint8Array): Iterable<string> {
-  for (let start = 0; start < bytes.length; ) {
-    const end = endOfRequest(bytes, start + pieceSize)
-    yield textOf(bytes.subarray(start, end))
-    start = end
+/** Cuts the text of a file between requests. There, and only there, two braces stand on two lines without a comma. */
+export function* piecesOf(text: Iterable<string>): Iterable<string> {
+  let unfinished = ''
+  for (const lines of text) {
+    const end = lines.lastIndexOf('}\n{')
+    if (end !== -1) yield joined(unfinished, lines.slice(0, end + 2))
+    unfinished = end === -1 ? joined(unfinished, lines) : lines.slice(end + 2)
   }
+  yield unfinished
 }
-
-/** Between two requests, and only there, a closing and an opening brace stand on two lines without a comma. */
-function endOfRequest(bytes: Uint8Array, start: number): number {
-  for (let at = bytes.indexOf(closing, start); at !== -1; at = bytes.indexOf(closing, at + 1)) {
-    if (bytes[at + 1] === newline && bytes[at + 2] === opening) return at + 2
-  }
-  return bytes.length
-}
-
-const [closing, newline, opening] = [0x7d, 0x0a, 0x7b]
 
 /** The largest int64 means that a request never returned. */
 const endOfTime = 2n ** 63n - 1n

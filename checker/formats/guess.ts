@@ -1,16 +1,15 @@
 /** Guesses the format of a history from the beginning of its text, and reads it. */
 
 import type { History, ReadOptions } from '../base/history/history.ts'
-import { plural } from '../base/text/plural.ts'
 import { readEtcdOperations } from './etcd-report.ts'
 import { readJsonl } from './events/jsonl.ts'
 import { isRefusal, withRefusals } from './events/normalize.ts'
 import { readPlainOperations } from './plain-operations.ts'
 import { readRecorded } from './recorded/recorded.ts'
 import { isTable } from './recorded/table/csv.ts'
-import { hasLoggedEvent } from './recorded/table/records.ts'
+import { hasLoggedEvent, remark } from './recorded/table/records.ts'
 import { converted } from './recorded/table/user-reader.ts'
-import { FormatError, piecesIn, startOf, type Text, wholeOf } from './text/text.ts'
+import { startOf, type Text, wholeOf } from './text/text.ts'
 
 type Reader = (text: Text, options?: ReadOptions) => History
 
@@ -49,8 +48,8 @@ const sampleSize = 10_000
 /** Guesses the format from the beginning of a text. Returns `undefined` if it looks like no known format. */
 export function guessFormat(text: Text, options: ReadOptions = {}): FormatName | undefined {
   const start = startOf(text, sampleSize)
-    .replace(remark, '')
-    .replace(/^(?:\s|,|\ufeff|;[^\n]*(?:\n|$))+/, '')
+    .replace(/.+/g, (line) => (remark.test(line.trimStart()) ? '' : line))
+    .replace(/^(?:\s|,|;[^\n]*(?:\n|$))+/, '')
   if (/^\{\s*"faultline-history"/.test(start)) return 'faultline'
   if (/^INFO\s+jepsen\.util\s+-\s/m.test(start)) return 'etcd-log'
   if (/^(?:\[\s*)?\{\s*"/.test(start)) return guessJson(start)
@@ -80,37 +79,8 @@ export function readHistory(text: Text, given?: FormatName, options: ReadOptions
   if (format === undefined) {
     throw new TypeError(`the format of the history is unknown; it should be one of ${Object.keys(formats).join(', ')}`)
   }
-  const history = withoutRemarks(text, format, (plain) => formats[format](plain, options))
+  const history = formats[format](text, options)
   return options.failedCasObserves === true ? observed(history) : history
-}
-
-/** A comment line, or a fence of Markdown. In EDN, `#` also begins tags and sets. */
-const remark = /^[ \t\ufeff]*(?:\/\/|```|~~~|#(?![\w./-]+\s*[{[("]|[{_]|#(?:-?Inf|NaN))).*/gm
-
-/** The first cell of a row may begin like a comment, as `#N/A` and `#general` do. */
-const remarkInTable = /^[ \ufeff]*(?:\/\/|```|~~~|#)[^,;|\t\r\n]*$/gm
-
-/** Reads a text. If that fails, reads it again without its comment lines, so that other texts need no extra pass. */
-function withoutRemarks(text: Text, format: FormatName, read: (text: Text) => History): History {
-  try {
-    return read(text)
-  } catch (error) {
-    // The checksums of faultline's own format forbid all edits.
-    if (!(error instanceof FormatError) || format === 'faultline') throw error
-    const pattern = format === 'csv' ? remarkInTable : remark
-    let count = 0
-    for (const piece of piecesIn(text)) count += piece.match(pattern)?.length ?? 0
-    if (count === 0) throw error
-    const history = read({
-      *[Symbol.iterator]() {
-        for (const piece of piecesIn(text)) yield piece.replace(pattern, '')
-      },
-    })
-    return {
-      ...history,
-      notes: [`${plural(count, 'line')} with a comment or a Markdown fence left out`, ...history.notes],
-    }
-  }
 }
 
 /** Programs compare and encode events, so these keep their lines only on request. */

@@ -20,7 +20,7 @@ export { visible } from '../base/text/visible.ts'
 export { escapeWorkflowCommands } from '../base/text/workflow-commands.ts'
 export { type DecodedHistory, Decoder, decode, encodeEvent, encodeHeader } from './events/jsonl.ts'
 export { type FormatName, formats, guessFormat, readHistory } from './guess.ts'
-export { FormatError, type Text, textOf } from './text/text.ts'
+export { FormatError, type Text } from './text/text.ts'
 export { readScalar } from './text/value-reader.ts'
 export { type WriterName, writers } from './write.ts'
 

@@ -1,5 +1,4 @@
 /** Damaged and unusual files are errors with line and column, never a verdict. */
-import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Json } from '../base/data/json.ts'
@@ -8,33 +7,7 @@ import { crc32, decode, encodeEvent, encodeHeader } from './events/jsonl.ts'
 import { inOrder } from './events/order.ts'
 import { readHistory } from './guess.ts'
 import { anEvent } from './script.fixture.ts'
-import { FormatError, textOf } from './text/text.ts'
-
-const bytes = (text: string) => new TextEncoder().encode(text)
-const joined = (...parts: readonly (string | readonly number[])[]) =>
-  Uint8Array.from(parts.flatMap((part) => (typeof part === 'string' ? [...bytes(part)] : [...part])))
-
-describe('bytes', () => {
-  test.each([
-    ['an invalid byte', joined('ab\nü\ufffdc', [0xff], 'd'), 'line 2, column 4: this is not valid UTF-8'],
-    ['an incomplete character', joined('abc', [0xc3]), 'line 1, column 4: this is not valid UTF-8'],
-    ['a single surrogate', joined('\n\n', [0xed, 0xa0, 0x80]), 'line 3, column 1: this is not valid UTF-8'],
-    ['UTF-16', joined([0xff, 0xfe], 'a'), 'line 1, column 1: this is UTF-16; UTF-8 was expected'],
-    ['gzip', gzipSync('x'), 'line 1, column 1: this is compressed with gzip; unpack it first'],
-  ])('with %s are an error', (_, given, message) => {
-    expect(() => textOf(given)).toThrow(new FormatError(message.replace(/^.*?: /, ''), ...placeOf(message)))
-  })
-
-  test('may begin with a byte order mark', () => {
-    expect(textOf(joined([0xef, 0xbb, 0xbf], 'aü\u2028\ufffd'))).toBe('aü\u2028\ufffd')
-    expect(textOf(joined())).toBe('')
-  })
-})
-
-function placeOf(message: string): [number, number] {
-  const [, line, column] = /line (\d+), column (\d+)/.exec(message) ?? []
-  return [Number(line), Number(column)]
-}
+import { FormatError } from './text/text.ts'
 
 const header = { 'faultline-history': 1, workload: 'w', model: 'register' } as const
 const ours = [
@@ -48,8 +21,8 @@ describe("faultline's own format", () => {
     const changed = `\ufeff${ours.replaceAll('\n', '\r\n')}`
     expect(readHistory(changed)).toEqual(readHistory(ours))
     expect(readHistory(changed.slice(0, -1))).toEqual(readHistory(ours))
-    expect(decode(changed.slice(0, -2)).notes).toEqual([])
-    expect(decode(changed.slice(0, -5)).notes).toEqual(['line 3 is incomplete and was left out'])
+    expect(readHistory(changed.slice(0, -2)).notes).toEqual([])
+    expect(readHistory(changed.slice(0, -5)).notes).toEqual(['line 3 is incomplete and was left out'])
   })
 
   test.each(['\u2028', '\u2029', '\u0085'])(
@@ -176,6 +149,8 @@ describe('comments and Markdown fences', () => {
     ['JSON Lines', `# run 7\n${call}\n  // {"process":1}\r\n${end}\n`],
     ['a fence around JSON', `\`\`\`jsonl\n${call}\n${end}\n\`\`\``],
     ['a fence around EDN', '```edn\n#jepsen.Op{:process 0 :type :invoke :f :write :value 1}\n[0 :ok :write 1]\n```\n'],
+    ['a fence around a list', `~~~\n[\n${call},\n${end}\n]\n~~~`],
+    ['a list', `[\n// first\n${call},\n# second\n${end}\n]`],
     ['a table', 'op,value,start,end\n# first\nwrite,1,1,2\n# last'],
   ])('in %s are counted, and all events are read', (_, text) => {
     expect(readHistory(text)).toMatchObject({ events: [{ type: 'invoke' }, { type: 'ok' }], notes: note('2 lines') })
@@ -183,6 +158,11 @@ describe('comments and Markdown fences', () => {
 
   test('do not include a row whose first cell is an error of a spreadsheet', () => {
     expect(() => readHistory('value,op,start,end\n1,write,1,2\n#N/A,read,3,4')).toThrow('error of a spreadsheet')
+  })
+
+  test('do not include the lines of a string', () => {
+    const text = '# run 7\n[0 :invoke :write "a\n# b"]\n[0 :ok :write "a\n# b"]'
+    expect(readHistory(text)).toMatchObject({ events: [{ value: 'a\n# b' }, {}], notes: note('1 line') })
   })
 
   test('do not move the line of an error', () => {

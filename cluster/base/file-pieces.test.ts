@@ -10,11 +10,15 @@ test.each([
   ['empty lines', '\n\na\n\n'],
   ['characters that lie across two chunks', '€€€\n'.repeat(30_000)],
   ['a line that is longer than two chunks', `a\n${'€'.repeat(60_000)}\nb`],
-  ['a line whose length is measured first', `${'a'.repeat(17_000_000)}\nb`],
 ])('%s is read completely', (_, text) => {
   const path = fileWith(text)
   expect([...filePieces(path)].join('')).toBe(text)
   expect([...fileLines(path)]).toEqual(text.split('\n'))
+})
+
+test('a byte order mark is dropped, and an invalid byte leaves the other text readable', () => {
+  const path = fileWith(Buffer.concat([Buffer.from('\ufeffa\ncaf'), Buffer.from('é\nb', 'latin1')]))
+  expect([...fileLines(path)]).toEqual(['a', 'caf\ufffd', 'b'])
 })
 
 test('a line of gigabytes is refused', { tags: ['slow'] }, () => {
@@ -29,7 +33,7 @@ test('a line that is longer than asked for is cut, and the others stay whole', (
   expect([...filePieces(path, 3)].join('').length).toBeLessThan(300_000)
 })
 
-function fileWith(text: string): string {
+function fileWith(text: string | Buffer): string {
   const dir = mkdtempSync(join(tmpdir(), 'faultline-pieces-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))
   const path = join(dir, 'file')

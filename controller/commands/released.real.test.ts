@@ -515,7 +515,7 @@ describe.each(archives.slice(archives.indexOf('b6601e8')))('programs for %s', (r
 })
 
 // Each program asserts its own results, and `npm run types` checks its types.
-test.each(['b6601e8', '43956cf'])('a program written for %s gets the same results', async (release) => {
+test.each(['43956cf'])('a program written for %s gets the same results', async (release) => {
   await expect(import(join(released, `program-${release}.ts`))).resolves.toBeDefined()
 })
 

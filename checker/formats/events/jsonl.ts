@@ -6,7 +6,7 @@
 
 import type { Header, History, HistoryEvent, ReadOptions } from '../../base/history/history.ts'
 import { isModelName, isObjectName } from '../../models/index.ts'
-import { FormatError, type Text } from '../text/text.ts'
+import { FormatError, type Text, withLineFeeds } from '../text/text.ts'
 import { ValueReader } from '../text/value-reader.ts'
 import { Unchecked } from './unchecked.ts'
 
@@ -65,7 +65,7 @@ export class Decoder {
 
   #read(line: string): HistoryEvent | undefined {
     this.#line++
-    const value = decodeLine(this.#line === 1 ? line.replace(/^\ufeff/, '') : line, this.#line)
+    const value = decodeLine(line, this.#line)
     if (this.#header === undefined) {
       this.#header = toHeader(value, this.#line)
       return undefined
@@ -92,7 +92,7 @@ export function decode(text: Text): DecodedHistory {
 }
 
 export function readJsonl(text: Text, { otherModels = [] }: ReadOptions = {}): History {
-  const { header, events, notes } = decode(text)
+  const { header, events, notes } = decode(withLineFeeds(text))
   const { model } = header
   if (!isModelName(model) && !isObjectName(model) && !otherModels.includes(model)) {
     const advice =

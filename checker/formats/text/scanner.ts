@@ -9,7 +9,7 @@ const notations = {
   json: {
     isEdn: false,
     nil: 'null',
-    space: /[\s,\ufeff]*/y,
+    space: /[\s,]*/y,
     token: /[^\s,:()[\]{}"]+|:/y,
     number: /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?$/,
     /** Unlike EDN, JSON allows no control characters in a string. */
@@ -19,7 +19,7 @@ const notations = {
   edn: {
     isEdn: true,
     nil: 'nil',
-    space: /(?:[\s,\ufeff]+|;[^\n]*)*/y,
+    space: /(?:[\s,]+|;[^\n]*)*/y,
     token: /\\[\s\S][^\s,()[\]{}";]*|[^\s,()[\]{}";]+/y,
     number: /^[+-]?(?:0|[1-9]\d*)(?:\.\d*)?(?:[eE][+-]?\d+)?[NM]?$/,
     escaped: /\\/,

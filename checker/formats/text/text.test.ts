@@ -3,16 +3,9 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { guessFormat, readHistory } from '../guess.ts'
-import { decodeChunks, positionIn, type Text, textOf, wholeOf } from './text.ts'
+import { positionIn, type Text } from './text.ts'
 
 const bytesOf = (text: string) => new TextEncoder().encode(text)
-
-/** The text of a file that is read in chunks of this size. */
-function inChunks(bytes: Uint8Array, size: number): Iterable<string> {
-  const count = Math.ceil(bytes.length / size)
-  const chunks = Array.from({ length: count }, (_, place) => bytes.subarray(place * size, (place + 1) * size))
-  return { [Symbol.iterator]: () => decodeChunks(chunks)[Symbol.iterator]() }
-}
 
 function resultOf(read: () => unknown): unknown {
   try {
@@ -23,18 +16,6 @@ function resultOf(read: () => unknown): unknown {
 }
 
 const texts = fc.string({ unit: fc.constantFrom('a', '\n', '\r', 'ä', '€', '😀', '\ufeff'), maxLength: 30 })
-
-test('chunks of any size give the same text in whole lines, or the same error for a damaged byte', () => {
-  fc.assert(
-    fc.property(texts, fc.integer({ min: 1, max: 9 }), fc.nat(100), (text, size, damaged) => {
-      const bytes = bytesOf(text)
-      bytes[damaged] = 0xc0
-      const pieces = inChunks(bytes, size)
-      expect(resultOf(() => wholeOf(pieces))).toBe(resultOf(() => textOf(bytes)))
-      if (damaged >= bytes.length) expect([...pieces].slice(0, -1).every((piece) => piece.endsWith('\n'))).toBe(true)
-    }),
-  )
-})
 
 test('a character has the same line and column in pieces as in one string', () => {
   fc.assert(
@@ -74,7 +55,7 @@ const lines = ['{:process 0 :type :invoke :f :read}\n', '{:process 0 :type :ok :
 test.for([
   ['can be read only once', () => lines.values(), 'not an iterator'],
   ['end within a line', () => lines.map((line) => line.trim()), 'must end with a line break'],
-  ['are bytes', () => lines.map(bytesOf) as unknown as Text, 'textOf decodes bytes'],
+  ['are bytes', () => lines.map(bytesOf) as unknown as Text, 'decode its bytes first'],
 ] as const)('pieces that %s are refused', ([, pieces, message]) => {
   expect(() => readHistory(pieces())).toThrow(message)
   expect(() => readHistory(pieces(), 'jepsen')).toThrow(message)

@@ -1,7 +1,4 @@
-/**
- * The text of a history, whole or in pieces, and how it is decoded from bytes. Invalid UTF-8 is an error, because a
- * decoder would replace it by other characters.
- */
+/** The text of a history, whole or in pieces, and positions in it. */
 
 /**
  * A string, or the pieces of a text that may be too long for one (512 MB). Each piece but the last ends with a line
@@ -37,7 +34,7 @@ export function* piecesIn(text: Text): Iterable<string> {
   }
   let isWholeLine = true
   for (const piece of text) {
-    if (typeof piece !== 'string') throw new TypeError('a history must be a string or strings; textOf decodes bytes')
+    if (typeof piece !== 'string') throw new TypeError('a history must be a string or strings; decode its bytes first')
     if (piece === '') continue
     if (!isWholeLine) throw new TypeError('each piece of a history except the last must end with a line break')
     isWholeLine = piece.endsWith('\n')
@@ -55,7 +52,7 @@ export function startOf(text: Text, length: number): string {
   return start
 }
 
-/** Returns the text without a byte order mark, and with a line feed for each line break. */
+/** Returns the text with a line feed for each line break, and without the byte order mark that `readFile` leaves in a string. */
 export function withLineFeeds(text: Text): Text {
   return {
     *[Symbol.iterator]() {
@@ -90,8 +87,10 @@ export function extended(kept: string, pieces: Iterator<string>): string | undef
   return more === '' ? undefined : joined(kept, more)
 }
 
+export const tooLong = 'this is too long to be read as one string; write each record on its own line'
+
 /** Throws a `FormatError` if the result is too long for one string. */
-function joined(first: string, second: string): string {
+export function joined(first: string, second: string): string {
   try {
     return first + second
   } catch (cause) {
@@ -140,98 +139,4 @@ export function hasAt(text: string, start: number, part: string): boolean {
   if (start + part.length > text.length) return false
   for (let at = 0; at < part.length; at++) if (text.charCodeAt(start + at) !== part.charCodeAt(at)) return false
   return true
-}
-
-export const notUtf8 = 'this is not valid UTF-8'
-export const tooLong = 'this is too long to be read as one string; write each record on its own line'
-const newline = 0x0a
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
-const replacing = new TextDecoder('utf-8', { ignoreBOM: true })
-
-/** Returns the text without a byte order mark. Throws a `FormatError`. */
-export function textOf(bytes: Uint8Array): string {
-  return decoded(withoutMark(bytes), 1, 'fail')
-}
-
-/** Throws a `FormatError` if the first bytes show another encoding. */
-function withoutMark(bytes: Uint8Array): Uint8Array {
-  if (bytes[0] === 0x1f && bytes[1] === 0x8b) {
-    throw new FormatError('this is compressed with gzip; unpack it first', 1, 1)
-  }
-  if ((bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] === 0xfe && bytes[1] === 0xff)) {
-    throw new FormatError('this is UTF-16; UTF-8 was expected', 1, 1)
-  }
-  const hasMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf
-  return hasMark ? bytes.subarray(3) : bytes
-}
-
-/**
- * What to do with bytes that are not UTF-8. `mark` replaces them by a lone surrogate, which valid bytes never decode to.
- * The reader must then refuse each `invalidByteIn` the text that it needs.
- */
-export type IfInvalid = 'fail' | 'mark'
-
-/** The offset of the first byte that was marked as not UTF-8. */
-export function invalidByteIn(text: string): number | undefined {
-  return /\ud800/u.exec(text)?.index
-}
-
-/** Like `textOf`, for a file that is read in chunks of any length. Returns pieces of whole lines. */
-export function* decodeChunks(chunks: Iterable<Uint8Array>, ifInvalid: IfInvalid = 'fail'): Iterable<string> {
-  let line = 1
-  for (const bytes of wholeLines(chunks)) {
-    const piece = decoded(line === 1 ? withoutMark(bytes) : bytes, line, ifInvalid)
-    line += lineBreaksIn(piece)
-    yield piece
-  }
-}
-
-/** Cuts after line breaks. In UTF-8, their byte is never part of another character. */
-function* wholeLines(chunks: Iterable<Uint8Array>): Iterable<Uint8Array> {
-  let unfinished: Uint8Array[] = []
-  for (const chunk of chunks) {
-    const end = chunk.lastIndexOf(newline) + 1
-    if (end > 0) {
-      yield concatenated([...unfinished, chunk.subarray(0, end)])
-      unfinished = []
-    }
-    if (end < chunk.length) unfinished.push(chunk.subarray(end))
-  }
-  if (unfinished.length > 0) yield concatenated(unfinished)
-}
-
-function concatenated(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.length
-  }
-  return whole
-}
-
-/** `line` is the number of the first line, for messages. */
-function decoded(bytes: Uint8Array, line: number, ifInvalid: IfInvalid): string {
-  try {
-    return decoder.decode(bytes)
-  } catch (error) {
-    if (error instanceof TypeError) {
-      return ifInvalid === 'fail' ? fail(bytes, line) : replacing.decode(bytes).replaceAll('\ufffd', '\ud800')
-    }
-    const isTooLong = error instanceof Error && 'code' in error && error.code === 'ERR_STRING_TOO_LONG'
-    throw isTooLong ? new FormatError(tooLong, line, 1, { cause: error }) : error
-  }
-}
-
-/** Finds the first byte that a decoder would replace by another character. */
-function fail(bytes: Uint8Array, firstLine: number): never {
-  const read = new TextEncoder().encode(replacing.decode(bytes))
-  const valid = bytes.subarray(
-    0,
-    bytes.findIndex((byte, place) => byte !== read[place]),
-  )
-  // `stream` leaves out an incomplete character at the end.
-  const before = new TextDecoder('utf-8', { ignoreBOM: true }).decode(valid, { stream: true })
-  const [line, column] = positionIn(before, before.length)
-  throw new FormatError(notUtf8, firstLine - 1 + line, column)
 }

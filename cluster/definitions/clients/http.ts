@@ -60,7 +60,7 @@ export const maxResponseSize = 64 * 1024 * 1024
 const maskedLength = 65_536
 /** A node that does not respond to a health check in this time is asked again. */
 const healthCheckMs = 1000
-const byteOrderMark = /^\uFEFF/
+const utf8 = new TextDecoder()
 
 /** The error of all closed clients. Node.js would otherwise format a stack trace for each connection. */
 let destroyed: Error | undefined
@@ -221,7 +221,7 @@ function wholeResponse(
         head = { status, headers }
       },
       onResponseData: (_controller, chunk) => void chunks.push(chunk),
-      onResponseEnd: () => resolve({ ...head, text: Buffer.concat(chunks).toString().replace(byteOrderMark, '') }),
+      onResponseEnd: () => resolve({ ...head, text: utf8.decode(Buffer.concat(chunks)) }),
       onResponseError: (_controller, error) => reject(error),
     })
   })

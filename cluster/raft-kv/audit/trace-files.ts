@@ -32,7 +32,7 @@ export function readTraceFiles(files: readonly string[], own: readonly LineReade
 }
 
 function readFile(file: string, own: readonly LineReader[]): AuditedFiles {
-  const text = textOf(readFileSync(file))
+  const text = new TextDecoder().decode(readFileSync(file)).replace(/\r+\n?/g, '\n')
   const omissions = new Omissions()
   const traced = parseTrace(text, file, (omission) => omissions.add(omission))
   if (traced.length > 0) return { events: traced, notes: omissions.notes(), lacksEvents: omissions.hasEvent }
@@ -45,6 +45,9 @@ function readFile(file: string, own: readonly LineReader[]): AuditedFiles {
     return { events, notes: others === 0 ? [] : [note], lacksEvents: false }
   }
   if (lines.length === 0) return { events, notes: [`${file} is empty.`], lacksEvents: true }
+  // A log may have a few invalid bytes, but not in each line.
+  if (lines.every((line) => /[\0\ufffd]/.test(line)))
+    return { events, notes: [`${file} is not UTF-8; save it as UTF-8.`], lacksEvents: true }
   if (omissions.hasEvent) return { events, notes: omissions.notes(), lacksEvents: true }
   if (/"timeUs"/.test(text)) {
     return { events, notes: [`${file} has no event. Write each event as one line of JSON.`], lacksEvents: true }
@@ -52,12 +55,6 @@ function readFile(file: string, own: readonly LineReader[]): AuditedFiles {
   // A follower may log nothing that the patterns look for.
   const isFollower = own.length > 0 || /entering follower state/.test(text)
   return { events, notes: [`${file}: no line is an event of Raft.`], lacksEvents: !isFollower }
-}
-
-/** PowerShell redirects output as UTF-16, and other programs end lines with CR or CRLF. */
-function textOf(bytes: Buffer): string {
-  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
-  return new TextDecoder(encoding).decode(bytes).replace(/\r+\n?/g, '\n')
 }
 
 class Omissions {

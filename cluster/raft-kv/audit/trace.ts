@@ -58,7 +58,7 @@ function* eventsIn(lines: Iterable<string>, file: string, onOmission?: OnOmissio
   const skip = (what: string, isEvent = false) => onOmission?.({ file, line: number, what, isEvent })
   for (const given of lines) {
     number++
-    // This also removes a byte order mark and a carriage return.
+    // This also removes a carriage return.
     const line = given.trim()
     if (line === '') continue
     const traced = objectIn(line)

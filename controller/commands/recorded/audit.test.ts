@@ -77,7 +77,7 @@ test.each([
   ['CRLF', `${leads('n2')}\r\n`],
   ['CR', `${leads('n2', { role: 'follower' })}\r${leads('n2')}\r`],
   ['a byte order mark', `\ufeff${leads('n2')}`],
-  ['UTF-16', Buffer.from(`\ufeff${leads('n2')}\r\n`, 'utf16le')],
+  ['a byte that is not UTF-8', Buffer.from(`caf\xe9\n${leads('n2')}`, 'latin1')],
   ['blanks', `\n  ${leads('n2')} \n`],
   ['a list', `[\n${leads('n2')},\n${leads('n2', { role: 'follower' })}\n]`],
   ['a time as a string', leads('n2', { timeUs: '5' })],
@@ -110,6 +110,18 @@ test.each([
 ])('a file with %j passes with a note', (contents, note) => {
   expect(outputWith(contents)).toContain(note)
   expect(process.exitCode).toBe(0)
+})
+
+test('a file in UTF-16 is no pass, also with patterns, and is refused if it is the only one', () => {
+  const advice = 'second.jsonl is not UTF-8; save it as UTF-8'
+  const second = join(run, 'second.jsonl')
+  expect(outputWith(Buffer.from(`\ufeff${leads('n2')}\r\n`, 'utf16le'))).toContain(advice)
+  expect(process.exitCode).toBe(2)
+  expect(outputOf('--log-event', 'node-started=started (?<term>\\d+)', join(dir, 'n1.trace.jsonl'), second)).toContain(
+    advice,
+  )
+  expect(process.exitCode).toBe(2)
+  expect(() => outputOf(second)).toThrow(advice)
 })
 
 test.each([{ type: 'elected' }, { commit: '4' }])('refuses an event with %j', (more) => {

@@ -52,6 +52,10 @@ export function readCsv(given: Text, options: ReadOptions, open = new OpenItems(
     const isHeader =
       typeof cells[0] === 'string' && cells[0] === header.cells[0] && cells.join() === header.cells.join()
     if (isHeader || (isBlank(cells[0] ?? '') && cells.every(isBlank))) return
+    if (cells.length === 1 && remark.test(String(cells[0]))) {
+      table.remarks++
+      return
+    }
     if (cells.length < width)
       fail(`this row has only ${plural(cells.length, 'cell')}, fewer than the header; it may be cut off`, at)
     if (cells.length > columns.length) {
@@ -76,6 +80,7 @@ export function readCsv(given: Text, options: ReadOptions, open = new OpenItems(
   const preamble = start.slice(0, header.at).replace(/^sep=.\n/, '')
   if (/[\p{L}\d]/u.test(preamble))
     table.notes.push(`the lines above the header were left out (${preamble.trimEnd().split('\n').length})`)
+  table.noteRemarks()
   removeNemesis(table)
   return table
 }
@@ -103,6 +108,8 @@ function unnamed(place: number): string {
 const noHeader =
   'no line is a header such as client,op,key,value,start,end; add one, or name the columns with --fields ROLE=NAME'
 const separators = [',', ';', '\t', '|']
+/** A comment or a Markdown fence. With a separator, the line is a row that begins with a cell such as `#general`. */
+const remark = /^ *(?:\/\/|```|~~~|#)[^,;|\t\n]*$/
 /** A title or comments may come before the header. */
 const maxLinesAbove = 30
 const maxCharactersAbove = 1_000_000

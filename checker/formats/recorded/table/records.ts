@@ -5,7 +5,7 @@
 
 import { partIn } from '../../../engines/transactions/codec.ts'
 import { isStoreFunction, plainName, storeFunction } from '../../events/functions.ts'
-import { invalidByteIn, notUtf8, piecesIn, type Text, withLineFeeds } from '../../text/text.ts'
+import { piecesIn, type Text, withLineFeeds } from '../../text/text.ts'
 import { Unreadable, ValueReader } from '../../text/value-reader.ts'
 import { Column, comparable, removeNemesis, Table } from './table.ts'
 
@@ -32,6 +32,7 @@ export function readRecords(text: Text, notation: Notation, skipping: Skipping):
   const all = new RecordReader(reader, table, skipping)
   if (notation === 'lines') all.readLines(hasLoggedEvent(text))
   else all.readAll()
+  table.noteRemarks()
   removeNemesis(table)
   return table
 }
@@ -44,6 +45,9 @@ export function hasLoggedEvent(text: Text): boolean {
   return false
 }
 
+/** The start of a comment or a Markdown fence. In EDN, `#` also begins tags and sets. */
+export const remark: RegExp = /^(?:\/\/|```|~~~|#(?![\w./-]+\s*[{[("]|[{_]|#(?:-?Inf|NaN)))/
+const notUtf8 = 'this line has bytes that are not UTF-8, or the character that replaces them; save the file as UTF-8'
 /** The fields of tuples and lines. */
 const tuple = ['process', 'type', 'f', 'value'] as const
 /** Objects whose fields count as fields of the record. */
@@ -51,7 +55,7 @@ const requests = /^(?:input|args|arguments|request|params|op|operation|kind|comm
 export const isRequestName = (name: string): boolean => requests.test(name)
 const noRecord = 'an op should have the form {:process 0, :type :invoke, :f :read, :value nil}'
 /** A list that is empty or begins with a record. The tuple of an old version of Jepsen begins with its process instead. */
-const listOfRecords = /^.(?:[\s,]|;[^\n]*\n)*[[({#\])]/
+const listOfRecords = /^.(?:[\s,]|;[^\n]*\n)*[[({#/\])]/
 export const listOfMaps: RegExp = /^[[(](?:[\s,]|#[\w.]+)*\{/
 /** The start of an event: its process and its type. */
 const eventStart = String.raw`(?=:?[\w.-]+\s+:(?:invoke|ok|fail|info)\s)`
@@ -92,17 +96,29 @@ class RecordReader {
 
   readAll(): void {
     const reader = this.#reader
+    this.#skipRemarks()
     if (isList(reader.peek()) && listOfRecords.test(reader.next(1000))) {
       this.#readList()
       while (this.#skipping.isJoined && isList(reader.peek())) this.#readList()
       if (!reader.isAtEnd) reader.fail('there is more text after the list of operations')
-    } else while (!reader.isAtEnd) this.#readOne()
+    } else for (; !reader.isAtEnd; this.#skipRemarks()) this.#readOne()
+  }
+
+  /** Skips the comments and Markdown fences before the next record. */
+  #skipRemarks(): void {
+    const reader = this.#reader
+    while (reader.peek() !== '{' && remark.test(reader.next(200))) {
+      reader.at += reader.restOfLine().length
+      this.#table.remarks++
+    }
   }
 
   #readList(): void {
     const reader = this.#reader
     const closing = reader.peek() === '(' ? ')' : ']'
-    for (const start = reader.at++; reader.hasMore(closing, start); ) this.#readOne()
+    const start = reader.at++
+    for (this.#skipRemarks(); reader.hasMore(closing, start); this.#skipRemarks()) this.#readOne()
+    this.#skipRemarks()
   }
 
   #readOne(): void {
@@ -252,11 +268,13 @@ class RecordReader {
     for (; !reader.isAtEnd; reader.at += reader.restOfLine().length) {
       const line = reader.restOfLine()
       const mayBeEvent = !hasLogger || mayBeLogged.test(line)
-      const invalidAt = reader.at + (invalidByteIn(line) ?? Number.POSITIVE_INFINITY)
+      // A log may have invalid bytes, which its decoder has replaced. In an operation, they could make two values equal.
+      const invalidAt = line.includes('\ufffd') ? reader.at + line.indexOf('\ufffd') : Number.POSITIVE_INFINITY
       const prefix = mayBeEvent ? eventLine.exec(line) : null
       if (prefix === null) {
         // Logs also have other lines. A damaged event must not be skipped like them.
-        if (mayBeEvent && /\s:(?:invoke|ok|fail)\s/.test(line)) reader.fail('this line is not a valid event')
+        if (mayBeEvent && /\s:(?:invoke|ok|fail)\s/.test(line) && !remark.test(line))
+          reader.fail('this line is not a valid event')
         if (mayBeEvent && Number.isFinite(invalidAt)) reader.fail(notUtf8, invalidAt)
         hasTestEnded ||= hasTestBegun && betweenTests.test(line)
         others++
@@ -274,7 +292,7 @@ class RecordReader {
       if (reader.at > end) reader.fail('the line ends before the value of its op', at)
       // The error after the value may be in the code page of the machine.
       if (invalidAt < reader.at) reader.fail(notUtf8, invalidAt)
-      const error = reader.restOfLine().trim().toWellFormed()
+      const error = reader.restOfLine().trim()
       // The type decides the outcome for the built-in models, because this text has no fixed form.
       if (error !== '' && this.#skipping.keepsRequests) table.column('error').cells[table.length] = errorIn(error)
       else if (error !== '') table.skipped.add('error')

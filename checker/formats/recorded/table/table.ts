@@ -120,6 +120,8 @@ export class Table {
   /** The names, as written, of the skipped fields that have a value. */
   readonly skipped = new Set<string>()
   readonly notes: string[] = []
+  /** The number of comments and Markdown fences between the records. */
+  remarks = 0
   /** The initial state beside the list of records, and the name of its field. */
   initial: Json | undefined
   initialName = ''
@@ -142,6 +144,10 @@ export class Table {
 
   get length(): number {
     return this.#offsets.length
+  }
+
+  noteRemarks(): void {
+    if (this.remarks > 0) this.notes.push(`${plural(this.remarks, 'line')} with a comment or a Markdown fence left out`)
   }
 
   /** Ends the row whose cells were just set. */

@@ -28,7 +28,7 @@ export function converted(given: Text, format: string | undefined, reader: Recor
       count++
     }
   }
-  const start = startOf(text, 1000).replace(/^[\s\ufeff]+/, '')
+  const start = startOf(text, 1000).trimStart()
   if (format === 'csv') forEachCells(text, visit)
   else if (/^[[\s]*\{\s*"|^\[\s*\[/.test(start) && format !== 'jepsen')
     forEachValue(new ValueReader(text, 'json'), visit)

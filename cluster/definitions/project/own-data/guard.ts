@@ -44,13 +44,13 @@ export function readEnvFile(path: string, env: Variables, guard: Guard): { path:
   const overridden = inFile.filter((each) => !escapes.includes(each))
   if (overridden.length === 0 || escapes.some(({ destination }) => destination.hasEvidence)) return { path, escapes }
   const names = overridden.map(({ name }) => name.replaceAll('.', '\\.')).join('|')
-  const lines = new RegExp(String.raw`^\uFEFF?[ \t]*(export[ \t]+)?(${names})[ \t]*=.*$`, 'gm')
-  return { path: scratchFile(basename(path), readFileSync(path, 'utf8').replace(lines, '')), escapes }
+  const lines = new RegExp(String.raw`^[ \t]*(export[ \t]+)?(${names})[ \t]*=.*$`, 'gm')
+  return { path: scratchFile(basename(path), textOf(path).replace(lines, '')), escapes }
 }
 
 /** The variables of a file, with their references expanded. Masks its secrets from now on. */
 export function settingsInFile(path: string, env: Variables): Setting[] {
-  const values = parseEnv(readFileSync(path, 'utf8').replace(/^\uFEFF/, ''))
+  const values = parseEnv(textOf(path))
   maskSecretVariables(values, basename(path))
   const known = { ...values, ...process.env, ...env }
   const expanded = (value: string, depth = 0): string =>
@@ -58,6 +58,10 @@ export function settingsInFile(path: string, env: Variables): Setting[] {
       depth > 5 ? '' : expanded(known[short ?? long] || fallback, depth + 1),
     )
   return Object.entries(values).map(([name, value = '']) => ({ name, value: expanded(value) }))
+}
+
+function textOf(path: string): string {
+  return new TextDecoder().decode(readFileSync(path))
 }
 
 /** The escapes among the variables that a script has set. If the definition sets one in `own`, it overrides the script. */
