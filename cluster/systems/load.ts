@@ -1,8 +1,9 @@
 /** Loads a system definition from a file: TypeScript or JavaScript with a default export, YAML or JSON. */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname, extname, resolve } from 'node:path'
 import { DefinitionError } from '../base/definition-error.ts'
 import { loadModule } from '../base/modules.ts'
+import { readText } from '../base/read-text.ts'
 import { storedOption, storedOptions } from '../base/secrets.ts'
 import { type Options, optionsToUse } from '../base/settings.ts'
 import { warn } from '../base/warnings.ts'
@@ -34,7 +35,7 @@ export function loadDefinition(name: string): SystemDefinition | MaelstromDefini
   const path = resolve(name)
   if (!existsSync(path)) throw new DefinitionError(`there is no file ${path}`)
   const isData = dataExtensions.includes(extname(path).toLowerCase())
-  const text = isData ? readFileSync(path, 'utf8').replace(/\r\n?/g, '\n') : ''
+  const text = isData ? readText(path, DefinitionError).replace(/\r\n?/g, '\n') : ''
   const directory = dirname(path)
   const definition = isData
     ? (maelstromTemplate(text) ?? clusterTemplate(text, directory, path) ?? templateDefinition(text, directory, path))
@@ -45,7 +46,7 @@ export function loadDefinition(name: string): SystemDefinition | MaelstromDefini
 /** The fields of a definition as its author wrote them. `loadDefinition` has accepted it. */
 export function fieldsOfDefinition(name: string): unknown {
   const isData = dataExtensions.includes(extname(name).toLowerCase())
-  return isData ? parseYaml(readFileSync(name, 'utf8').replace(/\r\n?/g, '\n')).toJS() : defaultExportOf(resolve(name))
+  return isData ? parseYaml(readText(name).replace(/\r\n?/g, '\n')).toJS() : defaultExportOf(resolve(name))
 }
 
 /** Checks a definition in code, whose files are in `directory`. Throws a `DefinitionError` that says what is wrong. */

@@ -1,6 +1,7 @@
 /** Reads the known issues that users keep in their repository. Each line has a finding and its issue. */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { yaml } from '../../cluster/base/lazy-packages.ts'
+import { readText } from '../../cluster/base/read-text.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { parseYaml } from '../../cluster/base/yaml-text.ts'
 import { reasonOf } from '../store/disk.ts'
@@ -16,7 +17,7 @@ export const issuesFile = 'faultline-known-issues.yaml'
 /** Returns no issues if there is no file. Throws a `UsageError` for a mistake in it. */
 export function readIssues(file = issuesFile): ListedIssues {
   try {
-    return existsSync(file) ? issuesIn(readFileSync(file, 'utf8')) : new Map()
+    return existsSync(file) ? issuesIn(readText(file)) : new Map()
   } catch (cause) {
     const expected = "one finding and its issue on each line, such as 'my-store/illegal/stale-read: 123'"
     const [reason = ''] = reasonOf(cause).split(':\n')

@@ -1,6 +1,6 @@
 /** Reads a plan that was stored or written by hand, and reports exactly what is wrong with it. */
 
-import { readFileSync } from 'node:fs'
+import { readText } from '../../../cluster/base/read-text.ts'
 import type { Options } from '../../../cluster/base/settings.ts'
 import { setting, UsageError } from '../../../cluster/base/usage.ts'
 import { warn } from '../../../cluster/base/warnings.ts'
@@ -14,7 +14,7 @@ import { type PlanUse, UnsupportedPlan, validPlan } from './validate.ts'
 export function readPlan(file: string, use: PlanUse): Plan {
   let plan: unknown
   try {
-    plan = JSON.parse(readFileSync(file, 'utf8'))
+    plan = JSON.parse(readText(file))
   } catch (cause) {
     throw wrongPlan(file, cause instanceof Error ? cause.message : String(cause), cause)
   }
