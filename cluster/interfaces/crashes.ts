@@ -81,7 +81,7 @@ export function crashName(death: Named): string {
   return `${type} in ${functionIn(caller)}`
 }
 
-/** Releases up to 0.8.0 gave this name to the errors of libraries too. */
+/** The error of a library also gets this name if its stack has no frame of the store. */
 export function nameByTopFrame({ error, exitCode, frame, how, signal }: Named): string {
   if (error === undefined) return signal ?? (exitCode === undefined ? withoutData(how) : `exit ${exitCode}`)
   return frame === undefined ? withoutData(error) : `${withoutData(error)} in ${functionIn(frame)}`

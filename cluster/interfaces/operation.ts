@@ -86,7 +86,7 @@ export function lacksResponse(contact: Contact | undefined): boolean {
 export interface Refusal {
   readonly node: NodeId
   readonly error: string
-  /** Absent in the results of liveness checks, and in runs of older releases. */
+  /** Absent in the results of liveness checks, and if it was not recorded. */
   readonly contact?: Contact
 }
 

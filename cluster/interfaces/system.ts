@@ -19,7 +19,7 @@ export type Unreachable = 'refused' | 'reset' | 'timeout'
 
 /** A message between two nodes, with its times on the tester's clock. */
 export interface NodeMessage {
-  /** Counts all messages of the run in the order of sending, also those that were not kept. Older releases have none. */
+  /** Counts all messages of the run in the order of sending, also those that were not kept. Absent if it is unknown. */
   readonly id?: number
   readonly sentUs: number
   /** Absent if the message was not delivered. */

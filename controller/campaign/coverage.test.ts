@@ -44,6 +44,7 @@ function resultOf({ plan, ...planned }: PlannedRun, idle?: string, understood = 
   const tally = tallyOf({ plan, outcome, evidence: evidenceOf(plan, idle) }, allScenarios)
   return {
     ...planned,
+    workload: plan.workload.name,
     seedNumber: numberOf(plan.seed),
     outcome: 'valid',
     cause: 'fine',

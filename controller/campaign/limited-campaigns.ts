@@ -1,6 +1,6 @@
 /**
  * The campaigns that `--limit` counts and may delete: those that ran with a limit on the same root. Their parent directory
- * also has the campaigns of other roots, commands and releases, and the user's own files. These are never touched.
+ * also has the campaigns of other roots and commands, and the user's own files. These are never touched.
  */
 import { readdirSync, readFileSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'

@@ -62,7 +62,15 @@ test.each([
   [[undefined], false],
 ])('a campaign whose runs saw %j begins with the lack of a failover: %s', (seen, isSaid) => {
   const runs = seen.map((hasFailedOver, at): CampaignRun => {
-    const run = { id: `run ${at}`, mode: 'real', group: 'register', outcome: 'valid', cause: '', seconds: 1 } as const
+    const run = {
+      id: `run ${at}`,
+      mode: 'real',
+      group: 'register',
+      workload: 'register',
+      outcome: 'valid',
+      cause: '',
+      seconds: 1,
+    } as const
     return { ...run, failures: [], ...(hasFailedOver !== undefined && { hasFailedOver }) }
   })
   const summary = campaignSummary({ name: 'night', exitCode: 0, planned: runs.length, runs })

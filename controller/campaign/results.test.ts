@@ -5,9 +5,9 @@ import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { CampaignRun, Finding } from '../../results/findings/finding.ts'
+import { withFailures } from '../../results/findings/findings.fixture.ts'
 import { findingsOf } from '../../results/findings/findings.ts'
 import { apply } from '../../results/findings/life-cycle.ts'
-import { withFailures } from '../../results/findings/older-releases.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
@@ -169,7 +169,7 @@ describe('a campaign on real processes', () => {
     writeFileSync(join(dir, 'summary.json'), JSON.stringify({ 'faultline-campaign-summary': 1, runs: [old, unsigned] }))
     expect(begun().runs()).toMatchObject([
       { ...old, mode: 'real' },
-      { ...unsigned, signature: 'raft-kv/stuck', dir: join(dir, '../../runs/x') },
+      { ...unsigned, dir: join(dir, '../../runs/x') },
     ])
     expect(begun().left).toBe(6)
   })

@@ -1,6 +1,5 @@
 /** Collects the results of a campaign, simulated and real: its findings, its exit code and its summary. */
 
-import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
@@ -12,12 +11,10 @@ import { type CampaignRun, type Finding, isPlanned } from '../../results/finding
 import { type CampaignRuns, findingsOf, isSeen, statusOf } from '../../results/findings/findings.ts'
 import { findingOf, isSetupError } from '../../results/findings/grouping.ts'
 import { issueOf, type ListedIssues, unexplainedIn, withListedIssue } from '../../results/findings/known-issues.ts'
-import { withFailures } from '../../results/findings/older-releases.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { type PassedCampaign, readPasses, recordPass } from '../../results/findings/revisions.ts'
 import { rowOf } from '../../results/findings/rows.ts'
-import { failureNamed, formerSignatureOf, labelOf, systemWord } from '../../results/findings/signatures.ts'
-import { readWithoutHistory } from '../../results/store/load.ts'
+import { failureNamed, labelOf, systemWord } from '../../results/findings/signatures.ts'
 import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import { type Revision, versionText } from '../../results/store/run.ts'
 import { writeAtomically } from '../../results/store/store.ts'
@@ -41,7 +38,6 @@ import { excludedFaultsOf, type SetAside, setAside } from '../investigate/verify
 import { hasForeignLabel, withLabel } from '../planning/inputs/labels.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'
-import { storedCounts } from '../run/parallel/finished-run.ts'
 import type { PlannedRun, PlannedRuns } from '../run/parallel/planned-run.ts'
 import { CampaignCoverage } from './coverage.ts'
 import { exitCodeOfRuns, type Settings, vacuousText } from './vacuous-runs.ts'
@@ -89,7 +85,7 @@ export class CampaignResults implements Results {
   readonly #passes: readonly PassedCampaign[]
   readonly #earlierCampaigns: readonly BriefCampaign[]
   #revision: Revision | undefined
-  /** The names of the findings of other definitions that an older release has stored under this label. */
+  /** The names of the findings of other definitions that have this label. */
   readonly #foreign: readonly string[]
   readonly name: string
   readonly label: string
@@ -170,7 +166,7 @@ export class CampaignResults implements Results {
     this.#given = 0
     this.#ended = 0
     if (planned.mode === 'sim') return
-    const runs = (this.#before?.runs ?? []).map((run) => earlier(run, this.#options.dir, planned.system))
+    const runs = (this.#before?.runs ?? []).map((run) => earlier(run, this.#options.dir))
     for (const run of runs) this.#list(run)
     this.#coverage.resume(runs, this.#before?.coverage)
   }
@@ -486,20 +482,15 @@ function withNamesOfFindings(run: CampaignRun, findings: readonly Finding[]): Ca
   return { ...unnamed, ...(names[0] && { signature: names[0] }), ...(all.length > 0 && { findings: all }) }
 }
 
-/** A run as the summary of an earlier process lists it. Older versions listed neither its finding nor what it tested. */
-function earlier({ findings: _names, ...listed }: CampaignRun, campaign: string, system: string): CampaignRun {
-  const { outcome, tally } = listed
-  const dir = listed.dir === undefined ? undefined : resolve(campaign, listed.dir)
-  const run: CampaignRun = {
-    ...listed,
-    mode: 'real',
-    ...(dir === undefined ? {} : { dir, ...(tally === undefined && storedCounts(dir)) }),
-  }
-  if (!isFailure(outcome)) return run
+/** A run as the summary of an earlier process lists it. */
+function earlier({ findings: _names, ...listed }: CampaignRun, campaign: string): CampaignRun {
   // A summary lists a run under the name of its finding, which may have a worse outcome.
   const failures = listed.failures.map((each) => ({ ...each, signature: withOutcome(each.signature, each.outcome) }))
-  if (failures[0]) return { ...run, failures, signature: failures[0].signature }
-  const stored = dir !== undefined && existsSync(dir) ? readWithoutHistory(dir).outcome : undefined
-  const { failures: _none, ...unnamed } = run
-  return withFailures({ ...unnamed, signature: formerSignatureOf(system, stored ?? run) })
+  return {
+    ...listed,
+    mode: 'real',
+    failures,
+    ...(failures[0] && { signature: failures[0].signature }),
+    ...(listed.dir !== undefined && { dir: resolve(campaign, listed.dir) }),
+  }
 }

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, type TestContext, test } from 'vitest'
@@ -16,8 +16,7 @@ import type { CampaignRun, Finding } from '../../results/findings/finding.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { type Site, serving } from '../../results/html/server/serving.fixture.ts'
 import { listRuns } from '../../results/store/load.ts'
-import { CampaignResults } from '../campaign/results.ts'
-import { readDefinition, realRuns } from '../campaign/schedule/planned-runs.ts'
+import { hasOtherSeed } from '../../results/store/migrations/fields.ts'
 import { readReproducer } from '../investigate/verify/reproducer-file.ts'
 import { allowUserModules } from '../planning/inputs/user-modules.ts'
 import { launch, sharedProcess } from '../tests/fixtures/launch.ts'
@@ -80,13 +79,15 @@ const archives = [
   '72fc4df',
   '977253b',
   'a018906',
+  'ae5c631',
 ]
 
 describe.each(archives)('what the archive %s holds', (archive) => {
   const root = join(cwd, archive)
   const read = (run: string, file: string) => readFileSync(join(root, 'runs', run, file), 'utf8')
   const summaryOf = (run: string) => {
-    const { latencies, longestGapMs, faults, ...summary } = JSON.parse(read(run, 'summary.json'))
+    // The command of an old seed gives way to that of the plan.
+    const { latencies, longestGapMs, faults, repeat, install, ...summary } = JSON.parse(read(run, 'summary.json'))
     const { bit, tookEffect = bit, ...planned } = faults // The name in 6088cb4 was `bit`.
     return { ...summary, faults: { ...planned, tookEffect } }
   }
@@ -118,12 +119,13 @@ describe.each(archives)('what the archive %s holds', (archive) => {
     tags: archive === interrupted ? [] : ['slow'],
   }, async () => {
     for (const run of runs) {
-      const [summary, text] = [summaryOf(run), read(run, 'report.txt')]
+      const [{ notes, ...summary }, text] = [summaryOf(run), read(run, 'report.txt')]
       const wasRewound =
         existsSync(join(root, 'runs', run, 'report.html')) && read(run, 'report.html').includes('id="inevitable"')
       const { code, out } = await typed('report', join(root, 'runs', run))
       expect(code).toBe(summary.exitCode)
       expect(summaryOf(run)).toMatchObject(summary) // New fields are welcome.
+      expect(summaryOf(run).notes.slice(0, notes.length)).toEqual(notes) // So are the notes of the migration.
       const { title, example } = summaryOf(run)
       // The cause comes between the first line and a quoted log.
       const [first = '', ...log] = example.replace(/ (The log of \S+ ends with:\n)/, '\n$1').split(/\n+/)
@@ -132,7 +134,6 @@ describe.each(archives)('what the archive %s holds', (archive) => {
       // The wording has changed, but each number of the released headline is still there.
       const numbersIn = (line = '') => line.match(/\d+(?:[.,]\d+)*/g) ?? []
       expect(numbersIn(`${title} ${example}`)).toEqual(expect.arrayContaining(numbersIn(text.split('\n')[0])))
-      expect(`${title} ${example}`).not.toMatch(/answered ops|ops were answered|that bit|: a (stale read|lost)/)
       expect(out.match(/^ +[·✕] c\d+/gm)).toEqual(text.match(/^ +[·✕] c\d+/gm)) // The steps of the proof.
       expect(/become inevitable|always lead to this failure/.test(out)).toBe(wasRewound)
       // A user's store is replayed inside its project, below.
@@ -175,24 +176,6 @@ describe.each(archives)('what the archive %s holds', (archive) => {
     ])
     expect(entries[0]?.index).toBe((snapshot?.index ?? 0) + 1)
   })
-
-  if (archive !== interrupted) return
-
-  test('continues an interrupted campaign with the runs that are left', () => {
-    const dir = join(root, 'campaigns', 'small')
-    const summary = JSON.parse(readFileSync(join(dir, 'summary.json'), 'utf8'))
-    const failed = { id: 'while shrinking 1', group: '', outcome: 'illegal', cause: '', dir: `../../runs/${runs[0]}` }
-    summary.runs.push({ ...failed, seconds: 1 })
-    writeFileSync(join(dir, 'summary.json'), JSON.stringify(summary))
-    const results = new CampaignResults({ dir, root, system: 'raft-kv', modes: ['real'], known: () => [] })
-    results.begin(realRuns(readDefinition(dir)))
-    expect([results.next()?.id, results.next()?.id, results.next()]).toEqual([
-      'register none 2',
-      'register pause 2',
-      undefined,
-    ])
-    expect(results.findings()).toMatchObject([{ signature: 'raft-kv/illegal/stale-read', example: { cause: '' } }])
-  })
 })
 
 /** Unpacks an archive that is a user's project. The commands run inside it, as the user's would. */
@@ -219,7 +202,8 @@ async function expectFindings({ project, command }: ReturnType<typeof projectOf>
     const { code, out } = await command('issue', signature)
     expect([code, out.split('\n')[0]]).toEqual([0, expect.stringContaining(example.title)])
     // A plan of this size is given by its command.
-    if (JSON.stringify(example.plan).length > 3000) expect(out).toContain(example.repeat)
+    if (JSON.stringify(example.plan).length > 3000)
+      expect(out).toContain(hasOtherSeed(example.repeat) ? `--plan runs/${example.run}/plan.json` : example.repeat)
     else expect(JSON.parse(/^{.*"plan":1,.*/m.exec(out)?.[0] ?? '')).toEqual(example.plan)
   }
 }
@@ -491,9 +475,9 @@ describe.each([
   })
 })
 
-describe.each(archives.slice(archives.indexOf('b6601e8')))('programs for %s', (release) => {
+describe('programs that follow the manual of the last release', () => {
   const surface: Readonly<Record<'commands' | 'exports', Readonly<Record<string, readonly string[]>>>> = JSON.parse(
-    readFileSync(join(released, `surface-${release}.json`), 'utf8'),
+    readFileSync(join(released, 'documented-ae5c631.json'), 'utf8'),
   )
 
   test('find each command and flag', async () => {
@@ -514,167 +498,91 @@ describe.each(archives.slice(archives.indexOf('b6601e8')))('programs for %s', (r
   })
 })
 
-// Each program asserts its own results, and `npm run types` checks its types.
-test.each(['6088cb4', 'b6601e8', '43956cf'])('a program written for %s gets the same results', async (release) => {
-  await expect(import(join(released, `program-${release}.ts`))).resolves.toBeDefined()
+// The program asserts its own results, and `npm run types` checks its types.
+test('a program written for the last release gets the same results', { tags: ['slow'] }, async () => {
+  await expect(import(join(released, 'program-ae5c631.ts'))).resolves.toBeDefined()
 })
 
-test.for(['4cf280b', 'cef6248', '934e25d', 'd69619b', '70bc53e', '72fc4df', '977253b', 'a018906'])(
-  'a program written for %s, which also calls run, gets the same results',
+test.for(archives.slice(archives.indexOf('b6601e8')))(
+  'the pages of %s have no dead link',
   { tags: ['slow'] },
-  async (release) => {
-    await expect(import(join(released, `program-${release}.ts`))).resolves.toBeDefined()
-  },
-)
-
-/** A file of shapes has the fields that a release wrote for this input. 43956cf wrote those of b6601e8. More are welcome. */
-describe.each([
-  {
-    ...{ release: 'b6601e8', file: 'shapes.json', bug: 'leader-local-read' },
-    valid: '20261222-204516-register-raft-kv-21',
-    illegal: '20261222-204606-register-leader-local-read-551',
-  },
-  {
-    ...{ release: '4cf280b', file: 'shapes-4cf280b.json', bug: 'follower-local-read' },
-    valid: '20261226-072918-register-raft-kv-21',
-    illegal: '20261226-074230-register-follower-local-read-71',
-  },
-  {
-    release: 'cef6248',
-    file: 'shapes-cef6248.json',
-    bug: 'follower-local-read',
-    campaign: 'built-in',
-    valid: '20261226-234144-register-flawed-v2-plain-36',
-    illegal: '20261226-234600-register-follower-local-read-try-58',
-  },
-  {
-    release: '934e25d',
-    file: 'shapes-934e25d.json',
-    bug: 'follower-local-read',
-    campaign: 'night-1',
-    finding: 'raft/illegal/',
-    valid: '20261228-034108-append-kv-v3-1',
-    illegal: '20261228-034139-register-follower-local-read-v3-3',
-  },
-  {
-    release: 'd69619b',
-    file: 'shapes-d69619b.json',
-    bug: 'Stale read',
-    differs: 'name',
-    campaign: '20261229T143629',
-    finding: 'raft/illegal/',
-    valid: '20261229-145116-append-raft-kv-blind-v4-11',
-    illegal: '20261229-143904-register-raft-try-6',
-  },
-  {
-    release: '70bc53e',
-    file: 'shapes-70bc53e.json',
-    bug: 'Stale read',
-    differs: 'name',
-    campaign: '20261230T125205',
-    finding: 'store/runaway/',
-    valid: '20261230-125302-append-raft-kv-blind-v5-11',
-    illegal: '20261230-134614-register-raft-try-109',
-  },
-  {
-    release: '72fc4df',
-    file: 'shapes-72fc4df.json',
-    bug: 'Stale read',
-    differs: 'name',
-    campaign: '20270101T020900',
-    finding: 'raft/illegal/',
-    valid: '20270101-021152-append-raft-kv-blind-v5-11',
-    illegal: '20270101-021055-register-raft-try-12',
-  },
-  {
-    release: '977253b',
-    file: 'shapes-977253b.json',
-    bug: 'Stale read',
-    differs: 'name',
-    campaign: '20270102T102445',
-    finding: 'raft/illegal/',
-    valid: '20270102-102627-append-raft-kv-blind-v5-11',
-    illegal: '20270102-102911-register-raft-try-12',
-  },
-  {
-    release: 'a018906',
-    file: 'shapes-a018906.json',
-    bug: 'Stale read',
-    differs: 'name',
-    campaign: '20270104T051729',
-    finding: 'raft/illegal/',
-    valid: '20270104-052948-append-raft-kv-blind-v6-11',
-    illegal: '20270104-052053-register-raft-try-19',
-  },
-])(
-  'other programs for $release find',
-  { tags: ['slow'] },
-  ({ bug, campaign = 'two-bugs', differs = 'bug', file, finding = 'raft-kv/illegal/', illegal, release, valid }) => {
-    const shapes: Readonly<Record<string, object>> = jsonIn(released, file)
-    const root = join(cwd, `served-${release}`)
-    const runs = join(root, 'runs')
-    let site: Site
-    beforeAll(async () => {
-      unpacked(release, root)
-      site = await serving(runs, join(root, 'campaigns'))
-    })
-    afterAll(() => site.close())
-    const get = (path: string) => fetch(new URL(path, site.serving.url), { redirect: 'manual' })
-    const expectShape = (name: string, text: string) => {
-      expect(shapes).toHaveProperty([name])
-      expect(shapeOf(JSON.parse(text))).toMatchObject(shapes[name]!)
+  async (archive, { onTestFinished }) => {
+    const root = join(cwd, `linked-${archive}`)
+    unpacked(archive, root)
+    const site = await serving(join(root, 'runs'), join(root, 'campaigns'))
+    onTestFinished(() => site.close())
+    const paths = new Set(['/', '/campaigns/'])
+    for (const path of paths) {
+      const response = await fetch(new URL(path, site.serving.url), { redirect: 'manual' })
+      expect([path, response.status]).toEqual([path, 200])
+      for (const [, href = ''] of (await response.text()).matchAll(/<a href="([^"]+(?:\/|\.html)|\/findings[^"]+)"/g))
+        paths.add(new URL(href, response.url).pathname)
     }
-
-    test('the fields of check --json, runs --json and /runs.json', async () => {
-      expectShape('check --json', (await typed('check', '--json', join(runs, illegal, 'history.jsonl'))).out)
-      expectShape('runs --json', (await typed('runs', '--json', '--root', runs)).out)
-      expectShape('runs --json', await (await get('/runs.json')).text())
-    })
-
-    test('the fields of the files of a simulated failure', async () => {
-      // The plan may name a definition in the archive.
-      await launch(['simulate', '--plan', join(runs, illegal, 'plan.json'), '--root', 'again'], { cwd: root })
-      for (const file of Object.keys(shapes).filter((name) => name.endsWith('.json'))) {
-        expectShape(file, readFileSync(join(root, 'again', 'latest', file), 'utf8'))
-      }
-    })
-
-    test('the fields of the stream of a run', async () => {
-      const text = await (await get(`/runs/${valid}/live`)).text()
-      expectShape('live', /^data: (.*)/.exec(text)?.[1] ?? '')
-      expect(text).toMatch(/\n\nevent: over\ndata: {}\n\n$/)
-    })
-
-    test('no dead link among the pages of campaigns and findings', async () => {
-      const paths = new Set(['/', '/campaigns/'])
-      for (const path of paths) {
-        const response = await get(path)
-        expect([path, response.status]).toEqual([path, 200])
-        for (const [, href = ''] of (await response.text()).matchAll(/<a href="([^"]+(?:\/|\.html)|\/findings[^"]+)"/g))
-          paths.add(new URL(href, response.url).pathname)
-      }
-      expect([...paths].join()).toMatch(/\/findings\/.*\/site\/finding-/)
-    })
-
-    test.each([
-      ['/', 'text/html', valid],
-      ['/campaigns/', 'text/html', campaign],
-      [`/campaigns/${campaign}/`, 'text/html', finding],
-      [`/campaigns/${campaign}/summary.json`, 'application/json', '"faultline-campaign-summary": 1'],
-      [`/runs/${illegal}/`, 'text/html', bug],
-      [`/runs/${illegal}/report.html`, 'text/html', bug],
-      [`/runs/${valid}/history.jsonl`, 'text/plain', '"faultline-history":1'],
-      [`/runs/${valid}/live`, 'text/event-stream', '"isOver":true'],
-      [`/runs/${valid}/archive.tar.gz`, 'application/gzip', '\x1f'],
-      [
-        `/compare?run=${valid}&run=${illegal}`,
-        'text/html',
-        RegExp(`Two runs compared.*ok read, median.*×.*system\\.${differs}`, 's'),
-      ],
-    ])('the route %s', async (path, type, part) => {
-      const response = await get(path)
-      expect([response.status, response.headers.get('content-type')?.split(';')[0]]).toEqual([200, type])
-      expect(await response.text()).toMatch(part)
-    })
+    expect([...paths].join()).toMatch(/\/findings\/.*\/site\/finding-/)
   },
 )
+
+/** The file of shapes has the fields that the release wrote for this input. More are welcome. */
+describe('other programs for the last release find', { tags: ['slow'] }, () => {
+  const [release, campaign] = ['ae5c631', '20270105T034231']
+  const [valid, illegal] = ['20270105-034425-register-raft-kv-v6-plain-12', '20270105-034319-register-raft-try-81']
+  const shapes: Readonly<Record<string, object>> = jsonIn(released, `shapes-${release}.json`)
+  const root = join(cwd, `served-${release}`)
+  const runs = join(root, 'runs')
+  let site: Site
+  beforeAll(async () => {
+    unpacked(release, root)
+    site = await serving(runs, join(root, 'campaigns'))
+  })
+  afterAll(() => site.close())
+  const get = (path: string) => fetch(new URL(path, site.serving.url), { redirect: 'manual' })
+  const expectShape = (name: string, text: string) => {
+    expect(shapes).toHaveProperty([name])
+    expect(shapeOf(JSON.parse(text))).toMatchObject(shapes[name]!)
+  }
+
+  test('the fields of check --json, runs --json and /runs.json', async () => {
+    expectShape('check --json', (await typed('check', '--json', join(runs, illegal, 'history.jsonl'))).out)
+    expectShape('runs --json', (await typed('runs', '--json', '--root', runs)).out)
+    expectShape('runs --json', await (await get('/runs.json')).text())
+  })
+
+  test('the fields of the files of a simulated failure', async () => {
+    // The plan may name a definition in the archive.
+    await launch(['simulate', '--plan', join(runs, illegal, 'plan.json'), '--root', 'again'], { cwd: root })
+    for (const file of Object.keys(shapes).filter((name) => name.endsWith('.json'))) {
+      expectShape(file, readFileSync(join(root, 'again', 'latest', file), 'utf8'))
+    }
+  })
+
+  test('the fields of the stream of a run', async () => {
+    const text = await (await get(`/runs/${valid}/live`)).text()
+    expectShape('live', /^data: (.*)/.exec(text)?.[1] ?? '')
+    expect(text).toMatch(/\n\nevent: over\ndata: {}\n\n$/)
+  })
+
+  test('the fields of findings --json and test --json', async () => {
+    expectShape('findings --json', (await typed('findings', '--json', '--root', runs)).out)
+    const project = join(cwd, 'tested')
+    unpacked(release, project)
+    const { stdout } = await launch(['test', 'raft.yaml', '--json', '--jobs', '1', '--root', 'runs'], { cwd: project })
+    expectShape('test --json', stdout)
+  })
+
+  test.each([
+    ['/', 'text/html', valid],
+    ['/campaigns/', 'text/html', campaign],
+    [`/campaigns/${campaign}/`, 'text/html', 'raft/illegal/'],
+    [`/campaigns/${campaign}/summary.json`, 'application/json', '"faultline-campaign-summary": 1'],
+    [`/runs/${illegal}/`, 'text/html', 'Stale read'],
+    [`/runs/${illegal}/report.html`, 'text/html', 'Stale read'],
+    [`/runs/${valid}/history.jsonl`, 'text/plain', '"faultline-history":1'],
+    [`/runs/${valid}/live`, 'text/event-stream', '"isOver":true'],
+    [`/runs/${valid}/archive.tar.gz`, 'application/gzip', '\x1f'],
+    [`/compare?run=${valid}&run=${illegal}`, 'text/html', /Two runs compared.*ok read, median.*×.*system\.name/s],
+  ])('the route %s', async (path, type, part) => {
+    const response = await get(path)
+    expect([response.status, response.headers.get('content-type')?.split(';')[0]]).toEqual([200, type])
+    expect(await response.text()).toMatch(part)
+  })
+})

@@ -281,7 +281,7 @@ test.each([
 
 test('built-in nodes have one fingerprint in both runtimes, and a cluster that already runs has none', () => {
   const of = (name: string, mode: 'real' | 'sim') => codeFingerprintOf({ name, nodes: 3, options: {} }, mode)
-  expect(of('raft-kv', 'sim')).toMatch(/^[\da-f]{4}$/)
+  expect(of('raft-kv', 'sim')).toMatch(/^p[\da-f]{4}$/)
   expect(of('raft-kv', 'real')).toBe(of('raft-kv', 'sim'))
   expect(of(join(import.meta.dirname, '../../docs/example/docker/cluster.yaml'), 'real')).toBeUndefined()
 })

@@ -9,9 +9,11 @@ import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import type { StoreCode } from '../../cluster/interfaces/system-kind.ts'
 import { CodeFiles, digestOf } from '../../cluster/runtimes/code/code-files.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import { projectMark } from '../../results/store/older-fingerprints.ts'
 import { hashOf } from '../planning/inputs/field-hashes.ts'
 import { type SystemPart, systemNamed } from '../planning/inputs/parts.ts'
+
+/** Begins each fingerprint, and names the way in which it is computed. */
+const mark = 'p'
 
 /**
  * Returns `undefined` if the code cannot be known. It is as short as the hash of a field, so it reveals no password in a
@@ -22,9 +24,9 @@ export function codeFingerprintOf(
   mode: Mode,
   kind: SystemPart = systemNamed(system.name),
 ): string | undefined {
-  if (kind.source === 'faultline') return hashOf([builtInDigest(mode), kind.fieldHashes])
+  if (kind.source === 'faultline') return mark + hashOf([builtInDigest(mode), kind.fieldHashes])
   const code = storeCodeOf(system, kind)
-  return code && projectMark + hashOf([code.digest(system.name), kind.fieldHashes])
+  return code && mark + hashOf([code.digest(system.name), kind.fieldHashes])
 }
 
 export function storeCodeOf(

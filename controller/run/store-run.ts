@@ -3,8 +3,8 @@
 import { shortened } from '../../results/format/figures.ts'
 import { writeReport } from '../../results/html/write-report.ts'
 import { reasonOf, showsFullDisk } from '../../results/store/disk.ts'
-import type { StoredOutcome } from '../../results/store/older-releases.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
+import type { BriefOutcome } from '../../results/store/problems.ts'
 import { type RunSummary, readSummary, summaryOf } from '../../results/text/run/of-run.ts'
 import type { TextReport } from '../../results/text/run/text.ts'
 import type { PreparedRun } from './prepare.ts'
@@ -65,10 +65,17 @@ function withoutRecord(judged: Outcome, why: string): Outcome {
 }
 
 /** The part of an outcome that always fits into the space that `reserveOutcome` has taken. */
-function briefOutcome(
-  { outcome, cause, verdict, counts, checker, faults, notes }: Outcome,
-  why: string,
-): StoredOutcome {
+function briefOutcome({ outcome, cause, verdict, counts, checker, faults, notes }: Outcome, why: string): BriefOutcome {
   const brief = [why, ...notes.filter((note) => note !== why).slice(0, 10)].map((note) => shortened(note, 200))
-  return { outcome, cause: shortened(cause, 1000), verdict, counts, checker, faults, nodes: [], notes: brief }
+  return {
+    outcome,
+    cause: shortened(cause, 1000),
+    verdict,
+    counts,
+    checker,
+    faults,
+
+    nodes: [],
+    notes: brief,
+  }
 }

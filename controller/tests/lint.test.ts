@@ -114,7 +114,7 @@ test('parsing a sentence is an error, except in tests and in the converters of o
   const broken = lint([
     ...refused,
     ...harmless.map((call, at) => fileOf(`results/harmless-${at}.ts`, call)),
-    ...['results/store/older-words.ts', 'results/words.test.ts'].map((path) => fileOf(path, parsing[0]!)),
+    ...['results/store/migrations/words.ts', 'results/words.test.ts'].map((path) => fileOf(path, parsing[0]!)),
   ])
   expect(broken).toEqual(new Set(refused.map(([file]) => `${file} plugin`)))
 })

@@ -272,7 +272,7 @@ export interface Recovery {
   readonly stillServed?: {
     readonly nodes: readonly NodeId[]
     readonly functions: readonly string[]
-    /** The nodes at which none succeeded. Absent in runs of older versions. */
+    /** The nodes at which none succeeded. Absent if they are unknown. */
     readonly others?: readonly NodeId[]
   }
 }

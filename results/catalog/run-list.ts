@@ -9,6 +9,7 @@ import { faultsOf } from '../../nemesis/plan/plan.ts'
 import { failuresOf } from '../findings/failures.ts'
 import type { Finding } from '../findings/finding.ts'
 import { findingOf } from '../findings/grouping.ts'
+import { isCovered } from '../findings/relation.ts'
 import { labelOf } from '../findings/signatures.ts'
 import { readFindingsIfWhole } from '../findings/store.ts'
 import { count, duration } from '../format/figures.ts'
@@ -188,9 +189,9 @@ export interface RunRow {
   readonly name: string
   readonly state: RunState
   readonly outcome?: OutcomeName
-  /** The reason for the outcome in one sentence. For a damaged run, the problems with its files. */
-  /** Absent if the run is valid, has no outcome, or was removed by an older version. */
+  /** Absent if the run is valid or has no outcome. A removed run may lack it too. */
   readonly title?: string
+  /** The reason for the outcome in one sentence. For a damaged run, the problems with its files. */
   readonly cause: string
   /** Class of the anomaly, for example `stale read`. */
   readonly class?: string
@@ -257,12 +258,14 @@ function rowOf(dir: string, hasReport: boolean, known: readonly Finding[]): RunR
   const { system, workload, clients, seed, durationMs } = plan
   const { anomaly, counts, faults } = outcome ?? {}
   const failures = outcome ? failuresOf(labelOf(plan), outcome) : []
-  const findings = new Set(failures.map((failure) => (findingOf(failure, known) ?? failure).signature))
+  // A failure at a node of unknown role is also listed under a finding with a role that is gone.
+  const owners = failures.map((each) => findingOf(each, known) ?? known.find((other) => isCovered(each, other)) ?? each)
+  const findings = new Set(owners.map(({ signature }) => signature))
   return {
     name: basename(dir),
     state: outcome === undefined ? 'open' : 'judged',
     ...(outcome === undefined || outcome.outcome === 'valid' ? {} : { title: headlineOf(outcome).title }),
-    cause: (outcome?.asStored ?? outcome)?.cause ?? 'no outcome yet',
+    cause: outcome?.cause ?? 'no outcome yet',
     ...(outcome === undefined ? {} : { outcome: outcome.outcome }),
     ...(anomaly?.class === undefined ? {} : { class: anomaly.class }),
     ...(findings.size > 0 && { findings: [...findings] }),

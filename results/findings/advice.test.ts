@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
+import { migratedFindingRow, migratedRun } from '../store/migrations/campaign.ts'
 import { defaultRoot } from '../store/run.ts'
 import { findingTitle, nextSteps } from './advice.ts'
-import { translatedCampaignRun, translatedFindingRow } from './older-releases.ts'
 import { failureNamed } from './signatures.ts'
 
 const system = { name: './store.yaml', setOptions: {} }
@@ -29,7 +29,7 @@ test.each([
     outcome: failureNamed({ signature }).outcome,
     title,
   }
-  expect(findingTitle({ ...translatedCampaignRun(stored), signature })).toBe(expected)
+  expect(findingTitle({ ...migratedRun(stored), signature })).toBe(expected)
 })
 
 test.each([
@@ -66,6 +66,6 @@ test('the advised test has the bug, the options and the root of the failure', ()
 
 test('a finding whose rate an older release has measured counts as shrunk', () => {
   const seen = { campaign: 'night', status: 'new', hits: 1, runs: 1, groups: {}, bugs: {}, workloads: [] } as const
-  const row = { ...seen, signature: 'store/stuck', outcome: 'stuck', title: '', cause: '', dir: 'run' } as const
-  expect(translatedFindingRow({ ...row, rate: { hits: 1, tries: 2 } })).toMatchObject({ isShrunk: true })
+  const row = { ...seen, signature: 'store/stuck', outcome: 'stuck', title: '', cause: '', since: 'night' } as const
+  expect(migratedFindingRow({ ...row, rate: { hits: 1, tries: 2 } })).toMatchObject({ isShrunk: true })
 })

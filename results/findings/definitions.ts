@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { lockDirectory } from '../store/disk.ts'
+import { migratedDefinitions } from '../store/migrations/definitions.ts'
 import { writeAtomically } from '../store/store.ts'
 
 const definitionsFile = 'definitions.json'
@@ -51,7 +52,7 @@ export type Tested = v.InferOutput<typeof testedSchema>
 export function readDefinitions(root: string): LabelledDefinition[] {
   const file = join(root, definitionsFile)
   const read = v.safeParse(fileSchema, existsSync(file) ? readFileSync(file, 'utf8') : '')
-  return read.success ? read.output.definitions : []
+  return read.success ? migratedDefinitions(read.output.definitions, root) : []
 }
 
 /** `choose` runs under the lock, so two campaigns cannot take the same label. Throws a `StoreError`. */

@@ -11,16 +11,14 @@ import { isMembershipRule, type Problem } from '../store/problems.ts'
 import type { Trait } from '../store/traits.ts'
 import { type Cause, causeOfProblem, mayAllBe } from './origins.ts'
 import { deepestFirst, explains, type Failure, hasName, isSame, type Layer, type Name } from './relation.ts'
-import { formerSignatureOf, signatureOf, systemWord } from './signatures.ts'
+import { signatureOf, symptomSignatureOf, systemWord } from './signatures.ts'
 
 /** The problems of one run that have one cause. */
 export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
   /** Names the cause: `raft-kv/illegal/election-safety`. It does not depend on seed, version or workload. */
   readonly signature: string
-  /** Names the symptom instead of the cause: `raft-kv/illegal/stale-read`. Absent if that is the same. */
-  readonly formerSignature?: string
-  /** Only for a crash in a library: its signatures in releases up to 0.8.0. */
-  readonly olderSignatures?: readonly string[]
+  /** Its other names without the evidence of its cause, such as `raft-kv/illegal/stale-read`. They decide no finding. */
+  readonly symptomSignatures?: readonly string[]
   /** Another signature that fits all its problems. */
   readonly alias?: string
   /** The outcome of its worst problem. */
@@ -33,8 +31,6 @@ export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
   readonly symptoms: readonly string[]
   /** The signatures that the problems which it explains would have by themselves. */
   readonly explains: readonly string[]
-  /** Only if a newer rule names it: the failures of its run without those rules, as older lists of known issues have them. */
-  readonly withoutNewerRules?: readonly Pick<RunFailure, 'signature' | 'layer'>[]
   /** The example of its cause, and the traits of its worst problem. Absent if they are those of the run. */
   readonly headline?: StoredHeadline & { readonly traits: readonly Trait[] }
 }
@@ -58,11 +54,7 @@ export function kindNamed(signature: string): Kind {
 export function kindsOf(failures: readonly RunFailure[]): Kind[] {
   const symptoms = [...new Set(failures.flatMap(({ explains, layer }) => (layer === 'crash' ? [] : explains)))]
   return [
-    ...failures.map(({ signature, layer, olderSignatures = [], alias = olderSignatures[0] }) => ({
-      signature,
-      ...(layer && { layer }),
-      ...(alias && { alias }),
-    })),
+    ...failures.map(({ signature, layer, alias }) => ({ signature, ...(layer && { layer }), ...(alias && { alias }) })),
     ...symptoms.map((signature): Kind => ({ signature, isSymptom: true })),
   ]
 }
@@ -71,10 +63,6 @@ export function kindsOf(failures: readonly RunFailure[]): Kind[] {
 export function crashSignature(system: string, name: string): string {
   const problem = { type: 'crash', outcome: 'node-crash', name, cause: '', count: 1, timesUs: [] } as const
   return signatureOf(caused(system, problem).failure)
-}
-
-function olderSignaturesOf(system: string, { olderNames = [] }: Problem): string[] {
-  return olderNames.map((name) => crashSignature(system, name))
 }
 
 /** The outcome with the worst problem of the first wanted failure as its headline. Unchanged if there is none. */
@@ -92,16 +80,8 @@ export function withProblemNamed(
   name: Name,
   isOtherForm: (failure: RunFailure) => boolean = () => false,
 ): Outcome {
-  const isBySymptom = typeof name !== 'string' && name.isBySymptom
-  const group = isBySymptom && groupsOf(system, judged).find(({ failure }) => hasName(failure, name))
-  if (group) return group.focused
   const [problem] = [hasName, isSame].flatMap((fits) =>
-    judged.problems.filter((each) =>
-      fits(
-        { signature: signatureOf(caused(system, each).failure), olderSignatures: olderSignaturesOf(system, each) },
-        name,
-      ),
-    ),
+    judged.problems.filter((each) => fits(signatureOf(caused(system, each).failure), name)),
   )
   if (problem === undefined) return focusedOn(system, judged, isOtherForm)
   const isHeadline = problem === judged.problems[0] && outcomes[judged.outcome].exitCode === 1
@@ -120,7 +100,7 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
   const { outcome } = judged
   // The setup or the checker failed, perhaps beside problems of the system.
   const hasOwnFailure = outcomes[outcome].exitCode !== 1 || all.length === 0
-  const own = { signature: formerSignatureOf(system, judged), outcome, symptoms: [], explains: [] }
+  const own = { signature: symptomSignatureOf(system, judged), outcome, symptoms: [], explains: [] }
   const groups = [...Map.groupBy(all, (each) => keyOf(rootOf(each, all)))].flatMap(([, members], at) => {
     const [worst] = members
     if (worst === undefined) return []
@@ -128,18 +108,17 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
     const isHeadline = at === 0 && !hasOwnFailure
     const focused = isHeadline ? judged : withHeadline(judged, worst.problem, root.problem)
     const signature = signatureOf({ ...root.failure, outcome: worst.problem.outcome })
-    const formerSignature = formerSignatureOf(system, focused)
     const explained = members.filter((each) => keyOf(each) !== keyOf(root))
     const causes = members.flatMap((each) => (keyOf(each) === keyOf(root) ? each.cause : []))
     const { problem: example } = members.find((each) => keyOf(each) === keyOf(root)) ?? root
     const shown = example === worst.problem ? focused : withHeadline(judged, example, example)
     const mayBe = mayAllBe(causes)
     const alias = causes.every((each) => each.alias === root.cause.alias) && root.cause.alias
-    const olderSignatures = members.flatMap(({ problem }) => olderSignaturesOf(system, problem))
+    const errors = members.flatMap(({ problem }) => problem.symptoms ?? []).map((name) => crashSignature(system, name))
+    const symptomSignatures = [symptomSignatureOf(system, focused), ...errors].filter((each) => each !== signature)
     const failure: RunFailure = {
       signature,
-      ...(formerSignature !== signature && { formerSignature }),
-      ...(olderSignatures.length > 0 && { olderSignatures }),
+      ...(symptomSignatures.length > 0 && { symptomSignatures }),
       ...(alias && { alias: signatureOf({ ...root.failure, cause: alias }) }),
       outcome: worst.problem.outcome,
       layer: root.cause.layer,
@@ -148,7 +127,6 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
       ...(root.problem.isAfterFault === false && { isBeforeFaults: true }),
       symptoms: [...new Set(members.flatMap(({ problem }) => symptomOf(problem)))],
       explains: [...new Set(explained.map((each) => signatureOf(each.failure)))],
-      ...(isOfNewerRule(root) && { withoutNewerRules: rootsOf(all.filter((each) => !isOfNewerRule(each))) }),
       ...(shown !== judged && {
         headline: { ...storedHeadlineOf(shown), traits: focused.traits ?? [] },
       }),
@@ -158,17 +136,8 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
   return hasOwnFailure ? [{ failure: own, focused: judged }, ...groups] : groups
 }
 
-function isOfNewerRule({ problem }: Caused): boolean {
-  return ruleOf(problem)?.isNewer === true
-}
-
 function ruleOf({ name, rule = name, type }: Problem): Rule | undefined {
   return type === 'rule' ? ruleNamed(rule) : undefined
-}
-
-function rootsOf(all: readonly Caused[]): Pick<RunFailure, 'signature' | 'layer'>[] {
-  const roots = new Map(all.map((each) => rootOf(each, all)).map((root) => [keyOf(root), root]))
-  return [...roots.values()].map(({ cause, failure }) => ({ signature: signatureOf(failure), layer: cause.layer }))
 }
 
 function caused(system: string, problem: Problem): Caused {

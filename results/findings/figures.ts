@@ -5,8 +5,6 @@ import { causeOf } from './causes.ts'
 import { kindsOf } from './failures.ts'
 import { type CampaignRun, type Finding, idOf, type OtherKind, type Sighting } from './finding.ts'
 import { joinedIn, type Member } from './grouping.ts'
-
-import { workloadInGroup } from './older-releases.ts'
 import { hasName } from './relation.ts'
 
 export type Figures = Omit<Sighting, 'campaign' | 'status' | 'hits' | 'runs'>
@@ -30,7 +28,7 @@ export function figuresOf(members: readonly Member[], finding: Finding): Figures
     ...(first?.isFromShrinking && { isFirstFromShrinking: true }),
     groups: countBy(runs.map(({ group }) => group)),
     bugs: countBy(runs.flatMap(({ bug }) => bug ?? [])),
-    workloads: [...new Set(runs.map(({ workload, group }) => workload ?? workloadInGroup(group)))].sort(),
+    workloads: [...new Set(runs.map(({ workload }) => workload))].sort(),
     outcomes: countBy(runs.map(({ outcome }) => outcome)),
     ...(symptoms.length > 0 && { symptoms: countBy(symptoms) }),
     ...(Object.keys(joined).length > 0 && { joined }),

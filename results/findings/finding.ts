@@ -23,8 +23,6 @@ export interface Finding {
   /** The signature and the outcome of its worst runs. */
   readonly signature: string
   readonly outcome: OutcomeName
-  /** The signature names a symptom, such as `stale-read`, and stands for all causes of it. Default: it names one cause. */
-  readonly isBySymptom?: boolean
   /** Present if its bug is fixed, and a later bug has taken its name: that name, which its failures still have. */
   readonly originalSignature?: string
   /** The campaigns that looked for it, oldest first. */
@@ -44,7 +42,7 @@ export interface Finding {
 }
 
 /** Decides which failures are a finding's own. See `relation.ts`. */
-export type FindingName = Pick<Finding, 'signature' | 'isBySymptom'>
+export type FindingName = Pick<Finding, 'signature'>
 
 export interface Confirmation {
   /** The last campaign that has looked for it. */
@@ -66,7 +64,7 @@ export interface KnownIssue {
   /** As typed: `123`, or an address. */
   readonly name: string
   readonly workloads: readonly string[]
-  /** Absent if an older version has stored the issue or all sightings: then it counts for all bugs and causes. */
+  /** Absent if they are unknown: then it counts for all bugs and causes. */
   readonly traits?: readonly string[]
   /** The joined causes that it explains too. */
   readonly joined?: readonly string[]
@@ -83,7 +81,7 @@ export interface Sighting {
   readonly campaign: string
   /** A command such as `shrink` or `verify` has stored the sighting. `campaign` then names that command, and has no directory. */
   readonly isFromCommand?: boolean
-  /** When the campaign began, in ISO 8601. Only sightings with hits have it, and not those of older versions. */
+  /** When the campaign began, in ISO 8601. Absent without hits, or if it is unknown. */
   readonly startedAt?: string
   readonly status: FindingStatus
   /** Number of runs that failed with this cause, of all runs. */
@@ -100,29 +98,29 @@ export interface Sighting {
   readonly bugs: Readonly<Record<string, number>>
   /** The workloads of these runs. */
   readonly workloads: readonly string[]
-  /** Number of these runs for each outcome. Absent if an older version has stored the sighting. */
+  /** Number of these runs for each outcome. Absent without hits, or if it is unknown. */
   readonly outcomes?: Readonly<Record<string, number>>
-  /** Number of these runs for each anomaly. Absent if they have none, or an older version has stored the sighting. */
+  /** Number of these runs for each anomaly. Absent if they have none, or if it is unknown. */
   readonly symptoms?: Readonly<Record<string, number>>
   /** The other causes that were joined to the finding, each with the number of runs in which it was more than a symptom. */
   readonly joined?: Readonly<Record<string, number>>
   /** No run had the cause in the name of the finding. */
   readonly hasOnlyJoined?: true
-  /** All other kinds of failure in these runs, joined or not. Absent if an older version has stored the sighting. */
+  /** All other kinds of failure in these runs, joined or not. Absent if none is known. */
   readonly others?: Readonly<Record<string, OtherKind>>
   /** After a retest without a failure: the tries in a row that its reproducer has passed, and how many it must. */
   readonly retest?: { readonly passes: number; readonly needed: number }
   /** The retest had the code and the options that had failed, so its passes prove no fix. */
   readonly hasSameCode?: true
-  /** The fingerprint that is taken for that of the failure, whose own one an earlier release has computed differently. */
-  readonly assumedCode?: string
+  /** The code that had failed is unknown, so the retest may have had the same. */
+  readonly hasUnknownCode?: true
   /** The reproducer has never failed again, so the retest has only assumed a rate. */
   readonly lacksRate?: true
   /** The fingerprint of the code in the last of these runs. */
   readonly failedCode?: string
   /** What most of these runs have in common. */
   readonly common?: string
-  /** The bugs and causes of these runs, in words. Absent if an older version has stored the sighting. */
+  /** The bugs and causes of these runs, in words. Absent without hits, or if they are unknown. */
   readonly traits?: readonly string[]
   /** The revision of the store in these runs. */
   readonly revision?: Revision
@@ -136,7 +134,7 @@ export interface Sighting {
   readonly listedIssue?: KnownIssue
   /** The issue in that file, if it is from before the finding was gone. It exempts nothing. */
   readonly outdatedIssue?: string
-  /** The issue of another failure in these runs, if the finding has none. It counts only if it is also the `listedIssue`. */
+  /** The issue of another failure in these runs, or of their symptom, if the finding has none. It exempts nothing. */
   readonly relatedIssue?: { readonly name: string; readonly signature: string }
 }
 
@@ -158,7 +156,6 @@ export interface Pass {
 /** The run that shows a finding best. */
 export interface Example extends Pick<StoredHeadline, 'details' | 'problemName'> {
   readonly mode: 'real' | 'sim'
-  /** Absent if an older version has stored the finding. */
   readonly title?: string
   /** The whole headline of the run as one paragraph. */
   readonly cause: string
@@ -167,7 +164,7 @@ export interface Example extends Pick<StoredHeadline, 'details' | 'problemName'>
   /** Name of the run's directory; absent if the run was not stored. */
   readonly run?: string
   readonly plan?: Plan
-  /** False if it is a failed run as it was found. Absent if an older version has stored the finding. */
+  /** False if it is a failed run as it was found. Absent if that is unknown. */
   readonly isShrunk?: boolean
   /** Number of operations that contradict each other; absent if the failure is not an anomaly. */
   readonly operations?: number
@@ -179,7 +176,7 @@ export interface Example extends Pick<StoredHeadline, 'details' | 'problemName'>
   readonly branch?: BranchFacts
   /** The time of these tries, divided by their failures. Simulated time for a simulated run. */
   readonly secondsPerFailure?: number
-  /** Absent if an older version has stored the finding. */
+  /** Absent if it was not counted. The stored run then has it. */
   readonly size?: RunSize
   /** What the failure needs. `experimentSentences` words them. */
   readonly experiments?: readonly Experiment[]
@@ -200,14 +197,14 @@ export interface RunSize {
 export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemName'> {
   /** Unique in the campaign. */
   readonly id: string
-  /** Absent in summaries of older versions. */
+  /** Absent if it is unknown. */
   readonly mode?: 'real' | 'sim'
   /** The number at the end of its seed. Only the planned runs have it, and not the tries of searches and retests. */
   readonly seedNumber?: number
   /** Workload and faults. Runs of one group differ only in their seeds. */
   readonly group: string
-  /** The workload, as one word. Absent in summaries of older versions. */
-  readonly workload?: string
+  /** The workload, as one word. */
+  readonly workload: string
   readonly outcome: OutcomeName
   /** Absent if the run is valid and has no warning. */
   readonly title?: string
@@ -238,13 +235,13 @@ export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemNa
   /** As in its environment. A run during which the code has changed has one that no other run has. */
   readonly codeFingerprint?: string
   readonly seconds: number
-  /** Only a real run has it. Absent in summaries of older versions. */
+  /** Only a real run can have it. */
   readonly spent?: TimeSpent
   /** Directory of the run; absent if it was not stored. */
   readonly dir?: string
   /** The command that repeats the run. */
   readonly repeat?: string
-  /** Summaries list them only for real runs, so that a campaign can be resumed. Absent in those of older versions. */
+  /** Summaries list them only for real runs, so that a campaign can be resumed. */
   readonly situations?: RunCoveragePoints
   /** The workload, faults and scenarios. Listed like `situations`. */
   readonly tally?: Tally

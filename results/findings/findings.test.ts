@@ -1,17 +1,17 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { illegalRun, stuckRun } from '../store/examples.fixture.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Trait } from '../store/traits.ts'
 import { commonIn } from './figures.ts'
 import type { Finding, FindingStatus } from './finding.ts'
+import { withFailures } from './findings.fixture.ts'
 import { findingsOf, withSighting } from './findings.ts'
 import { isExplained, knownIssue } from './known-issues.ts'
-import { withFailures } from './older-releases.ts'
 import { isOpen, rowOf } from './rows.ts'
-import { formerSignatureOf } from './signatures.ts'
+import { symptomSignatureOf } from './signatures.ts'
 import { readFindings, record } from './store.ts'
 
 const anomaly = illegalRun().outcome!.anomaly!
@@ -30,13 +30,13 @@ test.each([
 ] as const)(
   'for %s a signature consists of system, outcome, and invariant or kind of anomaly',
   (system, facts, text) => {
-    expect(formerSignatureOf(system, facts)).toBe(text)
+    expect(symptomSignatureOf(system, facts)).toBe(text)
   },
 )
 
 test('a signature does not depend on the cause, which names keys and times', () => {
   const { outcome } = stuckRun()
-  expect(formerSignatureOf('a', outcome!)).toBe(formerSignatureOf('a', { outcome: 'stuck' }))
+  expect(symptomSignatureOf('a', outcome!)).toBe(symptomSignatureOf('a', { outcome: 'stuck' }))
 })
 
 /** A campaign of 100 runs that saw these failures. */
@@ -93,7 +93,9 @@ test('a known issue explains the runs of its workloads, until the finding comes 
   const filed = findingsOf(night('one', [stale]), []).map((each) => ({ ...each, issue }))
   const { runs } = night('two', [stale], ['raft-kv/stuck'])
   const isExplainedNow = (known: readonly Finding[], group: string) =>
-    runs.map((run) => isExplained({ ...run, group }, findingsOf(night('two', [stale]), known)))
+    runs.map((run) =>
+      isExplained({ ...run, group, workload: group.replace(/ .*/, '') }, findingsOf(night('two', [stale]), known)),
+    )
   expect(isExplainedNow(filed, 'register')).toEqual([true, false])
   expect(isExplainedNow(filed, 'register partition+kill')).toEqual([true, false])
   expect(isExplainedNow(filed, 'append')).toEqual([false, false])
@@ -161,18 +163,6 @@ test('stored findings are read again, and a damaged file is reported', () => {
   } finally {
     rmSync(root, { recursive: true })
   }
-})
-
-test('a finding without the mark of a cause is read as one of a symptom, and each is written as it was', () => {
-  const root = mkdtempSync(join(tmpdir(), 'faultline-findings-'))
-  onTestFinished(() => rmSync(root, { recursive: true }))
-  const file = join(root, 'findings.json')
-  const [first, second] = findingsOf(night('one', [stale], ['raft-kv/stuck']), [])
-  const findings = [first, { ...second, isByCause: true }]
-  writeFileSync(file, JSON.stringify({ 'faultline-findings': 1, findings }))
-  expect(readFindings(root)).toEqual([{ ...first, isBySymptom: true }, second])
-  record(root, { type: 'deleted', signature: 'other/stuck' })
-  expect(JSON.parse(readFileSync(file, 'utf8')).findings).toEqual(findings)
 })
 
 test.each<[Trait[][], string]>([

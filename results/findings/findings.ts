@@ -1,6 +1,5 @@
 /** Findings: failures with the same cause, over all campaigns of a directory of runs, and how often they occur. */
 
-import { areComparable } from '../store/older-fingerprints.ts'
 import { causeOf, findingNamed, isWorse, worstFirst } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import { figuresOf } from './figures.ts'
@@ -46,7 +45,7 @@ export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): 
     failureNamed(finding).system === systemWord(system) &&
     modes.includes(finding.example.mode) &&
     !isProvisional(finding, name) &&
-    // Older releases stored errors of the setup as findings. While one occurs, such a finding is neither seen nor missed.
+    // While an error of the setup occurs, a finding of such an error is neither seen nor missed.
     !(finding.outcome === 'harness' && campaign.runs.some((run) => isSetupError(finding, run))) &&
     statusOf(withoutCampaign(finding, name)) !== 'gone'
   const missed = known
@@ -78,8 +77,8 @@ export function isSeen({ sightings }: Finding): boolean {
 }
 
 /** Whether only this campaign has seen the cause of the finding, and no issue refers to it. */
-export function isProvisional({ isBySymptom, issue, sightings }: Finding, campaign: string): boolean {
-  return !isBySymptom && issue === undefined && sightings.every((each) => each.campaign === campaign)
+export function isProvisional({ issue, sightings }: Finding, campaign: string): boolean {
+  return issue === undefined && sightings.every((each) => each.campaign === campaign)
 }
 
 function seenFinding(group: Group, known: readonly Finding[], campaign: CampaignRuns): Finding | undefined {
@@ -104,8 +103,7 @@ function seenFinding(group: Group, known: readonly Finding[], campaign: Campaign
     ...(named === undefined && { hasOnlyJoined: true }),
     ...(revision && { revision }),
     ...(failedCode && { failedCode }),
-    ...(provedCode &&
-      codes.some((code) => areComparable(code, provedCode)) && { hasProvedCode: codes.includes(provedCode) }),
+    ...(provedCode && codes.length > 0 && { hasProvedCode: codes.includes(provedCode) }),
   }
   const lastPassed = seen.status === 'known' ? undefined : lastPassOf(found, seen, passes)
   // A fix during this campaign does not outdate the line for its earlier failures.
@@ -140,14 +138,8 @@ function namedAfterWorst({ cause, members }: Group, stored: Finding | undefined)
   const own = members.filter(({ failures }) => hasName(failures[0], stored ?? { signature: cause }))
   if (own.length === 0) return undefined
   const { run, failures } = own.reduce((worst, each) => (isWorse(each.failures[0], worst.failures[0]) ? each : worst))
-  const { signature, formerSignature = signature, olderSignatures = [], outcome } = failures[0]
-  const older = olderSignatures.find((each) => causeOf(each) === cause)
-  const kept = older ?? (hasName(signature, cause) ? cause : formerSignature)
-  return {
-    signature: causeOf(signature) === cause ? signature : kept,
-    outcome,
-    example: exampleIn(run, failures[0]),
-  }
+  const { signature, outcome } = failures[0]
+  return { signature: causeOf(signature) === cause ? signature : cause, outcome, example: exampleIn(run, failures[0]) }
 }
 
 /** Describes a failure whose run is not stored yet. */

@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest'
 import { illegalRun } from '../store/examples.fixture.ts'
+import { migratedFindings } from '../store/migrations/findings.ts'
 import type { Fact, Origin, OriginKind, Response } from '../store/origin.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { anomalyProblem, type Problem, ruleProblem } from '../store/problems.ts'
-import { causeOf } from './causes.ts'
+import { causeOf, isWorse } from './causes.ts'
 import { failuresOf, focusedOn } from './failures.ts'
 import type { CampaignRun, Finding } from './finding.ts'
 import { findingsOf, withSighting } from './findings.ts'
 import { relatedIssueText } from './issues-file.ts'
 import { isExplained, knownIssue } from './known-issues.ts'
 import { apply } from './life-cycle.ts'
-import { translatedFinding } from './older-releases.ts'
 import { findingCalled, headedBy, otherFailuresOf } from './resolve.ts'
 import { isOpen, kindsText, otherTexts, rowOf, symptomsText } from './rows.ts'
-import { reproduces, shows, soughtOf } from './wanted.ts'
+import { relationTo, reproduces, shows, soughtOf } from './wanted.ts'
 
 const example = illegalRun().outcome!
 
@@ -69,7 +69,17 @@ function runOf(problems: readonly Problem[], at = 0): CampaignRun {
   const { outcome, cause } = judged(...problems)
   const failures = failuresOf('x', judged(...problems))
   const { signature } = failures[0]!
-  return { id: `seed ${at}`, mode: 'sim', group: 'register', seconds: 1, outcome, cause, signature, failures }
+  return {
+    id: `seed ${at}`,
+    mode: 'sim',
+    group: 'register',
+    workload: 'register',
+    seconds: 1,
+    outcome,
+    cause,
+    signature,
+    failures,
+  }
 }
 
 type Runs = readonly (readonly Problem[])[]
@@ -274,11 +284,11 @@ describe('a known issue', () => {
     expect([isExplained(runOf([lost, twice]), findings), isOpen(rowOf(findings[0]!, ''))]).toEqual([false, true])
   })
 
-  test('of an older release keeps its name and its anomaly, but explains no other failure', () => {
-    const stored = translatedFinding(campaign('a', [[stale]])[0]!)
+  test('of an older release about stale reads keeps its name and all roles, but explains no other failure', () => {
+    const stored = campaign('a', [[stale]])[0]!
     const old = { ...stored, signature: 'x/illegal/stale-read', issue: { name: '1', workloads: ['register'] } }
-    const runs = [[stale], [anomaly('stale read', 1, 'power-cut')], [stale, panic]]
-    const findings = campaign('b', runs, [old])
+    const runs = [[stale], [early], [stale, panic]]
+    const findings = campaign('b', runs, migratedFindings([old], { version: 1, root: '', causeOf, isWorse }))
     expect(hitsOf(findings)).toEqual({ 'illegal/stale-read': 3, 'node-crash/panic-boom-in-apply': 1 })
     expect(runs.map((run) => isExplained(runOf(run), findings))).toEqual([true, true, false])
   })
@@ -378,90 +388,50 @@ test.each([
   expect(headedBy({ signature: 'x/illegal/stale-read' }, run)).toBe(run)
 })
 
-describe('a crash in a library', () => {
-  const [older, name] = ['x/node-crash/error-unavailable-in-call', 'x/node-crash/error-in-notify']
-  const before = crash('Error: unavailable in call')
-  const renamed = { ...crash('Error in notify'), olderNames: [before.name] }
-
-  test('stays in the finding of an earlier release', () => {
-    const known = campaign('monday', [[before]])
-    const [failure] = runOf([renamed]).failures
-    expect(campaign('tuesday', [[renamed]], known)).toMatchObject([
-      { signature: older, sightings: [{ status: 'new' }, { status: 'known', hits: 1 }] },
-    ])
-    expect([failure!.signature, shows(failure!, { signature: older, sightings: [] })]).toEqual([name, true])
-  })
-
-  test.each([
-    [older, false, true],
-    [older, true, true],
-    [name, false, true],
-    [name, true, true],
-    ['x/node-crash/error-other-in-call', false, false],
-  ])('with the line %s (a finding is stored: %s) passes: %s', (line, isStored, passes) => {
-    const runs = [runOf([renamed])]
-    const night = {
-      name: 'b',
-      modes: ['sim'] as const,
-      system: 'x',
-      runs,
-      finished: 1,
-      issues: new Map([[causeOf(line), '1']]),
-    }
-    expect(isExplained(runs[0]!, findingsOf(night, isStored ? campaign('a', [[before]]) : []))).toBe(passes)
-  })
-})
-
-describe('a known issue beside a newer rule', () => {
+describe('a name that a failure does not have', () => {
+  const inLibrary = { ...crash('Error in notify'), symptoms: ['Error: unavailable in call'] }
   const [newer, forgotten] = [rule('accepted-older-term', 1), rule('acknowledged-entry-forgotten', 3)]
-  const listed = 'x/illegal/acknowledged-entry-forgotten'
 
   function night(name: string, problems: Runs, lines: readonly string[], known: readonly Finding[] = []) {
-    const runs = problems.map((each, at) => ({ ...runOf(each, at), seedNumber: at }))
-    const issues = new Map(lines.map((line) => [line, '123']))
-    const findings = findingsOf({ name, modes: ['sim'], system: 'x', runs, finished: 50, issues }, known)
-    return { findings, passes: runs.every((run) => isExplained(run, findings)) }
+    const runs = problems.map(runOf)
+    const issues = new Map(lines.map((line) => [causeOf(line), '123']))
+    const findings = findingsOf({ name, modes: [], system: 'x', runs, finished: 50, issues }, known)
+    const advice = findings.map((finding) => relatedIssueText(rowOf(finding, ''))).join('')
+    return { findings, advice, passes: runs.every((run) => isExplained(run, findings)) }
   }
 
-  test.each<[string, Runs, string, boolean]>([
-    ['the listed rule after it', [[newer, forgotten]], listed, true],
-    ['the listed rule before it', [[forgotten, rule('accepted-older-term', 4)]], listed, true],
-    ['a listed loss', [[lost, newer]], 'x/illegal/missing-write', true],
-    ['a symptom of the listed rule', [[lost, newer, forgotten]], listed, true],
-    ['a further run with only the newer rule', [[newer, forgotten], [newer]], listed, true],
-    ['no listed failure', [[newer]], listed, false],
-    ['another rule', [[newer, twoLeaders, forgotten]], listed, false],
-    ['a crash', [[panic, newer, forgotten]], listed, false],
-    [
-      'a further run with an unlisted loss',
-      [
-        [newer, forgotten],
-        [lost, newer],
-      ],
-      listed,
-      false,
-    ],
-    ['an older rule in its place', [[twoLeaders, forgotten]], listed, false],
-  ])('with %s', (_title, runs, line, passes) => {
-    expect(night('a', runs, [line]).passes).toBe(passes)
+  test.each<[string, Problem[], string]>([
+    ['x/node-crash/error-unavailable-in-call', [inLibrary], 'x/node-crash/error-in-notify'],
+    ['x/node-crash', [panic], 'x/node-crash/panic-boom-in-apply'],
+    ['x/illegal/lost-acknowledged-write', [lost], 'x/illegal/missing-write'],
+    ['x/invariant/acknowledged-entry-forgotten', [newer, forgotten], 'x/invariant/accepted-older-term'],
+    ['x/invariant/acknowledged-entry-forgotten', [twoLeaders, forgotten], 'x/invariant/election-safety'],
+  ])('a known issue for %s exempts nothing, and the campaign prints the line that does', (name, problems, now) => {
+    const stored = filed({ ...campaign('a', [problems])[0]!, signature: name })
+    for (const { advice, passes } of [night('b', [problems], [name]), night('b', [problems], [], [stored])]) {
+      expect(passes).toBe(false)
+      expect(advice).toMatch(RegExp(`^\\d+ covers ${name}\\. .* ${now}: \\d+$`))
+    }
+    expect(night('b', [problems], [name, now], [stored])).toMatchObject({ passes: true, advice: '' })
   })
 
-  test('counts in later campaigns for as long as its line stays', () => {
+  test('the line is printed again for as long as the other one stays', () => {
+    const listed = 'x/invariant/acknowledged-entry-forgotten'
     const { findings } = night('a', [[newer, forgotten]], [listed])
-    expect([[listed], []].map((lines) => night('b', [[newer]], lines, findings).passes)).toEqual([true, false])
+    expect([[listed], []].map((lines) => night('b', [[newer]], lines, findings).advice !== '')).toEqual([true, false])
   })
 
-  test('does not count after its finding was fixed', () => {
-    const by = { campaign: 'verify', runs: 0 }
-    const known = apply(night('a', [[forgotten]], [listed]).findings, { type: 'fixed', signature: listed, by })
-    expect(night('b', [[newer, forgotten]], [listed], known).passes).toBe(false)
+  test('no line is printed for another crash', () => {
+    expect(night('a', [[inLibrary]], ['x/node-crash/error-other-in-call'])).toMatchObject({ passes: false, advice: '' })
   })
 
-  test('is named beside a finding that it does not cover', () => {
-    const [finding] = night('a', [[twoLeaders, forgotten]], [listed]).findings
-    expect(relatedIssueText(rowOf(finding!, ''))).toMatch(
-      /^123 covers .*forgotten.* x\/invariant\/election-safety: 123$/,
-    )
+  test.each<[string, Problem]>([
+    ['x/node-crash/error-unavailable-in-call', inLibrary],
+    ['x/node-crash', panic],
+    ['x/illegal/lost-acknowledged-write', lost],
+  ])('a reproducer of %s still fails, even if its failure is another finding by now', (signature, problem) => {
+    const failure = failureOf(problem)
+    expect(relationTo({ signature, sightings: [], otherCauses: [causeOf(failure.signature)] }, failure)).toBe('same')
   })
 })
 

@@ -219,7 +219,7 @@ export function findingOf(failure: RunFailure, findings: readonly Finding[]): Fi
 
 /** Whether the finding has a more general name for this failure. It then comes before a finding of the exact cause. */
 function takesOver(failure: RunFailure, finding: Finding): boolean {
-  return hasName(failure, finding) && (finding.isBySymptom || causeOf(finding.signature) !== causeOf(failure.signature))
+  return hasName(failure, finding) && causeOf(finding.signature) !== causeOf(failure.signature)
 }
 
 /** The reproducer of a finding has the cause and the outcome in its name. */
@@ -229,13 +229,11 @@ export function isNamedAfter(failure: RunFailure, finding: Finding): boolean {
 
 /**
  * Of the failures that a run adds to a finding, those that its known issue must list. A missing write, a wrong read or a
- * failed recovery beside the finding's own cause is only a symptom. A finding by symptom tolerates any anomaly beside it.
+ * failed recovery beside the finding's own cause is only a symptom.
  */
 export function joinedIn(failures: readonly RunFailure[], finding: Finding): RunFailure[] {
   const joined = failures.filter((failure) => !isCovered(failure, finding))
-  return joined.length === failures.length
-    ? joined
-    : joined.filter(({ layer }) => !finding.isBySymptom && layer === 'anomaly')
+  return joined.length === failures.length ? joined : joined.filter(({ layer }) => layer === 'anomaly')
 }
 
 /** The causes that campaigns have joined to a finding since it was last gone. */

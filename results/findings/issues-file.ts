@@ -32,14 +32,11 @@ export function linesExempting({ signature, joined = {} }: FindingRow, issue: st
 
 /** Says which line would give a finding the issue of another failure in its runs. Empty without such an issue. */
 export function relatedIssueText(row: FindingRow): string {
-  const { listedIssue, relatedIssue } = row
+  const { relatedIssue } = row
   if (relatedIssue === undefined) return ''
   const { name, signature } = relatedIssue
   const [line] = linesExempting(row, name).split('\n')
-  const renamer = row.outcome === 'node-crash' ? 'This release' : 'A newer rule'
-  return listedIssue
-    ? `${renamer} gives the runs of issue ${name} another name. Add this line to ${issuesFile}: ${line}`
-    : `${name} covers ${signature}. If this is the same bug, add this line to ${issuesFile}: ${line}`
+  return `${name} covers ${signature}. If this is the same bug, add this line to ${issuesFile}: ${line}`
 }
 
 function issuesIn(text: string): ListedIssues {

@@ -2,10 +2,9 @@
 import { findingNamed } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import { type Figures, figuresOf } from './figures.ts'
-import { type CampaignRun, type Finding, isPlanned, type KnownIssue, type Sighting } from './finding.ts'
+import type { CampaignRun, Finding, KnownIssue, Sighting } from './finding.ts'
 import { findingOf, joinedCauses, type Member } from './grouping.ts'
-import { explains, hasName, isCovered, namesOf } from './relation.ts'
-import { failureNamed } from './signatures.ts'
+import { hasName, isCovered, namesOf } from './relation.ts'
 
 /** The issues in the user's file, by the `causeOf` their findings. */
 export type ListedIssues = ReadonlyMap<string, string>
@@ -24,68 +23,35 @@ type RelatedIssue = NonNullable<Sighting['relatedIssue']>
 /** A line of the file exempts its cause with all workloads and traits. Each joined cause needs its own line. */
 export function listingOf(finding: Finding, seen: Sighting, options: ListingOptions): Listing {
   const { issues } = options
-  const own = lineFor(finding.signature, issues) ?? lineOfRenamed(options)
-  const inherited = own === undefined && !finding.issue ? inheritedIssue(finding, seen, options) : undefined
-  const name = own ?? inherited?.name
-  if (name === undefined) {
-    const [relatedIssue] = Object.keys(seen.others ?? {}).flatMap((other) => issueFor(other, seen, options) ?? [])
-    return relatedIssue && !finding.issue ? { relatedIssue } : {}
-  }
+  const name = lineFor(finding.signature, issues)
+  if (name === undefined) return finding.issue ? {} : relatedListing(finding, seen, options)
   if (isOutdated(name, finding, seen)) return { outdatedIssue: name }
   const joined = Object.keys(seen.joined ?? {}).filter((cause) => isCovered(cause, ...issues.keys()))
-  return { listedIssue: { name, workloads: seen.workloads, joined }, ...(inherited && { relatedIssue: inherited }) }
-}
-
-/** The finding of a crash may have an older name than its line. */
-function lineOfRenamed({ issues, members }: ListingOptions): string | undefined {
-  const lines = members.map(({ failures: [first] }) => first.olderSignatures && lineFor(first.signature, issues))
-  return lines.includes(undefined) ? undefined : lines[0]
+  return { listedIssue: { name, workloads: seen.workloads, joined } }
 }
 
 function lineFor(signature: string, issues: ListedIssues): string | undefined {
   return namesOf(signature).covering.flatMap((cause) => issues.get(cause) ?? [])[0]
 }
 
-/**
- * A finding that a newer rule names inherits the issue that its runs have without that rule. Suppose that the file lists
- * only `acknowledged-entry-forgotten`, and the finding is `accepted-older-term`:
- *
- * - A run that breaks both rules passes the issue on, also to later campaigns.
- * - A run that breaks only the newer rule changes nothing. It had no failure without that rule.
- * - A run that breaks the newer rule and loses a write prevents it. That loss needed its own line before, too.
- *
- * A crash in a library inherits the issue of its older names in the same way.
- */
-function inheritedIssue(finding: Finding, seen: Sighting, options: ListingOptions): RelatedIssue | undefined {
-  const found: RelatedIssue[] = []
-  for (const { failures, run } of options.members) {
-    const older = failures.flatMap(({ olderSignatures = [], withoutNewerRules = [] }) => [
-      ...withoutNewerRules,
-      ...olderSignatures.map((signature) => ({ signature, layer: 'crash' as const })),
-    ])
-    const listed = older.filter(({ signature }) => issueFor(signature, seen, options))
-    // As in `joinedIn`, only an anomaly needs its own line beside a cause that can explain it.
-    const isCoveredInRun = (failure: (typeof older)[number]): boolean =>
-      listed.includes(failure) ||
-      (failure.layer !== 'anomaly' && listed.some((each) => explains(failureNamed(each), failureNamed(failure))))
-    if (isPlanned(run) && !older.every(isCoveredInRun)) return undefined
-    found.push(...listed.flatMap(({ signature }) => issueFor(signature, seen, options) ?? []))
-  }
-  const earlier = finding.sightings.findLast(
-    ({ campaign, listedIssue, relatedIssue }) => campaign !== seen.campaign && listedIssue && relatedIssue,
-  )?.relatedIssue
-  return found[0] ?? (earlier && issueFor(earlier.signature, seen, options))
+/** The user may have listed the finding under the name of a symptom, or of another failure in its runs. */
+function relatedListing({ sightings }: Finding, seen: Sighting, options: ListingOptions): Listing {
+  const [relatedIssue] = [
+    ...Object.keys(seen.others ?? {}),
+    ...options.members.flatMap(({ failures: [first] }) => first.symptomSignatures ?? []),
+    ...sightings.flatMap((each) => each.relatedIssue?.signature ?? []),
+  ].flatMap((signature) => issueFor(signature, seen, options) ?? [])
+  return relatedIssue ? { relatedIssue } : {}
 }
 
-/** The issue that would exempt the runs of a sighting under another name, from the file or from `issue --known`. */
+/** The issue of another name, from the file or from `issue --known`. */
 function issueFor(signature: string, seen: Sighting, { issues, known }: ListingOptions): RelatedIssue | undefined {
   const stored = findingNamed(known, signature)
   const line = lineFor(signature, issues)
   if (line !== undefined) return stored && isOutdated(line, stored, seen) ? undefined : { name: line, signature }
-  if (!stored?.issue || stored.sightings.at(-1)?.status === 'gone') return undefined
-  const { name, workloads } = stored.issue
-  const isAsFiled = seen.workloads.every((each) => workloads.includes(each)) && Object.keys(seen.bugs).length === 0
-  return isAsFiled ? { name, signature } : undefined
+  return stored?.issue && stored.sightings.at(-1)?.status !== 'gone'
+    ? { name: stored.issue.name, signature }
+    : undefined
 }
 
 /**

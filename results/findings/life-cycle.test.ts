@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import { validRun } from '../store/examples.fixture.ts'
 import { findingNamed } from './causes.ts'
 import type { CampaignRun } from './finding.ts'
+import { withFailures } from './findings.fixture.ts'
 import { statusOf } from './findings.ts'
 import { apply, type FindingEvent } from './life-cycle.ts'
-import { withFailures } from './older-releases.ts'
 
 const signature = 'x/stuck'
 const run: CampaignRun = withFailures({

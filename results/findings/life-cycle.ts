@@ -64,7 +64,7 @@ type Change =
 /** The campaign or command that has looked for a finding. */
 export type Observer = Pick<
   Sighting,
-  'campaign' | 'isFromCommand' | 'runs' | 'retest' | 'hasSameCode' | 'assumedCode' | 'lacksRate' | 'provedCode'
+  'campaign' | 'isFromCommand' | 'runs' | 'retest' | 'hasSameCode' | 'hasUnknownCode' | 'lacksRate' | 'provedCode'
 >
 
 /** Each of these runs is repeated by each call of `faultline test`. */

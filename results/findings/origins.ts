@@ -36,7 +36,7 @@ export function causeOfProblem(problem: Problem): Cause {
   const { anomaly, name, origin, outcome, stall, type } = problem
   if (type === 'recovery') return { name: recoveryWord(problem), layer: type }
   if (stall !== undefined) return { name: `no-progress-${stall}`, layer: 'anomaly' }
-  // Releases up to 0.2.0 did not name crashes.
+  // A crash of which nothing is known is named after its outcome.
   if (type === 'crash') return { name: name === outcome ? '' : word(name).replace(/^-|-$/g, ''), layer: type }
   // A change of members is a write too, which a system may lose like any other.
   if (type === 'rule') return { name: word(name), layer: type, ...(isMembershipRule(name) && { mayBe: 'write' }) }
@@ -92,7 +92,7 @@ function causeOfStaleRead({ isAfterFault }: Problem, origin: Origin): Cause | un
     layer: 'read',
     ...(isTransient && { isTransient }),
   })
-  if (first?.type === 'outdated' && first.response.isRead) return from(first.namedRole ?? roleIn(first))
+  if (first?.type === 'outdated' && first.response.isRead) return from(roleIn(first))
   if (kind === 'new-leader') return from(kind)
   if (facts.some(({ type }) => type === 'follower')) return from('follower')
   // The origin is that of one example. A power cut does not explain stale reads that began before it.

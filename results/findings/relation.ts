@@ -15,11 +15,9 @@ const effects: Readonly<Record<Layer, readonly Layer[]>> = {
 }
 
 /** A failure of a run, or only its signature. */
-type Seen =
-  | string
-  | { readonly signature: string; readonly formerSignature?: string; readonly olderSignatures?: readonly string[] }
+type Seen = string | { readonly signature: string }
 /** A finding, or any other stored or typed name. It can be more general than that of a failure. */
-export type Name = string | { readonly signature: string; readonly isBySymptom?: boolean }
+export type Name = Seen
 
 export function hasName(failure: Seen, ...names: readonly Name[]): boolean {
   return names.some((name) => isIn('own', failure, name))
@@ -42,7 +40,7 @@ export function explains(a: Failure, b: Failure): boolean {
 interface Names {
   /** Its cause, and the general name of a stall. */
   readonly own: readonly string[]
-  /** Releases up to 0.6.0 assumed a role that was not observed. An issue about one observed role accepts no other. */
+  /** A role that was not observed may be any. An issue about one observed role accepts no other. */
   readonly covering: readonly string[]
   /** One mistake, such as a local read, gives stale reads at followers and at old and new leaders. */
   readonly same: readonly string[]
@@ -57,18 +55,9 @@ export function namesOf(signature: string): Names {
   return { own, covering, same: isStaleRead(failure) ? [...covering, ...staleReads.map(keyOf)] : covering }
 }
 
-/** A finding that is named after a symptom has all failures with that symptom. A renamed crash keeps its older names. */
 function isIn(list: keyof Names, failure: Seen, name: Name): boolean {
-  const {
-    signature,
-    formerSignature,
-    olderSignatures = [],
-  } = typeof failure === 'string' ? { signature: failure } : failure
-  const finding = typeof name === 'string' ? { signature: name } : name
-  const symptoms = finding.isBySymptom && formerSignature !== undefined ? namesOf(formerSignature).own : []
-  return [...namesOf(signature)[list], ...symptoms, ...olderSignatures.map(causeOf)].includes(
-    causeOf(finding.signature),
-  )
+  const textOf = (named: Name): string => (typeof named === 'string' ? named : named.signature)
+  return namesOf(textOf(failure))[list].includes(causeOf(textOf(name)))
 }
 
 const staleReads = [
@@ -82,7 +71,7 @@ export function isStaleRead(failure: Failure): boolean {
   return staleReads.includes(failure.cause) && worstOutcomeOf(failure) === 'illegal'
 }
 
-const assumedRoles = new Map([
+const possibleRoles = new Map([
   ['stale-read', ['stale-read-from-deposed-leader', 'stale-read-from-follower']],
   ['no-progress-of-writes', ['no-progress-under-leader']],
   ['no-service', ['leader-does-not-serve']],
@@ -90,7 +79,7 @@ const assumedRoles = new Map([
 
 /** For a cause that leaves a role open, its names with that role. Empty for all others. */
 export function namesWithRole(cause: string): readonly string[] {
-  return assumedRoles.get(cause) ?? []
+  return possibleRoles.get(cause) ?? []
 }
 
 /** Whether a failure says little about its bug. Chance decides whether clients see a lost write as such, or as a stale read. */

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { count, plural } from '../format/figures.ts'
-import { outcomeTitles, type StoredHeadline, storedHeadlineOf } from '../headline/headline.ts'
+import { outcomeTitles, type StoredHeadline } from '../headline/headline.ts'
 import { payloadLines } from '../headline/payloads.ts'
 import type { Clues } from '../store/clues.ts'
 import { amountsOf } from '../store/counts.ts'
@@ -12,7 +12,7 @@ import type { LoadedRun } from '../store/run.ts'
 import { causeOf } from './causes.ts'
 import { withProblemNamed } from './failures.ts'
 import { shownTrait } from './figures.ts'
-import type { Confirmation, Example, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
+import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
 import { issueOf, unexplainedBy } from './known-issues.ts'
 import { isStaleRead } from './relation.ts'
 import { type RevisionRange, rangeOf } from './revisions.ts'
@@ -62,7 +62,7 @@ export interface TestedSystem {
   readonly setOptions: Readonly<Record<string, unknown>>
 }
 
-/** Returns `undefined` for a plan that was made from objects, and if an older release has not stored which options were set. */
+/** Returns `undefined` for a plan that was made from objects, and if it is unknown which options were set. */
 export function systemOfRun({ environment, plan }: Pick<LoadedRun, 'environment' | 'plan'>): TestedSystem | undefined {
   const { bug, name, options } = plan.system
   const { setOptions = Object.keys(options).length === 0 ? {} : undefined } = environment
@@ -80,7 +80,7 @@ export function rowOf(finding: Finding, root: string, shown = shownRunOf(finding
   const issue = issueOf(finding)
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
-  const { title, cause, details, problemName } = ownHeadline({ ...finding, example: shown }, root)
+  const { title, cause, details, problemName } = shown
   const { run, rate, isShrunk } = example
   const environmentOf = (name: string) => storedRun(join(root, name))?.environment
   const environment = run === undefined || isShrunk ? undefined : environmentOf(run)
@@ -140,19 +140,11 @@ export function cluesOf(row: FindingRow): Clues | undefined {
   return withProblemNamed(labelOf(plan), outcome, originalSignatureOf(signature)).clues
 }
 
-/** Releases up to 0.7.0 stored the headline of the worst symptom with a finding. Its run also has the finding's own example. */
-function ownHeadline(finding: Finding, root: string): Pick<Example, keyof StoredHeadline> {
-  const { example } = finding
-  const { plan, outcome } = (example.run !== undefined && storedRun(join(root, example.run))) || {}
-  const own = plan && outcome && withProblemNamed(labelOf(plan), outcome, finding)
-  return own && own !== outcome ? storedHeadlineOf(own) : example
-}
-
 export function sizeOf({ clients, system }: Plan, outcome: Outcome): RunSize {
   return { ...amountsOf(outcome), nodes: system.nodes, clients }
 }
 
-/** Older releases stored no size with a finding. Returns `undefined` if its run is removed or damaged. */
+/** Returns `undefined` if the run is removed or damaged. */
 function storedSize(dir: string): RunSize | undefined {
   const run = storedRun(dir)
   return run?.outcome && sizeOf(run.plan, run.outcome)
@@ -190,10 +182,9 @@ export function backText({ hasProvedCode, status }: FindingRow): string {
     : 'the code has changed since the proof of its fix, so an edit may have brought it back'
 }
 
-export function issueText({ issue, outdatedIssue, relatedIssue, unexplained = [] }: FindingRow): string {
+export function issueText({ issue, outdatedIssue, unexplained = [] }: FindingRow): string {
   if (issue === undefined) return outdatedIssue === undefined ? '' : `, issue ${outdatedIssue} predates the fix`
-  const listedAs = relatedIssue?.name === issue ? ` (listed as ${relatedIssue.signature})` : ''
-  return `, known issue ${issue}${listedAs}${unexplained.length === 0 ? '' : `, which does not explain it in ${unexplained.map(shownTrait).join(', ')}`}`
+  return `, known issue ${issue}${unexplained.length === 0 ? '' : `, which does not explain it in ${unexplained.map(shownTrait).join(', ')}`}`
 }
 
 /** `31 of 600 runs, first in seed 7: register (20), append (11); bug commit-old-term (31)`. */
@@ -212,13 +203,13 @@ export function seenText(row: FindingRow): string {
 
 /** How far a finding that was not seen is from being gone. Empty without a retest. */
 export function retestText({
-  assumedCode,
   hasSameCode,
+  hasUnknownCode,
   lacksRate,
   retest: { passes, needed } = { passes: 0, needed: 0 },
 }: Sighting): string {
   const passed = passes === 0 ? 'no pass yet' : plural(passes, 'pass', 'passes')
-  if (assumedCode) return `${passed} on code that may be unchanged`
+  if (hasUnknownCode) return `${passed} on code that may be unchanged`
   if (hasSameCode) return `${passed} on unchanged code${lacksRate ? ', and no failure rate' : ''}`
   if (passes >= needed) return ''
   return `${count(passes)} of the ${count(needed)} passes that are needed${lacksRate ? ' without a failure rate' : ''}`

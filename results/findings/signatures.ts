@@ -69,9 +69,9 @@ const sameCause: Readonly<Record<string, string>> = {
 
 /**
  * The signature of a run's symptom: system, outcome, and the first invariant that an audit found broken, or else the kind
- * of anomaly. Stored findings and known issues have these names, so the rule must not change.
+ * of anomaly.
  */
-export function formerSignatureOf(system: string, { outcome, invariant, invariants = [], anomaly }: Facts): string {
+export function symptomSignatureOf(system: string, { outcome, invariant, invariants = [], anomaly }: Facts): string {
   const audited = [invariant, ...invariants].find((each) => outcome === 'invariant' || !each?.isFromEvents)
   const kind = audited?.name ?? anomaly?.class
   return signatureOf({ system: systemWord(system), outcome, cause: anomalyWord(kind ?? '') })

@@ -33,7 +33,17 @@ function runOf(given: Problems, at = 0): CampaignRun {
   const { outcome, cause, anomaly } = problems[0]!
   const failures = failuresOf('x', { ...example, outcome, cause, ...(anomaly && { anomaly }), problems })
   const { signature } = failures[0]!
-  return { id: `seed ${at}`, mode: 'sim', group: 'register', seconds: 1, outcome, cause, signature, failures }
+  return {
+    id: `seed ${at}`,
+    mode: 'sim',
+    group: 'register',
+    workload: 'register',
+    seconds: 1,
+    outcome,
+    cause,
+    signature,
+    failures,
+  }
 }
 
 const failureOf = (problem: Problem) => runOf(problem).failures![0]!

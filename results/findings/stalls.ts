@@ -1,6 +1,6 @@
 /**
- * Names a stall by who led and what did not work, so that the stalls of different bugs are different findings. Releases up to
- * 0.4.0 had two general names for all of them. A general name still stands for each of its kinds.
+ * Names a stall by who led and what did not work, so that the stalls of different bugs are different findings. Two general
+ * names stand for all their kinds, so that one line of known issues can cover them.
  */
 import type { Problem, StallKind } from '../store/outcome.ts'
 
@@ -29,7 +29,7 @@ export const stallTitles: ReadonlyMap<string, string> = new Map(
   Object.entries({ ...failedRecoveries, ...stalledMajorities }),
 )
 
-/** The last part of the signature of a failed recovery. Empty if an older release has stored no details. */
+/** The last part of the signature of a failed recovery. Empty if its kind is unknown. */
 export function recoveryWord({ name, origin }: Problem): string {
   const word = name.replaceAll(' ', '-')
   if (word !== 'no-service') return Object.hasOwn(failedRecoveries, word) ? word : ''

@@ -4,7 +4,7 @@ import { causeOf, isWorse } from './causes.ts'
 import { kindsOf, type RunFailure } from './failures.ts'
 import type { Finding, FindingName } from './finding.ts'
 import { findingOf, joinedCauses } from './grouping.ts'
-import { explains, isSame, isVague, type Layer, namesOf } from './relation.ts'
+import { explains, hasName, isSame, isVague, type Layer, namesOf } from './relation.ts'
 import { failureNamed, signatureOf } from './signatures.ts'
 
 /** A finding, which no campaign needs to have stored. */
@@ -30,14 +30,9 @@ export interface Sought {
 }
 
 export function soughtOf(failure: RunFailure, findings: readonly Finding[] = []): Sought {
-  const { signature, formerSignature, explains, isBeforeFaults, layer } = failure
-  // If only the anomaly is known, each run with that anomaly shows it.
-  const finding = findingOf(failure, findings) ?? {
-    signature,
-    sightings: [],
-    isBySymptom: formerSignature === undefined,
-  }
-  const symptomSignatures = [...explains, formerSignature ?? signature]
+  const { signature, explains, isBeforeFaults, layer } = failure
+  const finding = findingOf(failure, findings) ?? wantedNamed(signature)
+  const symptomSignatures = [...explains, ...(failure.symptomSignatures ?? [signature])]
   const otherCauses = findings
     .filter((other) => other !== finding)
     .flatMap((other) => [causeOf(other.signature), ...joinedCauses(other)])
@@ -80,6 +75,8 @@ export function relationTo(wanted: Wanted, tried: RunFailure): Relation {
   const { otherCauses = [], symptomSignatures = [] } = wanted
   const { isTransient, signature } = tried
   if (isSame(tried, wanted)) return 'same'
+  // If a finding is named after a symptom, each run with that symptom shows it. A vague one has too many causes for that.
+  if (!isVague(failureNamed(wanted)) && tried.symptomSignatures?.some((each) => hasName(each, wanted))) return 'same'
   if (wanted.countsAsSymptom && kindsOf([tried]).some((each) => isSame(each.signature, wanted.signature)))
     return 'deeper'
   if (wanted.isNarrowed || isSame(signature, ...otherCauses)) return 'unrelated'

@@ -7,7 +7,6 @@ import { count, moment, plural, shortened, timestamp } from '../format/figures.t
 import type {
   Clues,
   Handling,
-  LastInput,
   Loop,
   Oversize,
   Replication,
@@ -50,11 +49,10 @@ export interface ClueLine {
   readonly messageId?: number | undefined
 }
 
-/** The rows of a trail have the messages and the stacks. Runs of older releases have no trail. */
+/** The rows of a trail have the messages and the stacks. Without one, they are listed here. */
 export function clueLines({ logged, trail, ...others }: Partial<Clues> = {}): ClueLine[] {
-  const { lastInput, quoted = [], sources = [] }: Partial<Clues> = trail ? {} : others
+  const { quoted = [], sources = [] }: Partial<Clues> = trail ? {} : others
   return [
-    ...(lastInput ? [{ text: lastInputText(lastInput) }] : []),
     ...quoted.map((line) => ({ text: quotedText(line), messageId: line.messageId })),
     ...(logged ? [{ text: loggedText(logged) }] : []),
     ...sources.map((source) => ({ text: sourceLine(source) })),
@@ -63,11 +61,6 @@ export function clueLines({ logged, trail, ...others }: Partial<Clues> = {}): Cl
 
 export function sourceLine(source: Source): string {
   return `${sourceEvent(source)} ${stackText(source.stack)}`
-}
-
-function lastInputText({ node, act, timeUs }: LastInput): string {
-  const did = { served: 'served the read', acknowledged: 'acknowledged the write', died: 'died' }[act]
-  return `Just before ${node} ${did} at ${moment(timeUs)}, it received:`
 }
 
 function loggedText({ node, count: times, isOfAllNodes, text }: NonNullable<Clues['logged']>): string {
@@ -88,20 +81,8 @@ function sourceEvent(source: Source): string {
       return `The response of ${node} to the ${operationName(source.f)} ${at} was sent from`
     case 'crash':
       return `${node} crashed in`
-    default:
-      return source.isInterrupted
-        ? `The death of ${node} ${at} interrupted ${diskCalls[source.call]} ${source.file} in`
-        : `The power cut of ${node} ${at} hit an unsynced write to ${source.file}, made in`
   }
 }
-
-const diskCalls = {
-  open: 'the opening of',
-  write: 'a write to',
-  sync: 'a sync of',
-  rename: 'the rename of',
-  removal: 'the removal of',
-} as const
 
 const requestNames: Readonly<Record<string, string>> = { vote: 'vote request', 'pre-vote': 'pre-vote request' }
 

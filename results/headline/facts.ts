@@ -90,7 +90,6 @@ export function sentencesOf(fact: Fact, trail?: Trail): string[] {
     // These were only near in time. They may name a finding, but explain nothing.
     case 'near':
     case 'fault':
-    case 'changes-before-stall':
       return []
     default:
       return fact satisfies never

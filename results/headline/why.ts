@@ -50,8 +50,8 @@ function isDirect(fact: Fact): boolean {
 const directFacts: readonly Fact['type'][] = ['two-leaders', 'deposed', 'other-key', 'isolation-level', 'stalled-since']
 
 /** The state of a node matters only if that node itself produced the failure. */
-function concernsFailure(fact: Fact, { clues, stories = [] }: Origin, anomaly: Anomaly | undefined): boolean {
-  if (fact.type === 'member-change') return stories.some(({ node }) => node === fact.change.node)
+function concernsFailure(fact: Fact, { actor, clues }: Origin, anomaly: Anomaly | undefined): boolean {
+  if (fact.type === 'member-change') return actor === fact.change.node
   if (!('response' in fact)) return true
   const { response } = fact
   if (requestViewOf(response, clues?.trail)?.forwarder !== undefined) return false

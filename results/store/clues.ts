@@ -7,14 +7,12 @@ import type { Answer, Range } from '../../cluster/messages/record/flows.ts'
 import type { Trail } from './trail.ts'
 
 export interface Clues {
-  /** Absent in runs of older releases. */
+  /** Absent if it has no rows, or was not recorded. */
   readonly trail?: Trail
   readonly standstill?: Standstill
   readonly votes?: Votes
   readonly handling?: Handling
-  /** Only in runs of releases up to 0.6.0. */
-  readonly lastInput?: LastInput
-  /** The messages that show these four. */
+  /** The messages that show these three. */
   readonly quoted: readonly QuotedLine[]
   /** The line that a node kept logging during a stall, or an error that all nodes kept logging before the failure. */
   readonly logged?: QuotedLine & { readonly count: number; readonly isOfAllNodes?: true }
@@ -98,32 +96,15 @@ export type Handling = { readonly node: string } & (
   | { readonly from: string; readonly texts: readonly string[] }
 )
 
-/** The moment just before which a node had received the quoted messages. */
-export interface LastInput {
-  readonly node: string
-  readonly timeUs: number
-  readonly act: 'served' | 'acknowledged' | 'died'
-}
-
 /** A place in the user's code. The mistake may be earlier. */
 export type Source = {
   readonly node: string
   readonly timeUs: number
   readonly stack: Stack
-  /** The index of the first frame after the store's transport. Absent if the run does not show it, and in older releases. */
+  /** The index of the first frame after the store's transport. Absent if the run does not show it. */
   readonly decision?: number
 } & (
   | { readonly type: 'message'; readonly to: string }
   | { readonly type: 'response'; readonly f: string }
   | { readonly type: 'crash' }
-  /** Only in runs of releases up to 0.6.0. */
-  | ({ readonly type: 'write' } & DiskWrite)
 )
-
-interface DiskWrite {
-  readonly call: 'open' | 'write' | 'sync' | 'rename' | 'removal'
-  /** The last part of its path. */
-  readonly file: string
-  /** Otherwise the call had returned, but its file was not synced when the power failed. */
-  readonly isInterrupted: boolean
-}

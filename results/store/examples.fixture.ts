@@ -8,7 +8,6 @@ import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { type Plan, planVersion } from '../../nemesis/plan/plan.ts'
 import { countsOf } from './counts.ts'
 import type { StoredMessage } from './messages.ts'
-import { withProblems } from './older-releases.ts'
 import { matchedOperations, shownOperation } from './operations.ts'
 import type { Anomaly, Outcome } from './outcome.ts'
 import { anomalyProblem } from './problems.ts'
@@ -149,17 +148,18 @@ export function stuckRun(): LoadedRun {
   const lastHealUs = Math.max(...run.evidence.map(({ endedUs }) => endedUs ?? 0))
   const history = run.history.filter(({ timeUs }) => timeUs < lastHealUs)
   if (run.outcome === undefined) throw new Error('the example has an outcome')
-  const { problems: _none, ...outcome } = run.outcome
+  const cause = 'No client was served within 10 s after everything was healed.'
   return {
     ...run,
     history,
     operations: matchedOperations(history),
-    outcome: withProblems({
-      ...outcome,
+    outcome: {
+      ...run.outcome,
       outcome: 'stuck',
-      cause: 'No client was served within 10 s after everything was healed.',
+      cause,
+      problems: [{ type: 'recovery', outcome: 'stuck', name: 'stuck', cause, count: 1, timesUs: [] }],
       recovery: { behind: ['n2 (applied 4,100 of 4,212)', 'n3 (no answer)'], boundMs: 10_000 },
-    }),
+    },
   }
 }
 

@@ -24,16 +24,16 @@ export interface ReproducerFacts {
   /** Of new tries of the plan. */
   readonly hits: number
   readonly tries: number
-  /** The seeds of the hits, if they were simulated. Absent in older runs. */
+  /** The seeds of the hits, if they were simulated and are known. */
   readonly failedSeeds?: readonly string[]
   readonly experiments: readonly Experiment[]
   readonly branch?: BranchFacts
-  /** The signatures of the failures in these rates, and of the search's other failures. Absent in older runs. */
+  /** The signatures of the failures in these rates, and of the search's other failures. Absent if unknown. */
   readonly counted?: readonly string[]
   readonly others?: readonly string[]
   /** The tries were real, and all had the seed of the plan. */
   readonly keepsSeed?: boolean
-  /** Those of the tries that had any failure. Absent in older runs. */
+  /** Those of the tries that had any failure. Absent if unknown. */
   readonly failedTries?: readonly FailedTry[]
 }
 
@@ -42,7 +42,7 @@ export interface FailedTry {
   readonly failures: readonly { readonly signature: string; readonly isSymptom?: true }[]
   /** It counts among the hits. */
   readonly isHit?: true
-  /** The signature under which that hit has shown the bug. Absent in older runs. */
+  /** The signature under which that hit has shown the bug. Absent if unknown. */
   readonly form?: string
   /** Its main phase ended early, so it may lack later failures. */
   readonly isCutShort?: true

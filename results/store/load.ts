@@ -10,27 +10,21 @@ import { isPlan } from '../../nemesis/plan/plan-schema.ts'
 import { DamagedRunError, reasonOf } from './disk.ts'
 import { isFields } from './fields.ts'
 import { isStoredMessage } from './messages.ts'
-import { translatedMessage } from './older-messages.ts'
-import {
-  translatedEnvironment,
-  translatedEvent,
-  translatedEvidence,
-  translatedOutcome,
-  withFailFast,
-  withFreeze,
-  withNamedRoles,
-  withSharedCallbacks,
-} from './older-releases.ts'
+import { migratedMessage } from './migrations/messages.ts'
+import { migratedOutcome, withFormerLeaders } from './migrations/outcome.ts'
+import { fromVersion0, migratedEnvironment, migratedEvent, migratedEvidence } from './migrations/run.ts'
 import { matchedOperations } from './operations.ts'
 import { isOutcome, type Outcome } from './outcome.ts'
+import { withProblems } from './problems.ts'
 import {
   type Environment,
   files,
+  fileVersion,
   type LoadedRun,
   latest,
   type RunWithoutHistory,
   type VersionedFile,
-  withoutVersion,
+  versionFields,
 } from './run.ts'
 
 export { DamagedRunError }
@@ -58,9 +52,9 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
   const path = resolve(dir)
   const notes: string[] = []
   const { plan, environment } = readSetup(path)
-  const events = readLines(path, files.events, isSystemEvent, notes)?.map(translatedEvent) ?? []
-  const messages = readLines(path, files.messages, isStoredMessage, notes)?.map(translatedMessage)
-  const evidence = optional(path, files.evidence, isEvidence, notes)?.faults.map(translatedEvidence)
+  const events = readLines(path, files.events, isSystemEvent, notes)?.map(migratedEvent) ?? []
+  const messages = readLines(path, files.messages, isStoredMessage, notes)?.map(migratedMessage)
+  const evidence = optional(path, files.evidence, isEvidence, notes)?.faults.map(migratedEvidence)
   if (evidence === undefined)
     notes.push('There is no evidence.json, so it is not known whether the faults took effect.')
   const outcome = readOutcome(path, notes)
@@ -69,11 +63,11 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
     dir: path,
     name: basename(path),
     plan,
-    environment: withSharedCallbacks(withFailFast(environment, outcome), events),
+    environment: migratedEnvironment(environment, { dir: path, outcome, events }),
     events,
     evidence: evidence ?? [],
     ...(messages === undefined ? {} : { messages }),
-    ...(outcome === undefined ? {} : { outcome: withFreeze(withNamedRoles(outcome, environment)) }),
+    ...(outcome === undefined ? {} : { outcome: withFormerLeaders(outcome, environment.faultline) }),
     notes,
     files: rawFiles(path),
   }
@@ -85,14 +79,18 @@ export function readSmallFiles(dir: string): Pick<LoadedRun, 'plan' | 'environme
   const outcome = readOutcome(dir, notes)
   const [damage] = notes
   if (damage !== undefined) throw new DamagedRunError(damage)
-  const setup = readSetup(dir)
-  return { ...setup, ...(outcome && { outcome: withNamedRoles(outcome, setup.environment) }) }
+  const { plan, environment } = readSetup(dir)
+  return {
+    plan,
+    environment: migratedEnvironment(environment, { dir, outcome, events: [] }),
+    ...(outcome && { outcome: withFormerLeaders(outcome, environment.faultline) }),
+  }
 }
 
 function readOutcome(dir: string, notes: string[]): Outcome | undefined {
   const outcome = optional(dir, files.outcome, isOutcome, notes)
   try {
-    return outcome && translatedOutcome(outcome)
+    return outcome && withProblems(migratedOutcome(outcome))
   } catch (cause) {
     // `isOutcome` checks only the main fields.
     throw new DamagedRunError(`${join(dir, files.outcome)} is damaged: ${reasonOf(cause)}`, { cause })
@@ -102,7 +100,7 @@ function readOutcome(dir: string, notes: string[]): Outcome | undefined {
 function readSetup(dir: string): Pick<LoadedRun, 'plan' | 'environment'> {
   return {
     plan: required(dir, files.plan, isStoredPlan),
-    environment: translatedEnvironment(required(dir, files.environment, isEnvironment)),
+    environment: required(dir, files.environment, isEnvironment),
   }
 }
 
@@ -237,12 +235,14 @@ function optional<T>(
 ): T | undefined {
   const text = textOf(dir, file)
   if (text === undefined) return undefined
-  try {
-    const value = withoutVersion(file, parsed(text))
-    if (isIt(value)) return value
-  } catch (cause) {
-    throw new DamagedRunError(`${dir} cannot be opened: ${reasonOf(cause)}`, { cause })
-  }
+  const read = parsed(text)
+  const { [versionFields[file]]: version = 0, ...content } = isFields(read) ? read : {}
+  if (Number(version) > fileVersion)
+    throw new DamagedRunError(
+      `${dir} cannot be opened: ${file} has version ${version}, and this faultline reads versions up to ${fileVersion}: install a newer one`,
+    )
+  const value = version === 0 ? fromVersion0(file, read) : content
+  if (isIt(value)) return value
   notes.push(`${file} is damaged, or was written by another version of faultline; it was left out.`)
   return undefined
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { exampleEnvironment, examplePlan, illegalRun, stuckRun, validRun, withMessages } from './examples.fixture.ts'
 import { brokeAt, failureOf, failureTimes, isStoredMessage } from './messages.ts'
-import { translatedMessage } from './older-messages.ts'
+import { migratedMessage } from './migrations/messages.ts'
 import { createRun, readRun } from './store.ts'
 
 test('the failure of an illegal run is the last answer of its anomaly', () => {
@@ -65,7 +65,7 @@ test('messages are read back as they were written, and damaged lines are left ou
     const { messages } = withMessages(illegalRun({ ops: 100 }))
     stored.writeMessages(messages!)
     const loaded = readRun(stored.dir)
-    expect(loaded.messages).toEqual(messages!.map(translatedMessage))
+    expect(loaded.messages).toEqual(messages!.map(migratedMessage))
     expect(loaded.files).toContain('messages.jsonl')
     appendFileSync(join(stored.dir, 'messages.jsonl'), '{"sentUs":"soon"}\n{"sen')
     const damaged = readRun(stored.dir)

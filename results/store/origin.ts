@@ -1,8 +1,5 @@
 /** The origin of a failure: the typed facts from which its cause is worded. `results/analysis/origin/` finds them, and `results/headline/why.ts` writes the sentences. */
 
-import type { DiskFault, Link } from '../../cluster/interfaces/controls.ts'
-import type { HeldMessage } from '../../cluster/interfaces/hold.ts'
-import type { MemberState } from '../../cluster/interfaces/members.ts'
 import type { BrokenInvariant, NodeStatus } from '../../cluster/interfaces/system.ts'
 import { traitsOf } from '../../nemesis/registry.ts'
 import type { Clues } from './clues.ts'
@@ -12,58 +9,11 @@ export interface Origin {
   readonly kind: OriginKind
   /** The most telling fact comes first. */
   readonly facts: readonly Fact[]
-  /** The node that crashed, broke the rule or gave the wrong response, with its past. No report words it. */
-  readonly stories?: readonly NodeIncidents[]
+  /** The node that crashed, broke the rule or gave the wrong response. */
+  readonly actor?: string
   /** Absent if the run has not recorded its messages, or they show nothing. */
   readonly clues?: Clues
 }
-
-/** The last incident of each type that a node had before `timeUs`, in order of time. */
-export interface NodeIncidents {
-  readonly node: string
-  readonly timeUs: number
-  /** What the node did then. `stalled`: its standstill began. Absent if the failure is that something did not happen. */
-  readonly act?: 'served' | 'acknowledged' | 'refused' | 'left-open' | 'crashed' | 'ran-wild' | 'broke-rule' | 'stalled'
-  /** The operation that it responded to. */
-  readonly f?: string
-  readonly incidents: readonly Incident[]
-}
-
-interface Occurrence {
-  readonly timeUs: number
-  /** Only a fault that was over has it. For a death, it is the restart. */
-  readonly endedUs?: number
-  /** Releases up to 0.6.0 counted and ranked the incidents. */
-  readonly times?: number
-  readonly isMinor?: true
-}
-
-/** Runs now record deaths, pauses, cuts, clocks and changes of role. The other types are those of releases up to 0.6.0. */
-export type Incident = Occurrence &
-  (
-    | Sighting
-    /** `readyUs`: when it accepted requests again. `wasStarting`: it had not accepted any since its previous death. */
-    | { readonly type: 'died'; readonly deaths: Deaths; readonly readyUs?: number; readonly wasStarting?: true }
-    | { readonly type: 'member'; readonly state: MemberState }
-    | { readonly type: 'transferred'; readonly to: string }
-    | { readonly type: 'paused' | 'weather' }
-    | { readonly type: 'cut'; readonly isIsolated: boolean }
-    | { readonly type: 'held'; readonly link: Link; readonly message: HeldMessage }
-    | { readonly type: 'disk'; readonly how: DiskFault }
-    | { readonly type: 'clock'; readonly offsetUs: number; readonly ratePpm: number }
-    | { readonly type: 'elected'; readonly term?: number }
-    | {
-        readonly type: 'deposed' | 'wiped' | 'snapshot-taken' | 'snapshot-installed' | 'log-truncated' | 'wal-repaired'
-      }
-    | { readonly type: 'error'; readonly error: string }
-  )
-
-type Sighting = { readonly node: string; readonly peer: string } & (
-  | { readonly type: 'snapshot-received'; readonly delayUs: number; readonly isPart: boolean }
-  | { readonly type: 'snapshot-unanswered' | 'log-truncated' }
-  | { readonly type: 'overstated'; readonly index: number; readonly end: number }
-  | { readonly type: 'late-reply'; readonly term: number }
-)
 
 /**
  * The class of a cause, which does not depend on nodes or times.
@@ -115,11 +65,6 @@ export type Fact =
   | { readonly type: 'member-change'; readonly change: MemberChange; readonly atUs: number }
   /** These nodes all said that they led when one of them gave the blamed response, or at the end of a stuck run. */
   | { readonly type: 'claims'; readonly nodes: readonly string[] }
-  /** Only in runs of releases up to 0.6.0. */
-  | {
-      readonly type: 'changes-before-stall'
-      readonly changes: readonly { readonly node: string; readonly state: MemberState; readonly timeUs: number }[]
-    }
   | { readonly type: 'versions'; readonly upgrade: Upgrade; readonly atUs?: number; readonly crashed?: string }
   | { readonly type: 'invariant'; readonly invariant: BrokenInvariant }
   | { readonly type: 'no-fault'; readonly hasLaterFaults: boolean; readonly hasCutSegments?: true }
@@ -181,8 +126,6 @@ export interface Outdated {
   readonly wasLeader?: true
   /** A change of its role would not have been reported by then. */
   readonly isRoleUnknown?: true
-  /** Only in loaded runs of releases up to 0.6.0: the role after which that release has named the failure. */
-  readonly namedRole?: 'deposed-leader' | 'follower'
   /** Absent for a node that had not led since its partition began. */
   readonly successor?: Election
   /** The history suggests a lost write, but only reads at outdated nodes lacked its value. */

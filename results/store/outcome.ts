@@ -77,7 +77,7 @@ export interface Anomaly {
   readonly core: readonly ShownOperation[]
   /** The places in `core` of the ops that the sentence is about. Absent if it is about all of them. */
   readonly mentioned?: readonly number[]
-  /** The wrong operation and value, by places in `core`. Absent if no single operation is wrong, and in runs of older releases. */
+  /** The wrong operation and value, by places in `core`. Absent if no single operation is wrong or it is unknown which. */
   readonly focus?: Focus<number>
   /** Proves step by step that no order of these ops is legal. Absent if the proof would be too long, or would not agree with `focus`. */
   readonly proof?: readonly ProofLine[]
@@ -107,13 +107,13 @@ export interface AuditCoverage {
   readonly mapping: Readonly<Record<string, Readonly<Partial<Record<string, string>>>>>
   /** The rules that were off for the whole run. The notes say why, and name those that were off for a part of it. */
   readonly uncheckedRules: readonly string[]
-  /** Those notes without their times, for the summary of a campaign. Absent in runs of older versions. */
+  /** Those notes without their times, for the summary of a campaign. Absent if unknown. */
   readonly blindSpots?: readonly string[]
   /** Those of them that hold for the whole run, with their parts. Absent if there are none. */
   readonly limits?: readonly AuditLimit[]
-  /** The rules that stayed on, but may have missed violations, apart from changes of the members. Absent in runs of older versions. */
+  /** The rules that stayed on, but may have missed violations, apart from changes of the members. Absent if unknown. */
   readonly weakenedRules?: readonly string[]
-  /** The hard cases that the messages showed. Absent if they were not understood, and in runs of older versions. */
+  /** The hard cases that the messages showed. Absent if they were not understood. */
   readonly reached?: ReachedCounts
   /** By the id of a play: whether the messages showed the situation at which its scenario aims. Absent like `reached`. */
   readonly plays?: Readonly<Record<string, boolean>>
@@ -160,11 +160,11 @@ export interface Problem extends Reason {
   readonly type: 'anomaly' | 'crash' | 'rule' | 'recovery'
   /** The same in all runs: the class of the anomaly, the name of the crash or the rule, or how the recovery failed. */
   readonly name: string
-  /** Only for a crash in a library: its names in releases up to 0.8.0, one for each text of its errors. */
-  readonly olderNames?: readonly string[]
+  /** Only for a crash in a library: the names that its errors have without the store's frames, such as `TimeoutError in call`. */
+  readonly symptoms?: readonly string[]
   /** Which rule of the invariant `name` was broken. Absent for other problems, and for invariants without rules. */
   readonly rule?: string
-  /** The kind of stall of a majority that made no progress. Absent for other problems, and in older releases. */
+  /** The kind of stall of a majority that made no progress. Absent for other problems, and if the kind is unknown. */
   readonly stall?: StallKind
   /** How many occurrences were found. There may have been more. */
   readonly count: number
@@ -222,7 +222,7 @@ export interface Outcome extends AuditResult {
   readonly isOfIdleFault?: true
   /** The summary: what happened, in one sentence. */
   readonly cause: string
-  /** The cause: what led to the failure, in at most three sentences. Older releases may have more. Absent if nothing is known. */
+  /** The cause: what led to the failure, in at most three sentences. Absent if nothing is known. */
   readonly why?: string
   /** The events in `why` preceded the failure, but no evidence links them to it. */
   readonly isCircumstantial?: true
@@ -247,7 +247,7 @@ export interface Outcome extends AuditResult {
   readonly usualLogErrors?: readonly string[]
   /** A sentence about a simulated node that did not crash only because it has a handler for uncaught errors. */
   readonly ignoredError?: string
-  /** The names of the crashes that the definition has tolerated, each followed by its `olderNames`. */
+  /** The names of the crashes that the definition has tolerated, each followed by its `symptoms`. */
   readonly expectedCrashes?: readonly string[]
   /** Those notes of a simulation that a campaign lists among its hints. */
   readonly simulationHints?: readonly { readonly name: 'shared-file' | 'retry-loop'; readonly text: string }[]
@@ -283,11 +283,6 @@ export interface Outcome extends AuditResult {
   /** How many writes were sent again. Present if writes had a client id and a serial. */
   readonly repeatedWrites?: number
   readonly durations?: readonly Durations[]
-  /**
-   * Written by earlier versions: a simulated run was repeated up to a moment, and then with other random numbers. `hits`
-   * of `tries` runs failed again. Ordered by time.
-   */
-  readonly rewinds?: readonly { readonly atUs: number; readonly hits: number; readonly tries: number }[]
   /** Present if the run has failed with payloads, unless its plan is known to fail with numbers too. */
   readonly payloadNeed?: PayloadNeed
   /** Present if a search has chosen this run as a reproducer. */
@@ -298,8 +293,6 @@ export interface Outcome extends AuditResult {
   readonly nodes: readonly NodeStatus[]
   readonly faults: FaultCounts
   readonly notes: readonly string[]
-  /** The outcome of an older release before its translation. JSON output keeps these sentences, which programs may match. */
-  readonly asStored?: Outcome
 }
 
 /** Most faults last seconds, so a shorter delay of the tester hides hardly any anomaly. */

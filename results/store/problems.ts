@@ -3,7 +3,7 @@
 import type { Death } from '../../cluster/interfaces/crashes.ts'
 import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
-import type { Anomaly, Problem, Reason } from './outcome.ts'
+import type { Anomaly, Outcome, Problem, Reason } from './outcome.ts'
 
 export type { Problem, Reason }
 
@@ -77,4 +77,22 @@ export function logHeading(node: string): string {
 function timesOf({ core, mentioned }: Anomaly): number[] {
   const times = core.flatMap(({ callUs, returnUs = callUs }, at) => (mentioned?.includes(at) === false ? [] : returnUs))
   return times.length === 0 ? [] : [Math.max(...times)]
+}
+
+/** An outcome need not list its problems, as when it was stored on a full disk. */
+export type BriefOutcome = Omit<Outcome, 'problems'> & Partial<Pick<Outcome, 'problems'>>
+
+/** Derives the problems from the headline, unless the outcome lists them. */
+export function withProblems(stored: BriefOutcome): Outcome {
+  const { anomaly, cause, invariant, outcome, problems, title } = stored
+  const headline = { outcome, cause, ...(title !== undefined && { title }), name: outcome, count: 1, timesUs: [] }
+  return {
+    ...stored,
+    problems: problems ?? [
+      ...(anomaly ? [anomalyProblem(anomaly)] : []),
+      ...(outcome === 'node-crash' ? [{ ...headline, type: 'crash' } as const] : []),
+      ...(outcome === 'stuck' ? [{ ...headline, type: 'recovery' } as const] : []),
+      ...(invariant ? [ruleProblem(invariant)] : []),
+    ],
+  }
 }

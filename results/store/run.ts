@@ -5,7 +5,7 @@ import type { Cutoff } from '../../cluster/interfaces/runtime.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Protocol } from '../../cluster/interfaces/system-kind.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
-import { type Fields, isFields } from './fields.ts'
+import type { Fields } from './fields.ts'
 import type { StoredMessage } from './messages.ts'
 import type { Outcome } from './outcome.ts'
 
@@ -77,7 +77,7 @@ export interface Environment {
   readonly codeHash?: string
   /** That machine can run them again after an edit. */
   readonly keepsCode?: boolean
-  /** The options of the system that were neither defaults nor drawn. Absent up to 0.8.0. */
+  /** The options of the system that were neither defaults nor drawn. Absent if they are unknown. */
   readonly setOptions?: Plan['system']['options']
 }
 
@@ -104,11 +104,7 @@ export function versionText({ faultline, git }: Pick<Environment, 'faultline' | 
 
 /** Tells readers of a shared report where to run its commands. Elsewhere, npx would download a package of that name. */
 export function installText(environment: Environment): string {
-  const needs = `This needs faultline ${versionText(environment)}`
-  const wasNeverPublished = /^0\.[0-2]\./.test(environment.faultline)
-  return wasNeverPublished
-    ? `${needs}, which is not in the npm registry. Run it in a clone of faultline after npm ci, or install the package that npm pack writes there.`
-    : `${needs}. Run it in a project that has faultline installed, or in a clone of faultline after npm ci.`
+  return `This needs faultline ${versionText(environment)}. Run it in a project that has faultline installed, or in a clone of faultline after npm ci.`
 }
 
 /** Default directory of all runs, relative to the current directory. */
@@ -138,48 +134,18 @@ export const files = {
   text: 'report.txt',
 } as const
 
-/** Version 0.4.0 has stored the source files of a failed simulation in its run. They may contain secrets. */
-export const olderCodeFile = 'code.json.gz'
-
 /** Name of the link to the newest run. */
 export const latest = 'latest'
 
-/**
- * What an earlier version of faultline wrote is translated when the file is read, so that all other code knows only
- * today's shape. For each file, these are the steps from version 0, which did not say its version, to the current one.
- * New fields need no step: `older-releases.ts` fills them in.
- */
-const steps = {
-  [files.outcome]: [(old) => (isFields(old) ? { ...old, faults: renamed(old.faults, 'bit', 'tookEffect') } : old)],
-  [files.evidence]: [(old) => (Array.isArray(old) ? { faults: old.map((one) => renamed(one, 'bit', 'effect')) } : old)],
-} satisfies Readonly<Record<string, readonly ((old: unknown) => unknown)[]>>
+/** The files that state their version, each with the field that has it. */
+export const versionFields = { [files.outcome]: 'faultline-outcome', [files.evidence]: 'faultline-evidence' } as const
+export const fileVersion = 1
 
-export type VersionedFile = keyof typeof steps
+export type VersionedFile = keyof typeof versionFields
 
 /** Adds the current version to what is written to the file. */
 export function withVersion(file: VersionedFile, content: object): Fields {
-  return { [fieldOf(file)]: steps[file].length, ...content }
-}
-
-/** Returns what was read from the file in today's shape, without its version. Its fields are not checked. */
-export function withoutVersion(file: VersionedFile, read: unknown): unknown {
-  const { [fieldOf(file)]: version = 0, ...content } = isFields(read) ? read : {}
-  if (Number(version) > steps[file].length) {
-    throw new Error(
-      `${file} has version ${version}, and this faultline reads versions up to ${steps[file].length}: install a newer one`,
-    )
-  }
-  return steps[file].slice(Number(version)).reduce<unknown>((old, step) => step(old), isFields(read) ? content : read)
-}
-
-function fieldOf(file: VersionedFile): string {
-  return `faultline-${file.replace('.json', '')}`
-}
-
-function renamed(value: unknown, before: string, now: string): unknown {
-  if (!isFields(value) || !(before in value)) return value
-  const { [before]: content, ...others } = value
-  return { ...others, [now]: content }
+  return { [versionFields[file]]: fileVersion, ...content }
 }
 
 /** The time of the last op, event or fault of a run. */

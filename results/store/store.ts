@@ -14,8 +14,8 @@ import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
 import { LineFile, StoreError, wrapStoreError } from './disk.ts'
 import { isLatestCopied, originalOfLatest } from './load.ts'
 import type { StoredMessage } from './messages.ts'
-import type { StoredOutcome } from './older-releases.ts'
 import type { Outcome } from './outcome.ts'
+import type { BriefOutcome } from './problems.ts'
 import { defaultRoot, type Environment, files, latest, withVersion } from './run.ts'
 
 export { StoreError } from './disk.ts'
@@ -78,12 +78,12 @@ export function createRun(root: string, name: string, { plan, environment, repea
       wrapStoreError(join(dir, files.outcome), () =>
         writeFileSync(freshPath(dir, files.outcome), ' '.repeat(reservedBytes)),
       ),
-    writeOutcome: (outcome: StoredOutcome) => writeOutcome(dir, outcome),
+    writeOutcome: (outcome: BriefOutcome) => writeOutcome(dir, outcome),
   }
 }
 
 /** Also for a run that another process has recorded. */
-export function writeOutcome(dir: string, outcome: StoredOutcome): void {
+export function writeOutcome(dir: string, outcome: BriefOutcome): void {
   writeJson(dir, files.outcome, withVersion(files.outcome, outcome))
 }
 

@@ -95,7 +95,7 @@ test('the text says what was expected and seen, how the nodes were started, and 
     npx faultline run --plan plan.json
     \`\`\`
 
-    This needs faultline 0.1.0, commit d1cb5b80c0ffee00d1cb5b80c0ffee00d1cb5b80, which is not in the npm registry. Run it in a clone of faultline after npm ci, or install the package that npm pack writes there.
+    This needs faultline 0.1.0, commit d1cb5b80c0ffee00d1cb5b80c0ffee00d1cb5b80. Run it in a project that has faultline installed, or in a clone of faultline after npm ci.
 
     - Seen in 4 of 80 runs (5 %) of 2 campaigns.
     - When its timing varies, this plan fails in 4 of 5 tries.

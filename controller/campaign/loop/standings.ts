@@ -60,7 +60,9 @@ export function standingOf(earlier: Earlier, done: readonly Reran[], results: Re
   const aside = results.setAside(finding)
   if (aside) return { ...facts, status: 'set aside', text: `is set aside: it ${excludedText(aside.faults)}` }
   const causeAmong = (failures: readonly RunFailure[]): string | undefined =>
-    failures.find(({ explains }) => explains.some((each) => hasName(each, finding)))?.signature
+    failures.find(({ explains, symptomSignatures = [] }) =>
+      [...explains, ...symptomSignatures].some((each) => hasName(each, finding)),
+    )?.signature
   const cause = causeAmong(own.flatMap(newIn))
   if (cause) return { ...facts, status: 'fails', text: `still fails, perhaps as a symptom of ${cause}` }
   const known = causeAmong(passed.flatMap(({ finished }) => finished.run.failures))

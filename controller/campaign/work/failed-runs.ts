@@ -44,7 +44,7 @@ export class FailedRuns {
     const added = kindsOf(failures).filter(({ signature }) => !this.#firstWithKind.has(causeOf(signature)))
     for (const { signature } of added) this.#firstWithKind.set(causeOf(signature), finished)
     for (const failure of failures) {
-      const kind = `${failure.signature} ${failure.formerSignature}`
+      const kind = `${failure.signature} ${failure.symptomSignatures?.[0]}`
       const shortestSeconds = this.#shortest.get(kind)?.run.seconds ?? Number.POSITIVE_INFINITY
       if (!this.#first.has(kind)) this.#first.set(kind, { ...finished, failure })
       if (mode === 'sim' && seconds < shortestSeconds) this.#shortest.set(kind, { ...finished, failure })

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
-import type { Example, Sighting } from '../../../results/findings/finding.ts'
+import type { Example } from '../../../results/findings/finding.ts'
 import { storeFindings } from '../../../results/findings/findings.fixture.ts'
 import { knownIssue } from '../../../results/findings/known-issues.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
@@ -111,18 +111,26 @@ test.each([
   expect(page).toMatch(/<h1>1 earlier finding is still open on unchanged code.*--delete/s)
 })
 
-test('a fingerprint of another release is no edit, but a later edit is one', { tags: ['slow'] }, async () => {
-  const change = (edit: (sighting: Sighting) => Sighting) =>
+test('passes close no finding whose failed code is unknown, as they may have had the same', {
+  tags: ['slow'],
+}, async () => {
+  const failedWith = (failedCode: string | undefined) =>
     storeFindings(
       root,
-      readFindings(root).map((each) => ({ ...each, sightings: each.sightings.map(edit) })),
+      readFindings(root).map((each) => ({
+        ...each,
+        sightings: each.sightings.map(({ failedCode: _code, ...seen }) => ({
+          ...seen,
+          ...(failedCode && { failedCode }),
+        })),
+      })),
     )
   const retested = async () => (await night(125, () => ({}), { bug: 'double-vote' })).last
   storeFinding()
-  change((each) => ({ ...each, failedCode: 'p0000' }))
-  const open = { status: 'not seen', assumedCode: codeFingerprintOf(plan.system, 'real') }
+  failedWith(undefined)
+  const open = { status: 'not seen', hasUnknownCode: true }
   expect([await retested(), await retested()]).toMatchObject([open, open])
-  change((each) => (each.assumedCode ? { ...each, assumedCode: 'before the edit' } : each))
+  failedWith('pedit')
   expect(await retested()).toMatchObject({ status: 'gone' })
 })
 

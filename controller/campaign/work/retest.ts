@@ -10,7 +10,6 @@ import { isSame } from '../../../results/findings/relation.ts'
 import { failsOften, hasRecurred } from '../../../results/findings/reproducers.ts'
 import { visible } from '../../../results/format/html.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
-import { areComparable } from '../../../results/store/older-fingerprints.ts'
 import { isFailure, outcomes } from '../../../results/store/outcome.ts'
 import { hurryFor } from '../../investigate/stalls.ts'
 import { keepingOnlyMisses, lastSeedOf, nowOf, showing, type Tried, tryPlans } from '../../investigate/try-plans.ts'
@@ -115,23 +114,18 @@ export const recheck: Task = {
   },
 }
 
-/**
- * Present if the code and the options are those of the reproducer's run, or of a later failure. If an earlier release has
- * stored their fingerprints, the code of the first retest takes their place.
- */
+/** Present if the code and the options are those of the reproducer's run or of a later failure, or may be. */
 function unchangedCode(
   { reproducer, set }: Current,
   { sightings }: Finding,
-): Pick<Observer, 'assumedCode' | 'hasSameCode'> | undefined {
+): Pick<Observer, 'hasSameCode' | 'hasUnknownCode'> | undefined {
   const { codeFingerprint, mode, plan } = reproducer
   if (Object.keys(changesOf(plan, mode, set)).length > 0) return undefined
   const now = codeFingerprintOf(currentSystem(plan, mode, {}), mode)
   const failed = [codeFingerprint, sightings.findLast(({ hits }) => hits > 0)?.failedCode].flatMap((code) => code ?? [])
-  if (now === undefined || failed.length === 0) return undefined
-  if (failed.includes(now)) return { hasSameCode: true }
-  if (failed.some((code) => areComparable(code, now))) return undefined
-  const { assumedCode = now } = sightings.find((each) => each.assumedCode) ?? {}
-  return assumedCode === now ? { assumedCode } : undefined
+  if (now === undefined) return undefined
+  if (failed.length === 0) return { hasUnknownCode: true }
+  return failed.includes(now) ? { hasSameCode: true } : undefined
 }
 
 /** The failures of this campaign no longer count for the fixed finding. */

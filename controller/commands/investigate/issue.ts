@@ -101,7 +101,7 @@ async function print(finding: Finding | undefined, stored: LoadedRun, named?: Wa
   const run = named ? headedBy(named, whole) : whole
   const { name, options } = run.plan.system
   const text = issueText(finding, run, optionsOf(name))
-  // Runs of version 0.1.0 have stored their passwords.
+  // A stored plan may have a password in plain text.
   const hasPasswords = !isDeepStrictEqual(storedOptions(options), options)
   process.stdout.write(safeJson(hasPasswords ? masked(text) : text))
 }

@@ -29,7 +29,7 @@ test('replay names both versions if the installed system is not that of the stor
 
 test('the summaries of a run and of a campaign record the version of the system', () => {
   expect(summaryOf(storedWith('store 1.0')).system.version).toBe('store 1.0')
-  const listed = { id: '1', group: '', outcome: 'valid', cause: '', seconds: 1, failures: [] } as const
+  const listed = { id: '1', group: '', workload: '', outcome: 'valid', cause: '', seconds: 1, failures: [] } as const
   const runs = ['1.0', '2.0', '1.0'].map((systemVersion) => ({ ...listed, systemVersion }))
   expect(campaignSummary({ name: '', exitCode: 0, planned: 3, runs }).systemVersions).toEqual(['1.0', '2.0'])
 })

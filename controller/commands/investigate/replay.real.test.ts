@@ -4,7 +4,7 @@ import { join, relative } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, describe, expect, test } from 'vitest'
 import { failuresOf } from '../../../results/findings/failures.ts'
-import { formerSignatureOf } from '../../../results/findings/signatures.ts'
+import { symptomSignatureOf } from '../../../results/findings/signatures.ts'
 import { shows, soughtOf } from '../../../results/findings/wanted.ts'
 import { exampleEnvironment, validRun } from '../../../results/store/examples.fixture.ts'
 import type { Anomaly, Outcome } from '../../../results/store/outcome.ts'
@@ -41,7 +41,7 @@ test('a real run is repeated several times, and the rate of failures is printed'
   const real = latest('runs')
   const times = caseCount(2)
   const [failure] = failuresOf('raft-kv', real.outcome!)
-  const wanted = failure?.signature ?? formerSignatureOf('raft-kv', real.outcome!)
+  const wanted = failure?.signature ?? symptomSignatureOf('raft-kv', real.outcome!)
   const { exitCode, stdout } = await typed('replay', real.dir, '--times', `${times}`, '--root', 'again')
   expect(processesOf(cwd)).toEqual([])
   const tries = stdout.match(/^(hit |miss) /gm) ?? []
@@ -78,7 +78,7 @@ describe('with --simulate, the failure of a real run', () => {
     const [, command = ''] = /^repeat +(.+)$/m.exec(stdout) ?? []
     const found = latest('found')
     expect(found.environment).toMatchObject({ mode: 'sim', repeat: command })
-    expect(formerSignatureOf('raft-kv', found.outcome!)).toBe(wanted)
+    expect(symptomSignatureOf('raft-kv', found.outcome!)).toBe(wanted)
 
     const options = { cwd: project, reject: false, shell: true } as const
     const absolute = command.replace('--plan ', `--plan ${cwd}/`)

@@ -18,7 +18,7 @@ import { withProblemNamed } from '../../../results/findings/failures.ts'
 import { rateText } from '../../../results/findings/findings.ts'
 import { resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
 import { systemOfRun } from '../../../results/findings/rows.ts'
-import { formerSignatureOf, labelOf } from '../../../results/findings/signatures.ts'
+import { labelOf, symptomSignatureOf } from '../../../results/findings/signatures.ts'
 import type { Sought } from '../../../results/findings/wanted.ts'
 import { soughtAs, type Wanted } from '../../../results/findings/wanted.ts'
 import { count, plural } from '../../../results/format/figures.ts'
@@ -283,7 +283,7 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
     const names = tried.failures?.map(({ signature }) => signature).join(', ')
     seen.push(outcome.outcome)
     console.log(
-      `${isHit ? pc.red('hit ') : 'miss'} ${names ?? formerSignatureOf(labelOf(plan), outcome)}: ${headlineOf(outcome).title}\n     ${tried.dir}`,
+      `${isHit ? pc.red('hit ') : 'miss'} ${names ?? symptomSignatureOf(labelOf(plan), outcome)}: ${headlineOf(outcome).title}\n     ${tried.dir}`,
     )
     others?.isKept(finished)
   }
@@ -384,7 +384,7 @@ function wantedIn(
   const sought = shown && soughtAs(named, shown)
   if (sought !== undefined) return { signature: sought.finding.signature, isSame: showing(sought.finding), sought }
   return {
-    signature: formerSignatureOf(labelOf(plan), outcome),
+    signature: symptomSignatureOf(labelOf(plan), outcome),
     isSame: ({ run }) => run.outcome === outcome.outcome,
   }
 }

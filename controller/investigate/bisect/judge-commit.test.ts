@@ -6,7 +6,7 @@ import type { Reproducer } from '../verify/reproducer.ts'
 import { judgeCommit, passesOfGoodCommit } from './judge-commit.ts'
 
 const saved: Reproducer = {
-  finding: { signature: 'raft-kv/stuck', isBySymptom: true, sightings: [] },
+  finding: { signature: 'raft-kv/stuck', sightings: [] },
   title: 'Stuck',
   mode: 'real',
   plan: planOf({ seed: 'v2-plain-1', faults: ['kill'], durationMs: 3_000 }),

@@ -139,9 +139,7 @@ function endOfCount(
   question: Question,
 ): 'failed' | 'undecided' | 'proved' | undefined {
   if (own.some(hadBug)) return 'failed'
-  // A failure is rare if few of the call's stored lines have it.
-  const lines = own.filter((each) => each.type !== 'proof' || !each.sharesLine)
-  if (own.some(isUnfinished) || failsAsBefore(own, before) || newerIn(lines, before, question).length > 0)
+  if (own.some(isUnfinished) || failsAsBefore(own, before) || newerIn(own, before, question).length > 0)
     return 'undecided'
   return own.some(({ type }) => type === 'proof') ? 'proved' : undefined
 }

@@ -18,13 +18,11 @@ export interface Unfinished extends Origin {
 /** The call has answered `fixed`, so the next call starts another count. */
 export interface Proof extends Origin {
   readonly type: 'proof'
-  /** Releases up to 0.4.0 marked the last try of the call instead of writing another line. */
-  readonly sharesLine?: true
 }
 
 type Origin = Pick<Try, 'call' | 'code' | 'codeFingerprint' | 'reproducer'>
 
-/** The file has a proof or an unfinished try as a marked try without a result, which older releases can read. */
+/** The file has a proof or an unfinished try as a marked try without a result. */
 export function toStored(event: Try | Unfinished | Proof): StoredTry {
   if (event.type === 'try') return event
   const { call, code, codeFingerprint, reproducer } = event
@@ -46,11 +44,9 @@ export function toStored(event: Try | Unfinished | Proof): StoredTry {
       }
 }
 
-export function fromStored({ isProof, isUnfinished, ...tried }: StoredTry): LedgerEvent[] {
+export function fromStored({ isProof, isUnfinished, ...tried }: StoredTry): LedgerEvent {
   const { call, code, codeFingerprint, reproducer } = tried
   const origin = { call, code, codeFingerprint, reproducer }
-  if (isUnfinished) return [{ type: 'unfinished', ...origin }]
-  if (!isProof) return [tried]
-  const proof: Proof = { type: 'proof', ...origin }
-  return tried.seed === '' && tried.result === 'neither' ? [proof] : [tried, { ...proof, sharesLine: true }]
+  if (isUnfinished) return { type: 'unfinished', ...origin }
+  return isProof ? { type: 'proof', ...origin } : tried
 }

@@ -13,7 +13,8 @@ import type { Rate } from '../../../results/findings/finding.ts'
 import { quoted } from '../../../results/format/shell.ts'
 import { endsWithinLine, wrapStoreError } from '../../../results/store/disk.ts'
 import type { FailedTry } from '../../../results/store/experiments.ts'
-import { type Fields, isFields } from '../../../results/store/fields.ts'
+import { isFields } from '../../../results/store/fields.ts'
+import { migratedLines } from '../../../results/store/migrations/tries.ts'
 import { createRoot } from '../../../results/store/store.ts'
 import { kindSchema, type StoredTry, type Try, trySchema } from './try.ts'
 
@@ -29,7 +30,7 @@ export interface ReproducerEntry {
   readonly reproducer: string
   /** The plan of its tries, apart from their seeds. It documents them after the run of the reproducer is removed. */
   readonly plan: unknown
-  /** The totals that it had from an older release or another machine. */
+  /** The totals that it had before its first try here, as from another machine. */
   readonly rate?: Rate
   readonly failedTries?: readonly FailedTry[]
 }
@@ -100,11 +101,11 @@ export function readLedger(root: string): readonly Entry[] {
   if (stats === undefined) return []
   const key = `${resolve(file)} ${stats.size} ${stats.ctimeMs}`
   if (lastRead?.key !== key)
-    lastRead = { key, entries: [...fileLines(file)].flatMap((line, at) => entryIn(line, file, at + 1) ?? []) }
+    lastRead = { key, entries: [...fileLines(file)].flatMap((line, at) => entriesIn(line, file, at + 1)) }
   return lastRead.entries
 }
 
-function entryIn(line: string, file: string, lineNumber: number): Entry | undefined {
+function entriesIn(line: string, file: string, lineNumber: number): Entry[] {
   const refusal = (problem: string): UsageError =>
     new UsageError({
       given: `line ${lineNumber} of ${file}, ${problem}`,
@@ -115,23 +116,13 @@ function entryIn(line: string, file: string, lineNumber: number): Entry | undefi
   try {
     value = JSON.parse(line.trim())
   } catch {
-    return undefined
+    return []
   }
   if (!isFields(value)) throw refusal('which is no object')
   if (marker in value && value[marker] !== version) throw refusal(`which has version ${JSON.stringify(value[marker])}`)
-  const { success, output, issues } = v.safeParse(entrySchema, marker in value ? value : fromOlderRelease(value))
-  if (!success) throw refusal(`whose field ${v.getDotPath(issues[0])} is missing or wrong`)
-  return output
-}
-
-/** Releases up to 0.7.0 wrote only tries, and no version. Those up to 0.4.0 had `others` instead of `code` and `failures`. */
-function fromOlderRelease({ others = [], ...line }: Fields): Fields {
-  const signatures = [line.result === 'failed' ? line.finding : [], others].flat()
-  return {
-    type: 'try',
-    code: 'current',
-    endedAt: '',
-    failures: signatures.map((signature) => ({ signature })),
-    ...line,
-  }
+  return migratedLines(value, marker in value).map((fields) => {
+    const { success, output, issues } = v.safeParse(entrySchema, fields)
+    if (!success) throw refusal(`whose field ${v.getDotPath(issues[0])} is missing or wrong`)
+    return output
+  })
 }

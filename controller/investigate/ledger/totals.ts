@@ -1,6 +1,6 @@
 /**
- * Converts stored totals into tries. A reproducer has only totals if it comes from a saved file, from the results of
- * another machine, or from a release up to 0.7.0.
+ * Converts stored totals into tries. A reproducer has only totals if it comes from a saved file, or from results
+ * whose ledger does not have its tries.
  */
 
 import type { Example, Rate } from '../../../results/findings/finding.ts'
@@ -25,7 +25,7 @@ export function totalsOf(
   { counted, failedSeeds, failedTries, hits, tries }: Partial<ReproducerFacts>,
   signature: string,
 ): StoredTotals {
-  // Releases up to 0.4.0 did not store which hit had which name.
+  // A hit that is not listed has the signature only if all counted failures have it.
   const name = counted?.every((each) => isSame(each, signature)) ? signature : undefined
   const branched = branch && { branch: { ...branch, failedTries: hitsOf(branch.rate, name) } }
   if (!rate?.tries) return { ...branched }

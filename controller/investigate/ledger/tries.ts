@@ -118,7 +118,7 @@ function laterEvents(entries: readonly TryEntry[], { given, reproducers, changes
       if (isNamed) events.push({ ...common, result: 'failed', purpose: 'measure', isExact: true })
     } else {
       if (common.code === 'current') noteCampaign(lastSeenIn)
-      events.push(...fromStored({ ...common, reproducer }))
+      events.push(fromStored({ ...common, reproducer }))
     }
   }
   noteCampaign(lastCampaignOf(given))

@@ -19,7 +19,7 @@ export interface Judgement {
   readonly failures: readonly TriedKind[]
   /** One of the others may be the same bug in another form. */
   readonly isRelated?: true
-  /** The signature of that form. Absent if an older release has not stored it. */
+  /** The signature of that form. Absent if it is unknown. */
   readonly form?: string
   /** The main phase ended early, so the run may lack later failures. */
   readonly isCutShort?: true
@@ -31,7 +31,7 @@ export interface Try extends Judgement {
   readonly type: 'try'
   /** `old`: the kept code, or the options from before a fix by option. `current`: the code at the time of the call. */
   readonly code: 'old' | 'current'
-  /** The fingerprint of that code. Absent if it is unknown, and in the tries of releases up to 0.5.0. */
+  /** The fingerprint of that code. Absent if it is unknown. */
   readonly codeFingerprint?: string | undefined
   /** The result of `idOf`, which is equal for all seeds of a plan. */
   readonly reproducer: string
@@ -43,7 +43,7 @@ export interface Try extends Judgement {
   readonly purpose: 'test' | 'rate' | 'measure'
   /** The try was no random draw from its reproducer. Its failures count, but it is no part of a rate, and no pass. */
   readonly isExact?: boolean
-  /** The kinds of faults that took effect. Absent in the tries of releases up to 0.5.0. */
+  /** The kinds of faults that took effect. Absent if they are unknown. */
   readonly effects?: readonly string[]
 }
 

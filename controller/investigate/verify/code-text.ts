@@ -1,6 +1,5 @@
 /** Words what the fingerprints of the code say about a call of `verify`. */
 import { plural } from '../../../results/format/figures.ts'
-import { areComparable } from '../../../results/store/older-fingerprints.ts'
 import { drawnFrom, isFailed, isOfTest, triesIn } from '../ledger/counting.ts'
 import type { State } from './next.ts'
 
@@ -10,9 +9,6 @@ const unknown = 'only the passes of this call count'
 export function codeWarning(state: State): string {
   if (isUnedited(state))
     return 'The code and the options are the same as in the failure. If you have made a fix, check that the nodes run it.'
-  const { codeFingerprint, failedCode } = state
-  if (codeFingerprint && failedCode && !areComparable(codeFingerprint, failedCode))
-    return 'An earlier version of faultline has stored this failure, so it is unknown whether the code has changed since.'
   return isUnknown(state) ? `Edits of this store's code cannot be detected, so ${unknown}.` : ''
 }
 
@@ -24,9 +20,7 @@ export function codeText(state: State): string {
   if (isUnknown(state)) return `unknown, so ${unknown}`
   const lost = drawnFrom(outdated, plan.id).filter(({ result }) => result === 'passed')
   if (lost.length === 0) return ''
-  const why = lost.some(({ codeFingerprint: old }) => old && areComparable(old, state.codeFingerprint ?? old))
-    ? 'edited'
-    : 'perhaps edited'
+  const why = lost.some(({ codeFingerprint }) => codeFingerprint) ? 'edited' : 'perhaps edited'
   return `${why} after ${plural(lost.length, 'pass', 'passes')}, so the count has begun again`
 }
 
@@ -49,7 +43,7 @@ export function returnedText({ call, events, now }: State): string | undefined {
   const failed = triesIn(now).find(isFailed)
   if (failed === undefined || last?.type !== 'proof') return undefined
   const [proved, present] = [last.codeFingerprint, failed.codeFingerprint]
-  if (proved === undefined || present === undefined || !areComparable(proved, present))
+  if (proved === undefined || present === undefined)
     return 'An earlier call answered `fixed`. Its proof was wrong, or an edit has brought the failure back.'
   return proved === present
     ? 'An earlier call answered `fixed` for the same code, so its proof was wrong.'

@@ -116,7 +116,7 @@ export class Experiments {
       events: this.#storedEvents(),
       old: run && hasOldCode(run, keptCode) ? 'kept code' : this.#oldOptions(),
       searches: search && [],
-      // The files of releases up to 0.5.0 keep their tries.
+      // A saved reproducer without other plans gets no nearby ones.
       refutation: refutes && (!isFromFile || given.otherPlans) ? refutationOf(given) : undefined,
       isHidden: hidingFields(given).length > 0,
     }

@@ -54,7 +54,7 @@ export function judgedNearby(reproducer: Reproducer, finished: FinishedRun, besi
   return sortedNearby({ ...reproducer, layer: layerOf(reproducer) }, { finished, judgement }, beside)
 }
 
-/** The warning of a try in which the named leak may have stayed below its limit. That limit was lower in 0.5.0. */
+/** The warning of a try in which the named leak may have stayed below its limit. */
 export function remainingGrowth({ finding }: Reproducer, { outcome }: FinishedRun): string | undefined {
   const warning = outcome.warnings?.find(({ kind }) => kind === 'memory-growth')
   return warning && finding.signature.endsWith('/runaway/memory-leak') ? warningText(warning) : undefined

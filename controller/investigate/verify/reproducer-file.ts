@@ -70,8 +70,7 @@ export function readReproducer(file: string, text?: string): Reproducer {
   const plan = planIn(output.plan)
   if (keepsSeed && mode === 'sim') throw wrong('keepsSeed, with which all simulated tries would be the same')
   return {
-    // The file does not say whether the name stands for a cause or a symptom.
-    finding: { signature: finding, isBySymptom: true, sightings: [] },
+    finding: { signature: finding, sightings: [] },
     title,
     mode,
     keepsSeed,

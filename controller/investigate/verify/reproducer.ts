@@ -135,7 +135,7 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
   const seenAt = finding.sightings.findLast((each) => showsCause(each) && each.startedAt)?.startedAt
   return {
     ...ratedPlanOf({ ...finding.example, finding, plan }, run?.outcome?.reproducer),
-    finding: { ...sought?.finding, isBySymptom: false, ...finding },
+    finding: { ...sought?.finding, ...finding },
     title: run?.outcome && sought ? titleOf(plan, run.outcome, finding) : title,
     ...(run && sought ? factsOf(run, sought) : { faults: [] }),
     older: olderThan(finding, run, root, seenAt),

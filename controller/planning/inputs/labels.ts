@@ -14,6 +14,7 @@ import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, extname, join, relative, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { git } from '../../../cluster/base/git.ts'
+import { linksIn, realFile, typedPath } from '../../../cluster/base/links.ts'
 import { warn } from '../../../cluster/base/warnings.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
@@ -58,7 +59,7 @@ export function withLabel({ label: _label, ...plan }: Plan, label: string): Plan
 /** The definition of a stored plan, if its path now leads to no file or to another one. `isCertain`: that is no copy. */
 export function definitionElsewhere(root: string, plan: Plan): { path: string; isCertain: boolean } | undefined {
   const { name } = plan.system
-  const known = isDefinitionFile(name) ? storedDefinitions(root) : []
+  const known = isDefinitionFile(name) ? readDefinitions(root) : []
   const own = known.find(({ label, spellings }) => label === labelOf(plan) && spellings.includes(name))
   if (own === undefined || (existsSync(name) && isGivenAs(name, own, root))) return undefined
   const here = existsSync(name) ? sameAs(name, known, root) : undefined
@@ -66,37 +67,24 @@ export function definitionElsewhere(root: string, plan: Plan): { path: string; i
   return path === undefined ? undefined : { path, isCertain: here !== undefined || !existsSync(name) }
 }
 
-/** Whether a plan has the label of another definition. Releases up to 0.6.0 gave one label to all files of one name. */
+/** Whether a plan has the label of another definition. Runs of that one must not retest it. */
 export function hasForeignLabel(root: string, plan: Plan): boolean {
   const { name } = plan.system
-  const owner = storedDefinitions(root).find(({ label }) => label === labelOf(plan))
+  const owner = readDefinitions(root).find(({ label }) => label === labelOf(plan))
   if (owner === undefined || owner.spellings.includes(name)) return false
   return !isDefinitionFile(name) || (existsSync(name) && sameAs(name, [owner], root) === undefined)
 }
 
-/** Older releases stored only the typed path. It starts in the current directory, or in the one above `results/runs`. */
+/** Without an entry, a finding's plan has the typed path. It starts in the current directory, or in the one above `results/runs`. */
 function knownDefinitions(root: string): LabelledDefinition[] {
-  const stored = storedDefinitions(root)
-  const older = readFindingsIfWhole(root).flatMap(({ signature, example: { plan } }) => {
+  const stored = readDefinitions(root)
+  const ofFindings = readFindingsIfWhole(root).flatMap(({ signature, example: { plan } }) => {
     const [label, name = ''] = [failureNamed({ signature }).system, plan?.system.name]
     if (!isDefinitionFile(name) || stored.some((each) => each.label === label)) return []
     const path = realFile([resolve(root, '../..', name), name].find(existsSync) ?? name)
     return { label, spellings: [name], path, fromRoot: relative(realpathSync(root), path) }
   })
-  return [...stored, ...older]
-}
-
-/**
- * 0.7.0 stored no link, but its typed paths show one. It gave each target of the link a label, and the first of them comes first.
- * A path counts only if it was typed in the project of the runs, or in a directory above the definition.
- */
-function storedDefinitions(root: string): LabelledDefinition[] {
-  const all = readDefinitions(root).map((each) => {
-    const starts = [resolve(root, '../..'), ...(each.path.startsWith(`${process.cwd()}/`) ? ['.'] : [])]
-    const paths = starts.flatMap((start) => each.spellings.map((name) => resolve(start, name)))
-    return { ...each, links: each.links ?? linksIn(paths, root) }
-  })
-  return all.sort((a, b) => Number(a.label.includes('@')) - Number(b.label.includes('@')))
+  return [...stored, ...ofFindings]
 }
 
 function sameAs(given: string, known: readonly LabelledDefinition[], root: string): LabelledDefinition | undefined {
@@ -192,29 +180,10 @@ function linksOf({ links = [] }: LabelledDefinition, root: string): string[] {
   return links.flatMap(({ fromRoot, path }) => [resolve(typedPath(root), fromRoot), path])
 }
 
-function linksIn(paths: readonly string[], root: string): NonNullable<LabelledDefinition['links']> {
-  const linked = [...new Set(paths)].filter((path) => realFile(path) !== path)
-  return linked.map((path) => ({ path, fromRoot: relative(typedPath(root), path) }))
-}
-
-/** The absolute path with its links. After `cd current`, only the shell's `PWD` still has that link. */
-function typedPath(given: string): string {
-  const path = resolve(process.env.PWD ?? '', given)
-  return realFile(path) === realFile(given) ? path : resolve(given)
-}
-
 /** `a/b/c`, `b/c` and `c` for `/a/b/c`. */
 function endsOf(path: string): string[] {
   const names = path.split('/').slice(1)
   return names.map((_name, at) => names.slice(at).join('/'))
-}
-
-/** A link to a file in another directory stays, because the commands of a definition run beside the link. */
-function realFile(given: string): string {
-  const path = resolve(given)
-  if (!existsSync(path)) return path
-  const [real, dir] = [realpathSync(path), realpathSync(dirname(path))]
-  return dirname(real) === dir ? real : join(dir, basename(path))
 }
 
 function checkoutOf(path: string): LabelledDefinition['git'] {

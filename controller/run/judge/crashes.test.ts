@@ -14,8 +14,8 @@ test.each([
 test('the errors of a library are one crash for each caller, and keep their older names', () => {
   const places = { errorKind: 'exception', frame: 'call (rpc.js:4)', caller: 'notify (kv.js:7)' } as const
   const deaths = ['Error: unavailable', 'TimeoutError: late'].map((error) => ({ ...death, ...places, error }))
-  const olderNames = ['Error: unavailable in call', 'TimeoutError: late in call']
-  expect(crashProblems(deaths)).toMatchObject([{ name: 'Error in notify', olderNames, count: 2 }])
+  const symptoms = ['Error: unavailable in call', 'TimeoutError: late in call']
+  expect(crashProblems(deaths)).toMatchObject([{ name: 'Error in notify', symptoms, count: 2 }])
   const parts = ['in notify', 'unavailable in call', 'late']
   expect(parts.map((part) => isListed(deaths[0]!, [part]))).toEqual([true, true, false])
 })

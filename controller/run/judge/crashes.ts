@@ -9,14 +9,14 @@ import { causeWithLog, occurrences, type Problem } from '../../../results/store/
 /** In order of their first occurrence. The cause quotes the end of the log of that one. */
 export function crashProblems(deaths: readonly Death[]): Problem[] {
   const crashes = deaths.filter(({ cause }) => cause !== 'runaway')
-  return byName(crashes).map(({ first, name, olderNames, same }) => {
+  return byName(crashes).map(({ first, name, symptoms, same }) => {
     const detail = isOnceEach(same) ? nodesOf(same) : `${nodesOf(same)} (${count(same.length)} crashes)`
     const times = isOnceEach(same) ? '' : `, ${count(same.length)} times in all`
     return {
       outcome: 'node-crash',
       type: 'crash',
       name,
-      ...(olderNames.length > 0 && { olderNames }),
+      ...(symptoms.length > 0 && { symptoms }),
       title: `${outcomeTitles['node-crash']}: ${detail}${first.error === undefined ? '' : ` with ${shortenedAtWord(name, 80)}`}`,
       ...causeWithLog(`${nodesOf(same)} exited unexpectedly${times} (${crashText(first)})`, first),
       ...occurrences(same.map(({ timeUs }) => timeUs)),
@@ -61,10 +61,10 @@ export function expectedCrashes(events: readonly SystemEvent[]): ReturnType<type
   return byName(events.flatMap((event) => (event.type === 'node-dead' && event.isExpected ? event : [])))
 }
 
-function byName(deaths: readonly Death[]): { name: string; olderNames: string[]; first: Death; same: Death[] }[] {
+function byName(deaths: readonly Death[]): { name: string; symptoms: string[]; first: Death; same: Death[] }[] {
   return [...Map.groupBy(deaths, crashName)].flatMap(([name, same]) => {
-    const olderNames = [...new Set(same.map(nameByTopFrame))].filter((older) => older !== name)
-    return same[0] ? { name, olderNames, first: same[0], same } : []
+    const symptoms = [...new Set(same.map(nameByTopFrame))].filter((each) => each !== name)
+    return same[0] ? { name, symptoms, first: same[0], same } : []
   })
 }
 

@@ -65,7 +65,7 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
   const missedAims = outcome === 'valid' && rules?.messages ? aimNotes(plan, evidence, plays) : []
   // The audit has recognized no append because there was none, so its advice on fields would mislead.
   const isLeaderless = result.startError !== undefined && rules?.messages?.leaderlessVotingMs !== undefined
-  const tolerated = expectedCrashes(events).flatMap(({ name, olderNames }) => [name, ...olderNames])
+  const tolerated = expectedCrashes(events).flatMap(({ name, symptoms }) => [name, ...symptoms])
   const payloadNeed = headline && payloadNeedOf(plan, headline, result.payloads)
   return {
     ...verdict,

@@ -14,7 +14,7 @@ const cut: SystemEvent = {
 }
 
 function origin(kind: OriginKind, node = 'n1'): Origin {
-  return { kind, facts: [], stories: [{ node, timeUs: 2000, incidents: [] }] }
+  return { kind, facts: [], actor: node }
 }
 
 test.each<[string, Partial<Problem>, boolean]>([

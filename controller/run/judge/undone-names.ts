@@ -26,6 +26,5 @@ function mayFollowFrom(problem: Problem, cut: { readonly node: string; readonly 
   if (cut.timeUs > (timesUs[0] ?? Infinity) || lossAt === 'no-node') return false
   if (type === 'anomaly') return origin === undefined || !otherCauses.includes(origin.kind)
   // A crash or a lapse of memory points to the node's own files.
-  const nodes = origin?.stories?.map(({ node }) => node) ?? [cut.node]
-  return type === 'crash' || lossAt === 'same-node' ? nodes.includes(cut.node) : true
+  return type === 'crash' || lossAt === 'same-node' ? (origin?.actor ?? cut.node) === cut.node : true
 }

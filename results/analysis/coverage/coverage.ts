@@ -25,7 +25,7 @@ export interface CoverageItem {
   readonly field?: string
   /** The user has named it, so the campaign passes only if it took effect. */
   readonly isRequired?: true
-  /** The user's definition has other defaults, which were the limit of campaigns up to version 0.2.0. */
+  /** The user's definition has other defaults, which do not limit campaigns. */
   readonly isBeyondDefaults?: true
 }
 
@@ -46,7 +46,7 @@ export interface CoverageRow extends Omit<CoverageItem, 'picks' | 'leftOut'> {
 
 /** The planned runs and the effective faults of one part of a campaign. */
 export interface Pace {
-  /** Both are absent in summaries of older releases. */
+  /** Both are absent if they were not counted. */
   readonly runs?: number
   readonly operations?: number
   /** Without those of liveness checks. */
@@ -55,7 +55,7 @@ export interface Pace {
   /** Simulated time, or the time in which at least one cluster ran. */
   readonly seconds: number
   readonly faultsPerMinute: number
-  /** The sum over all real runs. Absent in summaries of older releases. */
+  /** The sum over all real runs. Absent if it was not measured. */
   readonly spent?: TimeSpent
 }
 
@@ -71,7 +71,7 @@ export interface Coverage {
   readonly rows: readonly CoverageRow[]
   /** The rules that the audit of messages has checked in any run. Absent if no run was audited. */
   readonly checkedRules?: readonly string[]
-  /** The number of rules that the audit had in the release that ran the campaign. */
+  /** The number of rules that the audit had when the campaign ran. */
   readonly ruleCount?: number
   /** The number of distinct disk steps, and those at which no node died. Absent if no run saw one. */
   readonly diskSteps?: { readonly seen: number; readonly missed: readonly string[] }
@@ -174,7 +174,7 @@ function adviceFor({ isRequired, kind, leftOut, name }: CoverageItem, { isNeedle
   return `${tried} ${next}, unless the system never fails over.`
 }
 
-/** The runs of a resumed campaign, or of an older planner, may have had more. */
+/** The runs of a resumed campaign may have had more. */
 function unplanned(items: readonly CoverageItem[], tally: Tally): CoverageItem[] {
   const seen = [
     ...Object.keys(tally.workloads).map((name) => ({ kind: 'workload' as const, name })),

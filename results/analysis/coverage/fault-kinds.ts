@@ -36,7 +36,7 @@ function timesOf(name: string, rows: readonly CoverageRow[]): number {
 }
 
 export interface FaultTotals {
-  /** Absent in summaries of older releases. */
+  /** Absent if they were not counted. */
   readonly begun?: number
   readonly tookEffect: number
   /** The part of `tookEffect` outside of liveness checks. Only these faults meet working clients. */

@@ -31,7 +31,7 @@ interface Total {
 
 export const noCoveragePoints: CoveragePointTotals = { runs: 0, byName: {} }
 
-/** Runs without coverage points, such as those of older versions, are left out. */
+/** Runs without coverage points are left out. */
 export function withRun(totals: CoveragePointTotals, run: RunCoveragePoints | undefined): CoveragePointTotals {
   if (run === undefined) return totals
   const entries = coveragePointNames.flatMap((name): [CoveragePointName, Total][] => {

@@ -20,7 +20,7 @@ export interface Tally {
   readonly hasFailure?: true
   /** The successful operations of the histories that the checker has decided. */
   readonly operations: number
-  /** Absent if an older release has made one of the runs. */
+  /** Absent if one of the runs has not counted them. */
   readonly amounts?: Amounts
   readonly workloads: Counts
   /** By `NAME:TARGET`. */
@@ -30,11 +30,11 @@ export interface Tally {
   readonly examinations?: number
   /** The kinds of faults that took effect in them. `faults` does not count those. */
   readonly examinationFaults?: readonly string[]
-  /** How often each of these kinds took effect. Older releases did not count that. */
+  /** How often each of these kinds took effect. */
   readonly checkFaults?: Readonly<Record<string, number>>
   /** The messages that the audit has read as those of Raft. Absent if no run was audited. */
   readonly understood?: number
-  /** The rules that it has checked. Absent like `understood`, and in summaries of older releases. */
+  /** The rules that it has checked. Absent like `understood`. */
   readonly checkedRules?: readonly string[]
   readonly diskSteps?: FaultEvidence['diskSteps']
 }

@@ -46,11 +46,9 @@ test.each<[string, SystemEvent[]]>([
   expect(all.flatMap(({ why = [], circumstances = [] }) => [why, circumstances].flat())).toEqual([])
 })
 
-test('the stored story of a crash has the last incident of each type, however old', () => {
+test('the origin of a crash names its node', () => {
   const events = [role(1, 'leader'), ...pause(2, 3), ...pause(4, 5), at(60, { ...killed, wanted: false })]
-  expect(originOf({ type: 'crash', timesUs: [60e6] }, { operations: [], faults: [], events }).stories).toMatchObject([
-    { node, act: 'crashed', incidents: [{ type: 'elected' }, { type: 'paused', timeUs: 4e6, endedUs: 5e6 }] },
-  ])
+  expect(originOf({ type: 'crash', timesUs: [60e6] }, { operations: [], faults: [], events }).actor).toBe(node)
 })
 
 test.each([
@@ -127,18 +125,15 @@ test.each([
 })
 
 test.each([
-  [7, { node: 'n2', act: 'refused' }],
-  [8, { node, act: 'served' }],
+  [7, 'n2'],
+  [8, node],
 ])('a read of the value %i of a failed write blames only the refusal of that value', (value, actor) => {
   const [{ invocation, completion }, read] = [op(19, 'write', 'n2'), op(20, 'read', node)]
   const refused: Matched = { invocation: { ...invocation, value: 7 }, completion: { ...completion!, type: 'fail' } }
   const symptom = anomaly('value of a failed write', [read])
   const focused = { ...symptom.anomaly!, focus: { wrong: 0, flaw: 'unexpected', value } } as const
-  const { stories } = originOf(
-    { ...symptom, anomaly: focused },
-    { operations: [refused, read], faults: [], events: [] },
-  )
-  expect(stories).toMatchObject([actor])
+  const origin = originOf({ ...symptom, anomaly: focused }, { operations: [refused, read], faults: [], events: [] })
+  expect(origin.actor).toBe(actor)
 })
 
 function explained(symptom: Symptom, { events = [], ...observed }: Partial<RunRecords>) {

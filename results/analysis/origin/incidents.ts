@@ -1,21 +1,22 @@
 /** Collects what happened to each node. The facts that name a finding choose from this list. */
 import type { NodeId } from '../../../cluster/interfaces/system.ts'
-import type { Deaths, Incident, NodeIncidents } from '../../store/origin.ts'
+import type { Deaths } from '../../store/origin.ts'
 import type { Records } from '../records/records.ts'
 import { isolationsOf } from '../timeline/isolations.ts'
 import { electionsOf } from '../timeline/reigns.ts'
 import { ofNode, type Period, type Span } from '../timeline/timeline.ts'
+
+/** `endedUs`: only a pause that is over has it. `readyUs`: when the node accepted requests again. */
+type Incident = { readonly timeUs: number; readonly endedUs?: number } & (
+  | { readonly type: 'died'; readonly deaths: Deaths; readonly readyUs?: number }
+  | { readonly type: 'paused' | 'cut' | 'elected' | 'deposed' }
+)
 
 /** In order of time. Faults react to the other incidents, so they come last within one instant. */
 export function incidentsOf(node: NodeId, records: Records): Incident[] {
   return [...roleChanges(node, records), ...machineFaults(node, records), ...cuts(node, records)].sort(
     (a, b) => a.timeUs - b.timeUs,
   )
-}
-
-export function storyOf(subject: Omit<NodeIncidents, 'incidents'>, records: Records): NodeIncidents {
-  const all = incidentsOf(subject.node, records).filter(({ timeUs }) => timeUs < subject.timeUs)
-  return { ...subject, incidents: all.filter((each) => each === all.findLast(({ type }) => type === each.type)) }
 }
 
 /** Real processes that one fault kills are reported dead one after the other. */
@@ -52,13 +53,13 @@ function deathsOf(all: readonly [Death, ...Death[]], nodes: readonly NodeId[]): 
   }
 }
 
-function machineFaults(node: NodeId, { clocks, dead, down, nodes, paused }: Records): Incident[] {
+function machineFaults(node: NodeId, { dead, down, nodes, paused }: Records): Incident[] {
   const died = (span: Death): Incident => {
     const readyUs = ofNode(down, node).find(({ fromUs }) => fromUs === span.fromUs)?.toUs ?? Infinity
     return {
       type: 'died',
       deaths: deathsOf([span], nodes),
-      ...timesOf(span),
+      timeUs: span.fromUs,
       ...(readyUs < Infinity && { readyUs }),
     }
   }
@@ -70,30 +71,19 @@ function machineFaults(node: NodeId, { clocks, dead, down, nodes, paused }: Reco
   return [
     ...ofNode(dead, node).filter(isFelt).map(died),
     ...ofNode(paused, node).map((span): Incident => ({ type: 'paused', ...timesOf(span) })),
-    ...ofNode(clocks, node).map(
-      ({ offsetUs, ratePpm, ...span }): Incident => ({ type: 'clock', offsetUs, ratePpm, ...timesOf(span) }),
-    ),
   ]
 }
 
 function cuts(node: NodeId, records: Records): Incident[] {
-  return isolationsOf(records, node).map(({ parts, ...period }): Incident => {
-    const isIsolated =
-      parts.every((part) => part.isIsolated || part.toUs - part.fromUs < oneByOneUs) &&
-      parts.some((part) => part.isIsolated)
-    return { type: 'cut', isIsolated, ...timesOf(period) }
-  })
+  return isolationsOf(records, node).map(({ fromUs }) => ({ type: 'cut', timeUs: fromUs }))
 }
-
-/** Real links are cut and healed one by one, within about this time. */
-export const oneByOneUs = 50_000
 
 function roleChanges(node: NodeId, { dead, reigns }: Records): Incident[] {
   const own = ofNode(reigns, node)
   // A reign also ends with a death, or with another report as leader. An unobserved step-down has no known time.
   const otherEndsUs = new Set([Infinity, ...[...ofNode(dead, node), ...own].map(({ fromUs }) => fromUs)])
   return [
-    ...electionsOf(own).map((election): Incident => ({ type: 'elected', ...election })),
+    ...electionsOf(own).map(({ timeUs }): Incident => ({ type: 'elected', timeUs })),
     ...own.flatMap(({ observedUs, toUs }): Incident[] =>
       otherEndsUs.has(toUs) || observedUs < toUs ? [] : [{ type: 'deposed', timeUs: toUs }],
     ),

@@ -10,7 +10,6 @@ import {
   type Fact,
   isAtWrongNode,
   type Loss,
-  type NodeIncidents,
   type Origin,
   type OriginKind,
   type Response,
@@ -32,7 +31,6 @@ import { upgradeOf } from '../timeline/versions.ts'
 import { trailOf } from '../trail/trail.ts'
 import { quotesOf, seenIn } from './clues/clues.ts'
 import { sourcesOf, wrongResponseOf } from './clues/sources.ts'
-import { storyOf } from './incidents.ts'
 import {
   activeFault,
   claims,
@@ -56,22 +54,17 @@ export function originOf(symptom: Symptom, observed: RunRecords): Origin {
   const clues = { ...found, quoted: quotesOf(seen), sources: sourcesOf({ facts, seen, trail }, records) }
   const hasClues = Object.keys(found).length + clues.sources.length > 0
   const actor = actorOf(facts, trail, records)
-  return { kind, facts, ...(actor && { stories: [storyOf(actor, records)] }), ...(hasClues && { clues }) }
+  return { kind, facts, ...(actor && { actor }), ...(hasClues && { clues }) }
 }
 
 /** The node that crashed, broke the rule or produced the wrong response. */
-function actorOf(facts: readonly Fact[], trail: Trail, records: Records): Omit<NodeIncidents, 'incidents'> | undefined {
-  const { crashed, dead, lastUs: timeUs, type } = records
-  const isRunaway = dead.some((each) => each.cause === 'runaway' && each.timeUs === timeUs)
-  if (crashed !== undefined) return { node: crashed, timeUs, act: isRunaway ? 'ran-wild' : 'crashed' }
+function actorOf(facts: readonly Fact[], trail: Trail, records: Records): string | undefined {
+  const { crashed, type } = records
+  if (crashed !== undefined) return crashed
   const broken = type === 'rule' && brokenBefore(records)
-  if (broken) return { node: broken.node, timeUs, act: 'broke-rule' }
+  if (broken) return broken.node
   const response = wrongResponseOf(facts, records)
-  if (response === undefined) return undefined
-  const { node } = requestViewOf(response, trail) ?? response
-  const isRefusal = isKind(records.kind, 'value of a failed write', 'aborted read')
-  const act = response.isRead ? 'served' : isRefusal ? 'refused' : 'acknowledged'
-  return { node, timeUs: response.timeUs, act, f: response.f }
+  return response && (requestViewOf(response, trail) ?? response).node
 }
 
 type Facts = (Fact | undefined)[]

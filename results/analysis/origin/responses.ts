@@ -9,7 +9,7 @@ import { cutOff, isolationAt, lastChanges } from '../timeline/isolations.ts'
 import { isUnpolled } from '../timeline/leaderships.ts'
 import { claimantsAt, electionsOf, hasLedAt, isNewer, leadersAt, type Reign, shareTerm } from '../timeline/reigns.ts'
 import { byBeginning, ofNode } from '../timeline/timeline.ts'
-import { deathsIn, incidentsOf, oneByOneUs } from './incidents.ts'
+import { deathsIn, incidentsOf } from './incidents.ts'
 
 /** A wrong change of members shows only after the next election. */
 const changeNearUs = 5_000_000
@@ -92,6 +92,9 @@ export function stoppedAt({ down, paused }: Records, node: string, timeUs: numbe
 }
 
 /** A leader learns of its successor only some time after the heal, so a partition that has just ended is still the cause. */
+/** Real links are cut and healed one by one, within about this time. */
+const oneByOneUs = 50_000
+
 function healedCut(records: Records, node: string, timeUs: number): Cut | undefined {
   const healsUs = records.cuts
     .flatMap(({ link, toUs }) => (link.from === node || link.to === node ? toUs : []))

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Message } from '../../html/run/messages/message-rows.ts'
 import { bigRun } from '../../store/big-run.fixture.ts'
-import { translatedMessage } from '../../store/older-messages.ts'
+import { migratedMessage } from '../../store/migrations/messages.ts'
 import { columnsOf } from './columns.ts'
 import { raftData } from './sources.ts'
 import { type RaftSources, raftStates } from './states.ts'
@@ -12,7 +12,7 @@ function messagesOf(lines: readonly string[]): Message[] {
     const [, from = '', to = '', digits, text = ''] = /^(\w+)>(\w+) t(\d+) (.*)/.exec(line) ?? []
     const term = Number(digits)
     const body = { entries: [{ term }] }
-    return { ...translatedMessage({ from, to, term, text, body, type: '', sentUs: id, receivedUs: id }), id }
+    return { ...migratedMessage({ from, to, term, text, body, type: '', sentUs: id, receivedUs: id }), id }
   })
 }
 

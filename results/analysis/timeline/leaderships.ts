@@ -34,7 +34,7 @@ export function leadershipsOf(events: readonly SystemEvent[]): Leadership[] {
   }
   const onRole = (node: string, timeUs: number, { isLogged, logsStepDown, role, term }: RoleReport): void => {
     const before = leading.get(node)
-    // Releases up to 0.6.0 did not mark the logs that have step-downs.
+    // A logged step-down shows that this log has them.
     if (before && isLogged && role !== 'leader') before.logsStepDown = true
     // A log line and a poll may both report one election.
     if (role !== 'leader' || (term !== 0 && before?.term !== 0 && term !== before?.term)) close(node, timeUs)

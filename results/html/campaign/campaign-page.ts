@@ -19,7 +19,6 @@ import {
   notSimulatedText,
   onlySimulatedText,
   setupWarningLines,
-  systemOf,
   timeText,
 } from '../../text/campaign/of-campaign.ts'
 import { gapsAtMost, type Overview, overviewOf } from '../../text/campaign/overview.ts'
@@ -112,7 +111,7 @@ function resultOf(
 }
 
 function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly ShownFinding[]): string {
-  const system = systemOf(summary)
+  const { system } = summary
   const inSystem = system === undefined ? '' : ` in ${system}`
   if (open.length > 0) {
     const statuses = [...Map.groupBy(open, ({ row }) => statusWord(row.status))]

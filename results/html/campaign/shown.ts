@@ -2,7 +2,7 @@
 import { lstatSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { causeOf, findingNamed } from '../../findings/causes.ts'
-import type { CampaignRun, Finding, FindingName, Sighting } from '../../findings/finding.ts'
+import type { CampaignRun, Finding, Sighting } from '../../findings/finding.ts'
 import { isSame } from '../../findings/relation.ts'
 import { headedBy } from '../../findings/resolve.ts'
 import { type FindingRow, shownDir } from '../../findings/rows.ts'
@@ -21,7 +21,6 @@ import { drawFrames } from '../run/panels/code.ts'
 
 export interface ShownFinding {
   readonly row: FindingRow
-  readonly name: FindingName
   /** Oldest first. The last one is that of `row`. */
   readonly sightings: readonly Sighting[]
   /** Its runs in the last campaign that saw it. */
@@ -31,14 +30,9 @@ export interface ShownFinding {
 /** The findings as a campaign saw them: those that are new or back first, and otherwise by importance. */
 export function shownFindings(summary: CampaignSummary, stored: readonly Finding[]): ShownFinding[] {
   return (summary.findings ?? []).toSorted(newFirst).map((row) => {
-    // Without the stored finding, the name may stand for a cause or a symptom.
-    const { sightings: all, isBySymptom = false } = findingNamed(stored, row.signature) ?? {
-      sightings: [],
-      isBySymptom: true,
-    }
-    const name = { signature: row.signature, isBySymptom }
+    const all = findingNamed(stored, row.signature)?.sightings ?? []
     const at = all.findIndex(({ campaign }) => campaign === row.campaign)
-    return { row, name, sightings: [...all.slice(0, Math.max(at, 0)), row], runs: runsOf(row.signature, summary) }
+    return { row, sightings: [...all.slice(0, Math.max(at, 0)), row], runs: runsOf(row.signature, summary) }
   })
 }
 
@@ -97,12 +91,12 @@ export interface Excerpt extends Headline {
 const maxFileBytes = 32e6
 
 /** Returns `undefined` if that run is removed, damaged or very long. The page then has only its stored sentences. */
-export function readExcerpt({ row, name }: ShownFinding, root: string, codeOf?: CodeOf): Excerpt | undefined {
+export function readExcerpt({ row }: ShownFinding, root: string, codeOf?: CodeOf): Excerpt | undefined {
   if (!hasDirectory(root, shownName(row))) return undefined
   const dir = join(root, shownName(row))
   try {
     if (!mayLoad(dir)) return undefined
-    const run = headedBy(name, readRun(dir))
+    const run = headedBy(row, readRun(dir))
     if (run.outcome === undefined) return undefined
     const [source, code] = [run.outcome.clues?.sources[0], codeOf?.(run)]
     const measured = (row.newestDir === undefined ? run : reproducerOf(row, root))?.outcome?.reproducer

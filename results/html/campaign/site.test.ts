@@ -3,10 +3,10 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { listed, readRows } from '../../catalog/run-list.ts'
 import { freshRoot, makeDirectory, makeRun } from '../../catalog/runs.fixture.ts'
-import { storeFindings } from '../../findings/findings.fixture.ts'
-import { translatedFindingRow, withFailures } from '../../findings/older-releases.ts'
+import { storeFindings, withFailures } from '../../findings/findings.fixture.ts'
 import type { FindingRow } from '../../findings/rows.ts'
 import { illegalRun } from '../../store/examples.fixture.ts'
+import { migratedFindingRow } from '../../store/migrations/campaign.ts'
 import { type CampaignFacts, campaignSummary } from '../../text/campaign/of-campaign.ts'
 import { writeReport } from '../write-report.ts'
 import { findingFile, removeReports, reportFile } from './files.ts'
@@ -107,11 +107,7 @@ test('the bars of a campaign need no inline style, which the policy of `serve` b
 
 test('the log of a crash is on the page of its finding, and not in the list', () => {
   const cause = 'n1 exited (at raft.js:3). The log of n1 ends with:\nout of range'
-  new SiteWriter({ dir, root }).write(
-    summaryOf({ findings: [translatedFindingRow(row(stale, { cause }))] }),
-    [],
-    'ended',
-  )
+  new SiteWriter({ dir, root }).write(summaryOf({ findings: [migratedFindingRow(row(stale, { cause }))] }), [], 'ended')
   expect(read('index.html')).toContain('>n1 exited (at raft.js:3).<')
   expect(read(findingFile(stale))).toContain('out of range')
 })

@@ -5,7 +5,7 @@ import type { Headline } from '../../headline/headline.ts'
 import { trailPanel } from './panels/trail.ts'
 
 export function leadOf({ example, cause, isCircumstantial, trail }: Omit<Headline, 'title'>): Html {
-  // Older releases, which had no trail, also named events that were only near in time.
+  // Without a trail, the label must say how much the sentences prove.
   const label = trail.length > 0 ? 'Facts.' : isCircumstantial ? 'Clues, but no proven cause.' : 'Cause.'
   return html`<p class="lead">${example}</p>
 ${cause === '' ? undefined : html`<p class="lead" id="cause"><b>${label}</b> ${cause}</p>`}`

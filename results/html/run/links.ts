@@ -1,6 +1,6 @@
 /**
  * The links from a run's report to its findings and its campaign. A report is written before its run is assigned to a
- * finding, so the links are added to the finished page. That needs no history, and works for the reports of all releases.
+ * finding, so the links are added to the finished page. That needs no history, and works for any stored report.
  * The patterns match only our own markup, because the strings of a run are escaped.
  */
 import { html } from '../../format/html.ts'

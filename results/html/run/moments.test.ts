@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { bigRun } from '../../store/big-run.fixture.ts'
-import { withFreeze } from '../../store/older-releases.ts'
+import { migratedOutcome } from '../../store/migrations/outcome.ts'
 import { pageData } from './data.ts'
 import { messageOf, rowsOf } from './messages/message-rows.ts'
 import { momentNamed, openingMoment, rowFragment } from './moments.ts'
@@ -49,7 +49,7 @@ test('after --fail-fast, a node is shown as paused only if a fault had paused it
     { type: 'node-paused', node: 'n2', timeUs: 4_700 },
   ]
   const notes = ['--fail-fast: the history became illegal at 0.004 s, and all nodes were frozen at 0.005 s']
-  const { states } = pageData({ ...run, events, outcome: withFreeze({ ...run.outcome!, notes }) }, 1e6)
+  const { states } = pageData({ ...run, events, outcome: migratedOutcome({ ...run.outcome!, notes }) }, 1e6)
   expect(states).toMatchObject([{ node: 'n1', state: 'paused' }])
 })
 

@@ -52,7 +52,7 @@ ${
   )
 }
 
-/** The pages of a campaign's site are made anew, so they also exist for older releases, and link to all stored runs. */
+/** The pages of a campaign's site are made anew, so they exist for each summary, and link to all stored runs. */
 export function servedCampaignPage(served: Served, name: string): string {
   const { root, campaigns } = served
   return rendered(campaignIn(campaigns, name), (campaign) => {

@@ -9,7 +9,7 @@ import { rowOf } from '../../findings/rows.ts'
 import { readFindings, readFindingsIfWhole } from '../../findings/store.ts'
 import { plural } from '../../format/figures.ts'
 import { type Html, html, type Part } from '../../format/html.ts'
-import { type CampaignSummary, readCampaign } from '../../text/campaign/of-campaign.ts'
+import { readCampaign } from '../../text/campaign/of-campaign.ts'
 import { briefCard, findingCard } from '../campaign/finding-cards.ts'
 import { findingPage } from '../campaign/finding-page.ts'
 import { standalone } from '../campaign/frame.ts'
@@ -20,11 +20,10 @@ import { navigation, type Served, servedLinks } from './frame.ts'
 /** Findings that are gone, or that a known issue explains, are folded. `undefined` if no campaign found anything. */
 export function findingsPanel(served: Served): Html | undefined {
   const { root } = served
-  const summaryOf = summariesIn(served)
   const timeOf = (finding: ShownFinding): string => lastSeen(finding)?.startedAt ?? ''
   const findings = readFindings(root)
     .toSorted(byImportance)
-    .map((finding) => shownNow(finding, root, summaryOf))
+    .map((finding) => shownNow(finding, root))
     .sort((a, b) => timeOf(b).localeCompare(timeOf(a)) || newFirst(a.row, b.row))
   if (findings.length === 0) return undefined
   const isUnsolved = ({ row: { issue, unexplained = [], status } }: ShownFinding): boolean =>
@@ -40,9 +39,9 @@ ${others.length === 0 ? undefined : html`<details><summary>${plural(others.lengt
 export function currentFindingPage(served: Served, name: string): string | undefined {
   const finding = findingGiven(served.root, name)?.finding
   if (finding === undefined) return undefined
-  const summaryOf = summariesIn(served)
-  const shown = shownNow(finding, served.root, summaryOf)
-  const summary = summaryOf(lastSeen(shown)?.campaign ?? '')
+  const shown = shownNow(finding, served.root)
+  const campaign = lastSeen(shown)?.campaign ?? ''
+  const summary = hasDirectory(served.campaigns, campaign) ? readCampaign(join(served.campaigns, campaign)) : undefined
   return servedFindingPage(served, { ...shown, runs: summary ? runsOf(finding.signature, summary) : [] })
 }
 
@@ -69,23 +68,6 @@ export function reportLinks(served: Served, run: string): ReportLink[] {
   ]
 }
 
-type SummaryOf = (campaign: string) => CampaignSummary | undefined
-
-/** Older releases stored the time of a sighting only in the summary of its campaign. */
-function shownNow(finding: Finding, root: string, summaryOf: SummaryOf): ShownFinding {
-  const dated = [finding.sightings[0], lastSeen(finding)]
-  const sightings = finding.sightings.map((each) => {
-    const startedAt = each.startedAt ?? (dated.includes(each) ? summaryOf(each.campaign)?.startedAt : undefined)
-    return startedAt === undefined ? each : { ...each, startedAt }
-  })
-  return { row: rowOf(finding, root), name: finding, sightings, runs: [] }
-}
-
-/** Reads each summary once, because that of a nightly campaign is large. */
-function summariesIn({ campaigns }: Served): SummaryOf {
-  const read = new Map<string, CampaignSummary | undefined>()
-  return (name) => {
-    if (!read.has(name) && hasDirectory(campaigns, name)) read.set(name, readCampaign(join(campaigns, name)))
-    return read.get(name)
-  }
+function shownNow(finding: Finding, root: string): ShownFinding {
+  return { row: rowOf(finding, root), sightings: finding.sightings, runs: [] }
 }

@@ -8,7 +8,7 @@ import { timeSpentText } from '../../analysis/coverage/time-spent.ts'
 import { count, plural } from '../../format/figures.ts'
 import { outcomes } from '../../store/outcome.ts'
 
-/** The summaries of older versions have no coverage, and the oldest ones no coverage points either. */
+/** The parts of a campaign's summary that say what it has tested. */
 export interface Tested {
   readonly coverage?: Coverage | undefined
   readonly situations?: readonly CoveragePointRow[] | undefined

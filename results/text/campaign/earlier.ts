@@ -5,7 +5,7 @@ import { faultTotalsOf } from '../../analysis/coverage/fault-kinds.ts'
 import { count, plural } from '../../format/figures.ts'
 import { isLocked } from '../../store/disk.ts'
 import { summaryFiles } from '../run/of-run.ts'
-import { type BriefCampaign, type CampaignOrigin, type CampaignSummary, readCampaign, systemOf } from './of-campaign.ts'
+import { type BriefCampaign, type CampaignOrigin, type CampaignSummary, readCampaign } from './of-campaign.ts'
 
 /** With the campaign itself, these are two weeks of nights. */
 const mostEarlier = 13
@@ -26,7 +26,7 @@ export function earlierCampaigns(dir: string, own: CampaignOrigin): BriefCampaig
 
 function hasSameSystem(other: CampaignOrigin, own: CampaignOrigin): boolean {
   if (other.label !== undefined && own.label !== undefined) return other.label === own.label
-  return normalize(systemOf(other) ?? '') === normalize(own.system ?? '')
+  return normalize(other.system ?? '') === normalize(own.system ?? '')
 }
 
 function newestBeside(dir: string): string[] {

@@ -13,7 +13,7 @@ import { hostGap } from '../host-gap.ts'
 import { payloadGap } from '../payload-gap.ts'
 import { type BlindSpotRow, blindSpotLines } from './blind-spots.ts'
 import { neverRanTexts } from './functions.ts'
-import { type CampaignSummary, systemOf } from './of-campaign.ts'
+import type { CampaignSummary } from './of-campaign.ts'
 
 export interface Gap {
   /** One sentence. */
@@ -52,7 +52,7 @@ const finders: readonly Finder[] = [
   (summary) => unavailableFault(summary, (row) => isBasic(row) && !isKill(row) && isExcluded(row)),
 ]
 
-/** Returns no gaps for a summary without coverage: no run has finished, or an older release wrote it. */
+/** Returns no gaps for a summary without coverage, as when no run has finished. */
 export function gapsOf(summary: CampaignSummary): Gap[] {
   return summary.coverage === undefined ? [] : finders.flatMap((find) => find(summary) ?? [])
 }
@@ -105,7 +105,7 @@ function auditGap({ blindSpots = [] }: CampaignSummary, checked: string): Gap {
 function noAudit(summary: CampaignSummary): Gap | undefined {
   const { coverage, situations: coveragePoints = [] } = summary
   const isAudited = coverage?.checkedRules !== undefined || coveragePoints.some(({ name }) => isOfRaft(name))
-  if (isAudited || !isDefinitionFile(systemOf(summary) ?? '')) return undefined
+  if (isAudited || !isDefinitionFile(summary.system ?? '')) return undefined
   return {
     text: 'Only the clients were checked, not the messages between the nodes.',
     fix: 'If the store uses Raft, add `protocol: raft`',
@@ -231,7 +231,7 @@ function fixOr({ exitCode }: CampaignSummary, fix: string): string {
 /** A campaign of the same system with the same options. Only `simulate` and `campaign` take `--faults`. */
 function runLine(summary: CampaignSummary, flags: string): string {
   const { command = '', firstCommand = command, mode } = summary
-  const system = systemOf(summary)
+  const { system } = summary
   const options = String(firstCommand).match(/--(set|bug|root)[= ]('[^']*'|\S)+|--audit\b/g) ?? []
   const name = mode === 'sim' ? 'simulate' : mode === 'real' || flags.includes('--faults') ? 'campaign' : 'nightly'
   return `Run \`${['npx faultline', name, ...(system ? [`--system ${quoted(system)}`] : []), ...options, flags].join(' ')}\``

@@ -7,15 +7,14 @@ import type { HostFunction } from '../../../cluster/interfaces/system.ts'
 import type { Coverage } from '../../analysis/coverage/coverage.ts'
 import type { CoveragePointRow } from '../../analysis/coverage/rows.ts'
 import type { CampaignRun } from '../../findings/finding.ts'
-import { translatedCampaignRun, translatedFindingRow } from '../../findings/older-releases.ts'
 import type { FindingRow } from '../../findings/rows.ts'
+import { migratedSummary } from '../../store/migrations/campaign.ts'
 import { isFailure, type OutcomeName, outcomes } from '../../store/outcome.ts'
 import { type Revision, revisionText } from '../../store/run.ts'
 import { summaryFiles } from '../run/of-run.ts'
 import type { BlindSpotRow } from './blind-spots.ts'
 import type { FunctionSummary } from './functions.ts'
 import type { HintRow } from './hints.ts'
-import { withFieldsOfSentences } from './older-sentences.ts'
 
 /** Some runs with a known bug. If it is not caught, valid runs prove nothing. */
 export interface Canary {
@@ -23,7 +22,7 @@ export interface Canary {
   readonly text: string
 }
 
-/** When and how a campaign was run. Absent in summaries of older versions. */
+/** When and how a campaign was run. Each field is absent if it is unknown. */
 export interface CampaignOrigin {
   /** ISO 8601. */
   readonly startedAt?: string
@@ -34,9 +33,9 @@ export interface CampaignOrigin {
   readonly command?: string
   /** The command that began the campaign, if `command` has resumed it. */
   readonly firstCommand?: string
-  /** As `--system` takes it. Read it with `systemOf`. */
+  /** As `--system` takes it. */
   readonly system?: string
-  /** Begins the names of its findings. Absent in summaries of releases up to 0.6.0. */
+  /** Begins the names of its findings. */
   readonly label?: string
   /** The revision of the tested store at the start. It is also `dirty` if the store changed during the campaign. */
   readonly revision?: Revision
@@ -50,7 +49,7 @@ export interface BriefCampaign {
   readonly runs: number
   /** The number of open findings that it did not see. Absent without any. */
   readonly stillOpen?: number
-  /** Absent if an older release has not counted them. */
+  /** Absent if they were not counted. */
   readonly operations?: number
   readonly faults?: number
 }
@@ -72,14 +71,14 @@ export interface OpenWait {
 export interface CampaignSummary extends CampaignOrigin {
   readonly 'faultline-campaign-summary': 1
   readonly name: string
-  /** Real processes or simulation. Absent if there were both, and in summaries of older versions. */
+  /** Real processes or simulation. Absent if there were both, or if it is unknown. */
   readonly mode?: 'real' | 'sim'
   /** True if at least one run finished and the exit code is 0. A simulated campaign may have a few `vacuous` runs. */
   readonly passed: boolean
   readonly exitCode: number
   readonly planned: number
   readonly finished: number
-  /** The duration of all runs together, simulated or real. Absent in summaries of older versions. */
+  /** The duration of all runs together, simulated or real. Absent if it is unknown. */
   readonly seconds?: number
   /** The time on the clock for the work on findings after real runs. Absent if it was below a second. */
   readonly findingSeconds?: number
@@ -111,15 +110,15 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly untestedInHost?: readonly HostFunction[]
   /** The probe of payloads in which the store took most. Absent if no run had one. */
   readonly acceptedPayloads?: AcceptedPayloads
-  /** The most important first. Absent in summaries of older versions. */
+  /** The most important first. Absent if the runs were not grouped. */
   readonly findings?: readonly FindingRow[]
   /** The failures of the system that it did not see, and that are neither gone nor known issues. Absent without any. */
   readonly stillOpen?: readonly Pick<FindingRow, 'signature' | 'hasSameCode'>[]
   /** Those that would be still open, but need faults that the definition excludes. Absent without any. */
   readonly setAside?: readonly { readonly signature: string; readonly faults: readonly string[] }[]
-  /** What the runs have reached. Empty if no run has finished, and absent in summaries of older versions. */
+  /** What the runs have reached. Empty if no run has finished, and absent if it was not counted. */
   readonly situations?: readonly CoveragePointRow[]
-  /** The workloads, faults and scenarios. Absent if no run has finished, and in summaries of older versions. */
+  /** The workloads, faults and scenarios. Absent if no run has finished, or if they were not counted. */
   readonly coverage?: Coverage
   /** Present if the user's programs were simulated. */
   readonly functions?: FunctionSummary
@@ -150,8 +149,8 @@ export function readCampaign(dir: string): CampaignSummary | undefined {
     if (!lstatSync(file).isFile()) return undefined
     const summary: CampaignSummary = JSON.parse(readFileSync(file, 'utf8'))
     if (summary['faultline-campaign-summary'] !== 1) return undefined
-    const { findings, runs, startedAt = '', endedAt = '', setupWarnings = [] } = summary
-    if (typeof startedAt !== 'string' || typeof endedAt !== 'string') return undefined
+    const { system = '', startedAt = '', endedAt = '', setupWarnings = [] } = summary
+    if ([system, startedAt, endedAt].some((each) => typeof each !== 'string')) return undefined
     if (!Array.isArray(summary.untestedInHost ?? [])) return undefined
     if (!setupWarnings.every((each) => typeof each === 'string')) return undefined
     if (
@@ -160,22 +159,10 @@ export function readCampaign(dir: string): CampaignSummary | undefined {
       )
     )
       return undefined
-    return withFieldsOfSentences({
-      ...summary,
-      runs: runs.map(translatedCampaignRun),
-      ...(findings && { findings: findings.map(translatedFindingRow) }),
-    })
+    return migratedSummary(summary, dir)
   } catch {
     return undefined
   }
-}
-
-/** Older releases stored the system only as a flag of their command. */
-export function systemOf({ command, system }: CampaignOrigin): string | undefined {
-  if (system !== undefined) return String(system)
-  if (typeof command !== 'string' || command.includes(' --resume')) return undefined
-  const [, inQuotes, plain = 'raft-kv'] = / --system[= ](?:'([^']*)'|(\S+))/.exec(command) ?? []
-  return inQuotes ?? plain
 }
 
 export function setupWarningLines({ setupWarnings = [] }: CampaignSummary): string[] {
@@ -187,9 +174,9 @@ export function timeText(time = ''): string {
   return time.slice(0, 16).replace('T', ' ')
 }
 
-/** `2026-01-31 14:25 to 2026-01-31 22:25 (UTC), by faultline 0.1.0, commit …: npx faultline nightly`. */
+/** `2026-01-31 14:25 to 2026-01-31 22:25 (UTC), by faultline VERSION, commit …: npx faultline nightly`. */
 export function originText(origin: CampaignOrigin): string {
-  const { startedAt, endedAt, version = 'an older version', command = '', revision } = origin
+  const { startedAt, endedAt, version = 'of an unknown version', command = '', revision } = origin
   if (startedAt === undefined) return ''
   const store = revision ? `, with the store at ${revisionText(revision)}` : ''
   return `${timeText(startedAt)} to ${timeText(endedAt)} (UTC)${store}, by faultline ${version}: ${command}`

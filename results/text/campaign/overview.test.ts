@@ -3,11 +3,11 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
 import { freshRoot } from '../../catalog/runs.fixture.ts'
+import { migratedSummary } from '../../store/migrations/campaign.ts'
 import { campaignMarkdown } from './campaign-markdown.ts'
 import { comparedCampaigns, earlierCampaigns } from './earlier.ts'
 import { gapsBesideBlindSpots } from './gaps.ts'
 import { type CampaignFacts, campaignSummary } from './of-campaign.ts'
-import { withFieldsOfSentences } from './older-sentences.ts'
 import { overviewOf } from './overview.ts'
 
 const fault = (name: string, times: number, more: Partial<CoverageRow> = {}): CoverageRow => ({
@@ -30,6 +30,7 @@ function summaryOf(facts: Partial<CampaignFacts> = {}, coverage: Partial<Campaig
     onlyCounted: 40,
     runs: [],
     command,
+    system: 'my kv.yaml',
     situations: coveragePoints,
     coverage: whole,
     ...facts,
@@ -131,7 +132,7 @@ test('a summary of an older release has the gaps that its sentences name', () =>
     { name: 'leader-change', hits: 0, runs: 40, advice: 'The system has only one node.' },
   ] as const
   const stored = summaryOf({ blindSpots: [{ note: blind, runs: 40 }], situations: coveragePoints }, { rows })
-  expect(overviewOf(withFieldsOfSentences(stored)).gaps).toEqual([
+  expect(overviewOf(migratedSummary(stored, '')).gaps).toEqual([
     { text: 'The audit of messages checked no rule of Raft, because they are encrypted.', fix: 'Switch TLS off' },
     { text: 'No power cuts were tried.', fix: 'Not supported: install strace.' },
     { text: 'No network partitions were tried.', fix: expect.stringContaining('The definition excludes them') },
@@ -158,7 +159,10 @@ test('a pass without any kill says so before smaller gaps, also if the definitio
 })
 
 test('the command for a gap keeps the directory of the runs, and the audit', () => {
-  const facts = { command: 'npx faultline nightly --system kv.yaml --audit --root /data/runs --for 8h' }
+  const facts = {
+    command: 'npx faultline nightly --system kv.yaml --audit --root /data/runs --for 8h',
+    system: 'kv.yaml',
+  }
   const { gaps } = overviewOf(summaryOf(facts, { rows: basic.with(2, fault('pause', 0)) }))
   expect(gaps[0]?.fix).toContain('--system kv.yaml --audit --root /data/runs --faults pause')
 })
@@ -195,7 +199,10 @@ test('earlier campaigns are those of the same system and command, also of older 
   onTestFinished(() => rmSync(top, { recursive: true }))
   const stored = {
     old: summaryOf({ name: 'old', earlier: [night(1)] }),
-    older_release: summaryOf({ name: 'older_release', exitCode: 1, command: command.replace('my kv', './my kv') }),
+    older_release: {
+      ...summaryOf({ name: 'older_release', exitCode: 1, command: command.replace('my kv', './my kv') }),
+      system: undefined,
+    },
     simulated: summaryOf({ command: command.replace('nightly', 'simulate') }),
     other: summaryOf({ system: 'etcd' }),
     planted: summaryOf({ command: `${command} --bug double-vote` }),
@@ -235,7 +242,7 @@ test.each([
 ])('14 checked rules are compared with those of the release that checked them: %j', (stored, isGap) => {
   const checkedRules = Array.from({ length: 14 }, (_none, at) => `rule-${at}`)
   const summary = summaryOf({ coverage: { operations: 9, rows: basic, checkedRules, ...stored } })
-  expect(overviewOf(withFieldsOfSentences(summary)).gaps.some(({ text }) => text.includes('only 14'))).toBe(isGap)
+  expect(overviewOf(migratedSummary(summary, '')).gaps.some(({ text }) => text.includes('only 14'))).toBe(isGap)
 })
 
 test('beside the blind spots, no gap repeats their reason', () => {

@@ -10,10 +10,10 @@ import { count, duration, plural } from '../../format/figures.ts'
 import { revisionText } from '../../store/run.ts'
 import { comparisonText } from './earlier.ts'
 import { type Gap, gapsOf } from './gaps.ts'
-import { type CampaignSummary, systemOf } from './of-campaign.ts'
+import type { CampaignSummary } from './of-campaign.ts'
 
 export interface Overview {
-  /** `kv.yaml at 1f0c2ab9d4, for 45 min`. Empty if an older release has stored none of these. */
+  /** `kv.yaml at 1f0c2ab9d4, for 45 min`. Empty if none of these is known. */
   readonly subject: string
   /** `900 simulated runs with 1,200,000 operations (950,000 ok)`, and the same for real processes. */
   readonly amounts: readonly string[]
@@ -57,7 +57,7 @@ function subjectOf(summary: CampaignSummary): string {
   const isResumed = String(summary.command).includes(' --resume')
   const ms = isResumed ? 1000 * (summary.coverage?.real?.seconds ?? -1) : Date.parse(endedAt) - Date.parse(startedAt)
   const names = [
-    systemOf(summary),
+    summary.system,
     systemVersions && `(${systemVersions.join(', ')})`,
     revision && `at ${revisionText(revision)}`,
   ]
@@ -69,7 +69,7 @@ function lengthText(ms: number): string {
   return ms >= 100_000 ? `${Math.round(ms / 60_000)} min` : duration(Math.max(1, Math.round(ms / 1000)) * 1e6)
 }
 
-/** The runs of all parts add up to `finished`. Older releases counted those of both modes together. */
+/** The runs of all parts add up to `finished`. Without a count for each mode, there is one part. */
 function amountTexts({ coverage, finished, mode, runs }: CampaignSummary): string[] {
   const { sim, real, operations } = coverage ?? {}
   if ((sim ?? real)?.runs === undefined) {

@@ -72,7 +72,7 @@ export function runJunit(summary: RunSummary): string {
 }
 
 /** The report for a terminal as Markdown: the title, the example and the cause, and then the rest as it is. */
-export function runMarkdown({ name, outcome, title, install = '' }: RunSummary, text: string): string {
+export function runMarkdown({ name, outcome, title, install }: RunSummary, text: string): string {
   const [sentences = '', ...others] = text.trimEnd().split('\n\n')
   return `${[
     `# ${lookOf(outcome).sign} ${escapeMarkdown(title)}`,
@@ -141,8 +141,8 @@ export interface RunSummary {
   /** Which node ran which version, and since when. Absent if no node was upgraded. */
   readonly upgrade?: Upgrade
   readonly repeat: string
-  /** How to install the faultline that `repeat` needs. Absent in summaries of older versions. */
-  readonly install?: string
+  /** How to install the faultline that `repeat` needs. */
+  readonly install: string
   readonly notes: readonly string[]
   /** Those notes that limit what a pass with this setup means, such as an ignored field. Absent without any. */
   readonly setupWarnings?: readonly string[]
@@ -160,15 +160,14 @@ export function summaryOf(
   run: Pick<LoadedRun, 'name' | 'plan' | 'environment' | 'operations' | 'outcome' | 'evidence' | 'notes'> &
     Partial<Pick<LoadedRun, 'events'>>,
 ): RunSummary {
-  const { name, plan, environment, operations, evidence } = run
-  const outcome = run.outcome?.asStored ?? run.outcome
+  const { name, plan, environment, operations, evidence, outcome } = run
   const lost = lostAppends(operations)
   const upgrade = upgradeOf(run.events ?? [])
   const gap = longestOutage(operations, plan, outcome)
   const { anomaly, durations, invariant, messages, recovery } = outcome ?? {}
-  const headline = headlineOf(run.outcome)
+  const headline = headlineOf(outcome)
   const { title } = headline
-  const problems = listedProblems(run.outcome)
+  const problems = listedProblems(outcome)
   const { bug } = plan.system
   const { git, revision, systemVersion: version } = environment
   return {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { reportHtml } from '../../html/run/page.ts'
 import { illegalRun, stuckRun, validRun } from '../../store/examples.fixture.ts'
-import { translatedOutcome } from '../../store/older-releases.ts'
+import { migratedOutcome } from '../../store/migrations/outcome.ts'
 import { coreLanes, reportText } from './text.ts'
 
 test('the text of an illegal run shows outcome, anomaly, statistics and the command that repeats it', () => {
@@ -40,9 +40,9 @@ test('a run whose system did not start has no verdict and no figures about its e
     outcome: 'harness' as const,
     cause: 'the system did not start: n2 exited during startup (exit 2)',
     counts: { ok: 0, fail: 0, info: 0, keys: 0 },
-    notes: ['only 0 of 0 operations succeeded', "the tester's event loop ran up to 440 ms late"],
+    notes: [],
   }
-  const text = reportText({ ...run, outcome: translatedOutcome(outcome), operations: [] })
+  const text = reportText({ ...run, outcome: migratedOutcome(outcome), operations: [] })
   expect(text).toContain('HARNESS: The system did not start\nn2 exited during startup (exit 2).\n')
   expect(text).not.toMatch(/^(ops|faults|checker|note:) /m)
 })

@@ -226,7 +226,6 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
   return [
     ...facts,
     ['faults', faultLine(run, outcome.faults)],
-    // Programs for 0.4.0 look for this label.
     ...(outcome.examinations ? [['examined', livenessText(outcome.examinations)] satisfies [string, string]] : []),
     ...(recovery === '' ? [] : [['recovery', recovery] satisfies [string, string]]),
     ...(outcome.audited?.messages

@@ -57,8 +57,6 @@ export interface Rule {
   readonly brokenByLossAt: 'same-node' | 'any-node' | 'no-node'
   /** A node breaks the rule by itself. No mistake of another node, and no other broken rule, can make it do so. */
   readonly isOwnMistake?: true
-  /** Added after 0.7.0. Set it for each new rule, so that the rule does not outdate the user's known issues. */
-  readonly isNewer?: true
 }
 
 /** How a rule or an invariant was broken. */
@@ -125,7 +123,6 @@ export const rules: Readonly<Record<MessageRule, Rule>> = {
     reads: ['reply-terms'],
     brokenByLossAt: 'no-node',
     isOwnMistake: true,
-    isNewer: true,
   },
   'vote-for-stale-log': {
     invariant: 'leader-completeness',

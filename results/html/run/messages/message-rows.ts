@@ -9,7 +9,7 @@ import type { State } from '../panels/lane-states.ts'
 
 export interface Diagram {
   readonly nodes: readonly string[]
-  /** By id. Those of older releases are numbered in their order. */
+  /** By id. Those without one are numbered in their order. */
   readonly messages: readonly Message[]
   /** How many messages the run had. Absent if that is not known. */
   readonly total?: number

@@ -16,6 +16,9 @@ const leads = (node: string, atS: number, term: number, group?: string): SystemE
   node,
   event: { type: 'role', role: 'leader', term, ...(group === undefined ? {} : { group }) },
 })
+/** The tester has numbered this leader. */
+const counted = (each: SystemEvent): SystemEvent =>
+  each.type === 'trace' && each.event.type === 'role' ? { ...each, event: { ...each.event, isAmbiguous: true } } : each
 const partition = (fromS: number, toS: number): FaultEvidence => ({
   planned: { ...template!.planned, id: 'f1', fault: 'partition' },
   resolved: { ...template!.resolved!, text: 'n1 from all' },
@@ -31,8 +34,7 @@ function lostWrite(events: readonly SystemEvent[], evidence = [partition(5, 9), 
     { ...operation!, client: 2, node: 'n2', text: 'read', callUs: 25e6, returnUs: 25.002e6 },
   ]
   const anomaly = { key: 'k', sentence: '', confirmed: true, core }
-  // As in a run of 0.2.0, whose terms may only count the leaders.
-  const outcome = { ...base.outcome!, asStored: base.outcome!, anomaly, explained: { timeUs: 8.002e6, what: '' } }
+  const outcome = { ...base.outcome!, anomaly, explained: { timeUs: 8.002e6, what: '' } }
   return { ...base, events, evidence, outcome }
 }
 
@@ -46,7 +48,7 @@ function rowsOf(run: LoadedRun): [text: string, left: number][] {
 const textsOf = (run: LoadedRun) => rowsOf(run).map(([text]) => text)
 
 test('the picture shows the cut, then the new leader, then the write, and leaves out later faults and leaders', () => {
-  const run = lostWrite([leads('n1', 0, 1), leads('n2', 7.5, 0), leads('n3', 22, 3)])
+  const run = lostWrite([leads('n1', 0, 1), leads('n2', 7.5, 0), leads('n3', 22, 3)].map(counted))
   expect(textsOf(run)).toEqual([
     '5.000 s partition n1 from all',
     '7.500 s n2 became leader',

@@ -3,15 +3,7 @@
 import type { Row } from 'porcupine-ts/visualize'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
 import { pollLagUs } from '../../../analysis/timeline/leaderships.ts'
-import {
-  drawnReigns,
-  hasLedAt,
-  hasTerms,
-  lagOf,
-  type Reign,
-  reignsOf,
-  shareTerm,
-} from '../../../analysis/timeline/reigns.ts'
+import { drawnReigns, hasLedAt, lagOf, type Reign, reignsOf, shareTerm } from '../../../analysis/timeline/reigns.ts'
 import { endedAt, overlap, type Period } from '../../../analysis/timeline/timeline.ts'
 import { moment, plural } from '../../../format/figures.ts'
 import type { LoadedRun } from '../../../store/run.ts'
@@ -44,7 +36,7 @@ const electionUs = 2_000_000
 
 /** The lanes of the nodes, and then all other rows in the order of their beginnings. `caption` says what they leave open. */
 export function withContext(
-  { events, evidence, outcome }: Pick<LoadedRun, 'events' | 'evidence' | 'outcome'>,
+  { events, evidence }: Pick<LoadedRun, 'events' | 'evidence'>,
   { steps, focus, period }: Picture,
   endUs: number,
 ): { readonly rows: Row[]; readonly from: number; readonly caption: string } {
@@ -73,16 +65,7 @@ export function withContext(
     leaders.length === 1 &&
     fromUs < Math.max(0, from - nearUs) &&
     steps.every((step) => step.node === node)
-  // Releases up to 0.2.0 did not mark the terms that only count the leaders.
-  const marksTerms = outcome !== undefined && outcome.asStored === undefined
-  const context = {
-    steps,
-    leaders,
-    from,
-    endUs,
-    hasTerms: hasTerms(events) || marksTerms,
-    isPolled: lagOf(events) > 0,
-  }
+  const context = { steps, leaders, from, endUs, isPolled: lagOf(events) > 0 }
   const all = [
     ...faults.map((fault) => faultStep(fault, context)),
     ...leaders.filter((leader) => !isQuiet(leader)).map((leader) => leaderStep(leader, context)),
@@ -111,7 +94,6 @@ interface RowContext extends Pick<Picture, 'steps'> {
   /** Where the picture begins. */
   readonly from: number
   readonly endUs: number
-  readonly hasTerms: boolean
   readonly isPolled: boolean
 }
 
@@ -125,7 +107,7 @@ function faultStep({ id, fault, target, effect, isOfCheck, fromUs, toUs }: Band,
 }
 
 /** A leader from before the picture stands above the first operation that it served, or served after it was replaced. */
-function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, isPolled }: RowContext): Step {
+function leaderStep(leader: Reign, { steps, leaders, from, endUs, isPolled }: RowContext): Step {
   const { node, fromUs, toUs } = leader
   const { term } = leader.election
   const served = steps.filter((step) => step.node === node && step.fromUs < toUs && step.toUs > fromUs)
@@ -138,7 +120,7 @@ function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, isPo
   const look =
     late === undefined ? { text: `leader ${node}` } : { text: `leader ${node}, later replaced`, ground: 'var(--stale)' }
   const end = toUs < endUs && isPolled && !isEndUnknown ? `${span} at most` : span
-  const detail = `${term !== undefined && (hasTerms || leaders.some((other) => shareTerm(leader, other))) ? `term ${term}, ` : ''}${end}`
+  const detail = `${term === undefined ? '' : `term ${term}, `}${end}`
   const row = { kind: 'leader', name: node, detail, bars: [{ start: fromUs, end: toUs, title, ...look }] } as const
   if (fromUs < from) {
     const step = late ?? served[0]

@@ -1,8 +1,8 @@
-/** Releases up to cef6248 stored what a message of Raft says only as a line of text. This reads the facts back from it. */
-import { isObject } from '../../cluster/base/schema.ts'
-import type { MessageKind } from '../../cluster/interfaces/audit-settings.ts'
-import type { RaftFacts } from '../../cluster/interfaces/raft-facts.ts'
-import type { StoredMessage } from './messages.ts'
+/** Releases up to 0.2.0 stored what a message of Raft says only as a line of text. This reads the facts back from it. */
+import { isObject } from '../../../cluster/base/schema.ts'
+import type { MessageKind } from '../../../cluster/interfaces/audit-settings.ts'
+import type { RaftFacts } from '../../../cluster/interfaces/raft-facts.ts'
+import type { NodeMessage } from '../../../cluster/interfaces/system.ts'
 
 const kinds: readonly (readonly [MessageKind, RegExp])[] = [
   ['pre-vote', /^pre-vote for me/],
@@ -14,7 +14,7 @@ const kinds: readonly (readonly [MessageKind, RegExp])[] = [
   ['snapshot', /^snapshot (up to|\d)/],
 ]
 
-export function translatedMessage(message: StoredMessage): StoredMessage {
+export function migratedMessage(message: NodeMessage): NodeMessage {
   const { raft, term, text } = message
   const kind = raft || term === undefined ? undefined : kinds.find(([, pattern]) => pattern.test(text))?.[0]
   if (kind === undefined) return message
@@ -31,7 +31,7 @@ function numbersIn(text: string, pattern: RegExp): (number | undefined)[] {
 }
 
 /** The line lacks the terms of the entries. The body may have them, and after an entry of the leader's term come no others. */
-function entriesOf({ body, term = 0 }: StoredMessage, count: number, prevTerm?: number): RaftFacts['entries'] {
+function entriesOf({ body, term = 0 }: NodeMessage, count: number, prevTerm?: number): RaftFacts['entries'] {
   const listed: unknown[] = isObject(body) && Array.isArray(body.entries) ? body.entries : []
   const terms = listed.flatMap((entry) => (isObject(entry) && typeof entry.term === 'number' ? entry.term : []))
   return terms.length === count ? terms.map((each) => [each, 1]) : [[prevTerm === term ? term : 0, count]]

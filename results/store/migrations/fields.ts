@@ -1,0 +1,39 @@
+/** Converts the fields that several files have: commands with a seed, and fingerprints of code. */
+import { relative, resolve } from 'node:path'
+import { quote } from 'shlex'
+
+/** Begins the seeds of the only planner. */
+export const seedPrefix = 'v6-'
+
+/** Whether a command has the seed of a planner that no longer exists. */
+export function hasOtherSeed(command: string): boolean {
+  const [, seed] = /^np[mx] .* --seed '?(\S+)/.exec(command) ?? []
+  return seed !== undefined && !seed.startsWith(seedPrefix)
+}
+
+/**
+ * Such a command gives way to one with the plan of the run in `dir`. Without a stored run it becomes a comment, which still
+ * tells the settings.
+ */
+export function currentCommand(command: string, dir?: string): string {
+  if (!hasOtherSeed(command)) return command
+  if (dir === undefined) return `# only an earlier release of faultline takes this seed: ${command}`
+  const file = resolve(dir, 'plan.json')
+  const portable = relative('', file).startsWith('..') ? file : relative('', file)
+  return `npx faultline ${/^(npx faultline|npm run .*?) simulate /.test(command) ? 'simulate' : 'run'} --plan ${quote(portable)}`
+}
+
+export function withCurrentRepeat<Run extends { readonly repeat?: string }>(run: Run, dir: string | undefined): Run {
+  return run.repeat === undefined ? run : { ...run, repeat: currentCommand(run.repeat, dir) }
+}
+
+/**
+ * Releases up to 0.7.0 hashed only a program and its imports, so the same code had another fingerprint. A difference would
+ * pass for an edit, so that code becomes unknown. These fingerprints lack the mark `p`, as do those of built-in systems up to 0.9.0.
+ */
+export function withoutOldFingerprints<Stored extends object>(stored: Stored): Stored {
+  const isOld = ([field, value]: [string, unknown]): boolean =>
+    ['codeFingerprint', 'failedCode', 'provedCode'].includes(field) && /^[\da-f]{4}(-|$)/.test(String(value))
+  // All three fields are optional.
+  return Object.fromEntries(Object.entries(stored).filter((entry) => !isOld(entry))) as Stored
+}

@@ -1,0 +1,95 @@
+/** Converts the environment, the events and the evidence of a run. `outcome.ts` converts its outcome. */
+
+import { isObject } from '../../../cluster/base/schema.ts'
+import type { Death } from '../../../cluster/interfaces/crashes.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
+import { hasOtherSeed, withCurrentRepeat, withoutOldFingerprints } from './fields.ts'
+
+/** 0.4.0 stored the source files of a failed simulation in its run. They may contain secrets. */
+export const olderCodeFile = 'code.json.gz'
+
+/** The content of a file without a version, in the shape of version 1. Its fields are not checked yet. */
+export function fromVersion0(file: string, old: unknown): unknown {
+  if (file === 'evidence.json')
+    return Array.isArray(old) ? { faults: old.map((one) => renamedBit(one, 'effect')) } : old
+  return isObject(old) ? { ...old, faults: renamedBit(old.faults, 'tookEffect') } : old
+}
+
+function renamedBit(value: unknown, name: string): unknown {
+  if (!isObject(value) || !('bit' in value)) return value
+  const { bit, ...others } = value
+  return { ...others, [name]: bit }
+}
+
+interface StoredEnvironment {
+  readonly mode: 'real' | 'sim'
+  readonly repeat: string
+  readonly repeatsPlanFile?: boolean
+  readonly wholeRepeat?: string
+}
+
+interface OtherFiles {
+  readonly dir: string
+  readonly outcome: { readonly notes: readonly string[] } | undefined
+  readonly events: readonly SystemEvent[]
+}
+
+export function migratedEnvironment<Stored extends StoredEnvironment>(
+  stored: Stored,
+  { dir, outcome, events }: OtherFiles,
+): Stored {
+  const environment = withCurrentRepeat(withoutOldFingerprints(stored), dir)
+  const { mode, repeat, repeatsPlanFile, wholeRepeat = '' } = environment
+  const namesPlanFile = repeat !== stored.repeat || (repeatsPlanFile === undefined && repeat.includes(' --plan '))
+  // Releases up to 0.2.0 recorded only in a note that `--fail-fast` had ended a simulation.
+  const hasFailedFast = mode === 'sim' && outcome?.notes.some((note) => /^--fail-fast: /.test(note))
+  return {
+    ...environment,
+    ...(hasOtherSeed(wholeRepeat) && { wholeRepeat: undefined }),
+    ...(mode === 'sim' && namesPlanFile && { repeatsPlanFile: true }),
+    ...(hasFailedFast && { hasFailedFast }),
+    ...(events.some(isSharedStorm) && { cutoff: { step: -1, sharesCallbacks: true } }),
+  }
+}
+
+/** 0.5.0 counted the callbacks of all nodes together, which only the sentence about its storm says. */
+function isSharedStorm(event: SystemEvent): boolean {
+  return (
+    event.type === 'node-dead' &&
+    event.cause === 'runaway' &&
+    /^kept scheduling callbacks.*\. The nodes scheduled over /.test(event.what ?? '')
+  )
+}
+
+export function migratedEvent(event: SystemEvent): SystemEvent {
+  if (event.type === 'protocol-error')
+    return { ...event, what: event.what ?? `${event.node}: ${event.kind} (${event.detail})` }
+  return event.type === 'node-dead' && event.cause === undefined ? withCause(event) : event
+}
+
+function withCause(death: Death): Death {
+  const [, signal, code] = /^(?:disk: )?(?:(SIG[A-Z]+)|exit (\d+))\b/.exec(death.how) ?? []
+  const [, crashPoint] = (death.wanted && /^crash point (\S+)$/.exec(death.how)) || []
+  return {
+    ...death,
+    ...(crashPoint === undefined ? { cause: causeOfDeath(death) } : { cause: 'crash-point', crashPoint }),
+    ...(signal !== undefined && { signal }),
+    ...(code !== undefined && { exitCode: Number(code) }),
+  }
+}
+
+function causeOfDeath({ how, stop, wanted, wasJoining }: Death): NonNullable<Death['cause']> {
+  if (stop !== undefined) return 'stop'
+  if (!wanted || wasJoining) return 'itself'
+  return /^disk: /.test(how) ? 'disk' : how === 'power cut' ? 'power-cut' : 'kill'
+}
+
+export function migratedEvidence(evidence: FaultEvidence): FaultEvidence {
+  const { effect, loss, planned } = evidence
+  if (planned.fault !== 'power' || loss !== undefined || typeof effect !== 'string') return evidence
+  const lost = [...effect.matchAll(/ lost ([\d,]+) unsynced bytes/g)].map(([, bytes = '']) => bytes.replaceAll(',', ''))
+  if (lost.length === 0 && !effect.includes('the cut found no unsynced data')) return evidence
+  const bytes = lost.reduce((sum, each) => sum + Number(each), 0)
+  return { ...evidence, loss: { bytes, hasSparedFiles: effect.includes('kept, whether synced or not,') } }
+}
