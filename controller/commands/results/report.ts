@@ -1,6 +1,7 @@
-import { existsSync } from 'node:fs'
+import { accessSync, constants, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
+import { warn } from '../../../cluster/base/warnings.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { withRates } from '../../../results/findings/reproducers.ts'
 import { headedBy, resolveShown, runOrFinding } from '../../../results/findings/resolve.ts'
@@ -12,6 +13,7 @@ import { outcomes } from '../../../results/store/outcome.ts'
 import { files, type LoadedRun } from '../../../results/store/run.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
 import { type RunSummary, summaryOf } from '../../../results/text/run/of-run.ts'
+import { textReportOf } from '../../../results/text/run/text.ts'
 import { editedSince } from '../../run/edited-since.ts'
 import { readJudged } from '../../run/judge/judge-interrupted.ts'
 import { withCode } from '../../run/simulate/kept-code/excerpts.ts'
@@ -38,11 +40,13 @@ export function reportCommand(): Command {
 async function report(given: string, root: string): Promise<RunSummary & { readonly dir: string }> {
   const { dir, finding, isListed, named } = resolveShown(root, given)
   const loaded = readJudged(dir)
-  const stored = mayAddTrail(loaded) ? await replayForTrail(loaded) : loaded
+  const mayWrite = isWritable(dir)
+  if (!mayWrite) warn(`${dir} is read-only, so the files of its report stay as they are`)
+  const stored = mayWrite && mayAddTrail(loaded) ? await replayForTrail(loaded) : loaded
   const owner = (finding ? [finding] : readFindingsIfWhole(root)).find(({ example }) => example.run === stored.name)
   const run = owner ? withRates(stored, owner.example) : finding && !isListed ? withoutRates(stored) : stored
-  const { text, paragraphs } = writeReport(dir, run, named)
   const shown = named ? headedBy(named, run) : run
+  const { text, paragraphs } = mayWrite ? writeReport(dir, run, named) : textReportOf(shown)
   console.log(
     shown.outcome === undefined
       ? text
@@ -51,6 +55,15 @@ async function report(given: string, root: string): Promise<RunSummary & { reado
   if (finding && !isListed) for (const note of notesOn(finding, run, root)) console.log(visible(note))
   const { exitCode } = outcomes[run.outcome?.outcome ?? 'unknown']
   return { ...summaryOf(shown), exitCode, dir }
+}
+
+function isWritable(dir: string): boolean {
+  try {
+    accessSync(dir, constants.W_OK)
+    return true
+  } catch {
+    return false
+  }
 }
 
 /** The newest failure may once have been the reproducer. Its rate from that time would contradict that of the finding. */
