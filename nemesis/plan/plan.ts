@@ -17,6 +17,9 @@ export type { ResolvedTarget }
 
 export const planVersion = 1
 
+/** Begins each seed of the planner. Raise it when a change alters what seeds draw, at most once for each release. */
+export const seedPrefix = 'v6-'
+
 /** The events that a fault can wait for. A compare-and-set that did not match does not count as an acknowledged write. */
 export type TriggerEvent = 'leader-elected' | 'write-acknowledged' | 'snapshot-taken'
 
@@ -277,7 +280,7 @@ export interface Recovery {
   readonly stillServed?: {
     readonly nodes: readonly NodeId[]
     readonly functions: readonly string[]
-    /** The nodes at which none succeeded. Absent in runs of older versions. */
+    /** The nodes at which none succeeded. Absent if they are unknown. */
     readonly others?: readonly NodeId[]
   }
 }

@@ -4,6 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { systems } from '../../../cluster/systems/index.ts'
+import { seedPrefix } from '../../../nemesis/plan/plan.ts'
 import type { CoverageItem } from '../../../results/analysis/coverage/coverage.ts'
 import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { wrapStoreError } from '../../../results/store/disk.ts'
@@ -11,7 +12,7 @@ import { isFields } from '../../../results/store/fields.ts'
 import { longChecks } from '../../planning/inputs/fewer-faults.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
-import { isCurrentSeed, numberOf, seedAfter, seedText } from '../../planning/inputs/seed.ts'
+import { numberOf, seedAfter, seedText } from '../../planning/inputs/seed.ts'
 import { seedSource } from '../../planning/inputs/seed-source.ts'
 import { drawableItemsOf } from '../../planning/planner/drawable-items.ts'
 import { planOf, repeatablePlan } from '../../planning/planner/planner.ts'
@@ -260,7 +261,7 @@ export function readDefinition(dir: string): CampaignDefinition {
     throw wrong(cause instanceof Error ? cause.message : String(cause), cause)
   }
   if (!isDefinition(definition)) throw wrong('it is damaged or has a different version')
-  if (isCurrentSeed(String(definition.open?.firstSeed ?? definition.runs[0]?.asked.seed))) return definition
+  if (String(definition.open?.firstSeed ?? definition.runs[0]?.asked.seed).startsWith(seedPrefix)) return definition
   throw new UsageError({
     given: `--resume ${dir}, whose seeds are for the planner of another release`,
     expected: 'a campaign that this release can continue. The runs and findings of that campaign stay valid',

@@ -4,10 +4,8 @@
  */
 import { seededRandom } from '../../../cluster/base/random.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { seedPrefix } from '../../../nemesis/plan/plan.ts'
 import { seedSource } from './seed-source.ts'
-
-/** Raise it when a change alters what seeds draw, at most once for each release. `../planner/pinned.test.ts` notices that. */
-const plannerVersion = 6
 
 export interface Seed {
   readonly number: number
@@ -15,7 +13,7 @@ export interface Seed {
 }
 
 export function seedText({ number, isVaried }: Seed): string {
-  return `v${plannerVersion}-${isVaried ? '' : 'plain-'}${number}`
+  return `${seedPrefix}${isVaried ? '' : 'plain-'}${number}`
 }
 
 /**
@@ -23,22 +21,17 @@ export function seedText({ number, isVaried }: Seed): string {
  * no number stands for a number. Throws a `UsageError` for the seed of another planner.
  */
 export function parseSeed(text: string, isUsuallyVaried = false): Seed {
-  const [, version, plain, name = ''] = /^(?:v(\d+)-)?(plain-)?(.*)$/s.exec(text) ?? []
-  if (version !== undefined && !isCurrentSeed(text)) throw otherPlanner(text, Number(version))
+  const [, prefix, plain, name = ''] = /^(v\d+-)?(plain-)?(.*)$/s.exec(text) ?? []
+  if (prefix !== undefined && prefix !== seedPrefix) throw otherPlanner(text)
   return {
     number: /^\d{1,15}$/.test(name) ? Number(name) : seededRandom(name).uint32(),
-    isVaried: plain === undefined && (version !== undefined || isUsuallyVaried),
+    isVaried: plain === undefined && (prefix !== undefined || isUsuallyVaried),
   }
 }
 
-/** Whether the seed has the prefix of this planner, as each seed does that it has stored. */
-export function isCurrentSeed(text: string): boolean {
-  return text.startsWith(`v${plannerVersion}-`)
-}
-
-function otherPlanner(text: string, version: number): UsageError {
+function otherPlanner(text: string): UsageError {
   return new UsageError({
-    given: `the seed ${text}, which is for the planner of ${version < plannerVersion ? 'an earlier' : 'a later'} release`,
+    given: `the seed ${text}, which is for the planner of another release`,
     expected: `a seed such as ${firstSeed}. To repeat the run of that seed, use its stored plan`,
     type: 'npx faultline replay RUN, or the same command with --plan RUN/plan.json as its only setting',
   })

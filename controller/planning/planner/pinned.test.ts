@@ -1,6 +1,6 @@
 /**
  * A printed seed must draw the same plan for as long as its prefix is accepted. If a change alters these hashes, raise
- * `plannerVersion` in `../inputs/seed.ts`, unless that was done since the last release. Then update them with `vitest -u`.
+ * `seedPrefix` in `nemesis/plan/plan.ts`, unless that was done since the last release. Then update them with `vitest -u`.
  * @module-tag slow
  */
 import { createHash } from 'node:crypto'

@@ -78,15 +78,15 @@ test.each(['monday', 'v2', '1.5', '-1', ''])('the string "%s" stands for a seed,
 })
 
 test.each([
-  ['run --seed v1-7', 'an earlier'],
-  ['run --seed v5-plain-7', 'an earlier'],
-  ['simulate --seed v2-7', 'an earlier'],
-  ['simulate --plain --seed v2-7', 'an earlier'],
-  ['simulate --first-seed v4-1', 'an earlier'],
-  ['campaign --first-seed v3-1', 'an earlier'],
-  ['run --seed v99-7', 'a later'],
-])('`%s` is refused, as it would give another plan', (command, release) => {
-  expect(() => runsOf(command)).toThrow(new RegExp(`the planner of ${release} release.*replay.*--plan`, 's'))
+  'run --seed v1-7',
+  'run --seed v5-plain-7',
+  'simulate --seed v2-7',
+  'simulate --plain --seed v2-7',
+  'simulate --first-seed v4-1',
+  'campaign --first-seed v3-1',
+  'run --seed v99-7',
+])('`%s` is refused, as it would give another plan', (command) => {
+  expect(() => runsOf(command)).toThrow(/the planner of another release.*replay.*--plan/s)
 })
 
 test.each([
