@@ -1,9 +1,12 @@
 /** Each scenario with an aim reaches it, with and without pre-vote, and with calls and one-way messages. */
+
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { withTasks } from '../controller/planning/inputs/fewer-faults.ts'
 import { plansOfCommand } from '../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../controller/run/simulate/simulate.ts'
+import { storedPlan } from '../controller/tests/fixtures/stored-plans.ts'
+import type { Plan } from '../nemesis/plan/plan.ts'
 import { scenarioAims } from '../results/analysis/coverage/scenario-aims.ts'
 
 const library = ['--system', join(import.meta.dirname, 'library/kv.yaml')]
@@ -15,14 +18,18 @@ const stores = {
   'one-way messages and no pre-vote': [...builtIn, '--set=preVote=false', '--set=checkQuorum=false'],
 }
 
-async function play(store: readonly string[], scenario: string, seed = 'v6-plain-1') {
+function play(store: readonly string[], scenario: string, seed = 'v6-plain-1') {
   const flags = `--seed ${seed} --scenario ${scenario} --faults hold,partition,kill,pause --nodes 5 --clients 3 --with rate=5 --time 13`
   const [plan] = plansOfCommand(['simulate', ...store, ...flags.split(' ')])
+  return playOnce(plan!)
+}
+
+async function playOnce(plan: Plan) {
   // The scenario is played once. The rest of the run has the operations for a verdict.
-  const scenarios = { ...plan!.scenarios!, healthyWrites: 3, calmMs: plan!.durationMs }
+  const scenarios = { ...plan.scenarios!, healthyWrites: 3, calmMs: plan.durationMs }
   return (
     await runSimulated(
-      withTasks({ ...plan!, scenarios }, () => []),
+      withTasks({ ...plan, scenarios }, () => []),
       { repeats: 'never' },
     )
   ).outcome
@@ -38,6 +45,6 @@ test.for(cases)('$scenario shows its situation at once, with $name', async ({ st
 })
 
 test('a run says that a scenario has missed its situation', async () => {
-  const { notes } = await play(stores['calls and no pre-vote'], 'after-vote', 'v6-plain-1')
+  const { notes } = await playOnce(storedPlan('missed-aim'))
   expect(notes.join('\n')).toMatch(/the scenario after-vote had no effect in .*: the messages did not show a voter/)
 })

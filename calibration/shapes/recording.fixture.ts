@@ -4,8 +4,10 @@ import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { WireListener, WireMessage } from '../../cluster/interfaces/wire.ts'
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
 import type { Message } from '../../cluster/raft-kv/raft/message.ts'
-import { planOf } from '../../controller/planning/planner/planner.ts'
+import { bugs } from '../../cluster/systems/raft-kv.ts'
+import { withChanges } from '../../controller/planning/inputs/read-plan.ts'
 import { simulateHere } from '../../controller/run/simulate/simulate-here.ts'
+import { storedPlan } from '../../controller/tests/fixtures/stored-plans.ts'
 
 export type Body = Readonly<Record<string, unknown>>
 
@@ -24,22 +26,8 @@ export interface Recording {
 }
 
 export async function record(seed: number, { bug = '', group = 0 } = {}): Promise<Recording> {
-  const plan = planOf({
-    system: 'raft-kv',
-    systemOptions: { snapshotEvery: '20', keepEntries: '2' },
-    ...(bug !== '' && { bug }),
-    faultLengthMs: 800,
-    calmMs: 400,
-    opTimeoutMs: 150,
-    seed: `v6-plain-${seed}`,
-    isSimulated: true,
-    nodes: 3,
-    clients: 3,
-    workloadOptions: { rate: '20' },
-    faults: ['partition', 'kill', 'weather:slow'],
-    workload: 'register',
-    durationMs: 8_000,
-  })
+  const stored = storedPlan(`shapes/${seed}`)
+  const plan = bug === '' ? stored : withChanges(stored, { ...bugs[bug]?.reproduction.options, bug })
   const messages = new Map<WireMessage, Recorded>()
   const unanswered: WireMessage[] = []
   let lastUs = 0

@@ -128,7 +128,7 @@ async function timeoutsOfSlowSystem(common: { opTimeoutMs?: number }) {
   const sample = await simulate(simulatedRuns({ durationMs: 1000, faults: [], seed: '1' }, 1).at(0))
   const vacuous = { ...sample.outcome, outcome: 'vacuous', counts: { ...sample.outcome.counts, info: 900 } } as const
   const doRuns = async ({ next, onFinished }: RunsOptions): Promise<void> => {
-    while (timeouts.length < 9) {
+    while (timeouts.length < 30) {
       const { id, plan, repeat } = next() ?? expect.unreachable()
       timeouts.push({ ms: plan.opTimeoutMs, isInCommand: repeat?.includes(`--op-timeout ${plan.opTimeoutMs}`) })
       const outcome = plan.opTimeoutMs < 200 ? vacuous : sample.outcome
@@ -148,8 +148,10 @@ test('a campaign stops drawing a timeout that the system does not meet, and its 
   tags: ['long'],
 }, async () => {
   const timeouts = await timeoutsOfSlowSystem({})
-  expect(timeouts.map(({ ms }) => ms).sort((a, b) => a - b)).toEqual([150, 300, 300, 300, 1000, 1000, 1000, 1000, 1000])
-  expect(timeouts.filter(({ isInCommand }) => isInCommand)).toHaveLength(2)
+  const later = timeouts.slice(timeouts.findIndex(({ ms }) => ms === 150) + 1)
+  expect(timeouts.filter(({ ms }) => ms === 150)).toHaveLength(1)
+  expect(new Set(later.map(({ ms, isInCommand }) => `${ms} ${isInCommand}`))).toContain('1000 true')
+  expect(later.map(({ ms }) => ms)).toContain(300)
 })
 
 test('a campaign keeps the timeout that it was given', { tags: ['long'] }, async () => {

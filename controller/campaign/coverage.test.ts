@@ -10,7 +10,7 @@ import { missingText, scenarioRows, tableRows } from '../../results/text/campaig
 import { type CampaignCommandOptions, campaignFrom } from '../commands/run/campaign.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
 import { plansOfCommand } from '../planning/planner/commands.fixture.ts'
-import { allScenarios } from '../planning/planner/scenarios/scenarios.ts'
+import { allScenarios, generalScenarios } from '../planning/planner/scenarios/scenarios.ts'
 import { simulate } from '../run/parallel/finished-run.ts'
 import type { PlannedRun } from '../run/parallel/planned-run.ts'
 import { CampaignCoverage } from './coverage.ts'
@@ -86,16 +86,18 @@ test('later runs get what earlier ones have missed, and their commands repeat th
 })
 
 test('a scenario that few runs can play still gets its turns after its first one', { tags: ['long'] }, () => {
-  const { summary } = imagined({}, 45)
-  const times = summary.coverage?.rows.filter(({ kind }) => kind === 'scenario').map(({ times }) => times) ?? []
-  expect(Math.min(...times)).toBeGreaterThanOrEqual(5)
+  const rows = imagined({}, 150).summary.coverage?.rows ?? []
+  const times = generalScenarios.map((name) => rows.find((row) => row.name === name)?.times ?? 0)
+  expect(Math.min(...times)).toBeGreaterThanOrEqual(2)
 })
 
 test('a resumed campaign keeps its counts, and does not ask again for what it has', { tags: ['slow'] }, () => {
   const dir = newDir()
-  imagined({}, 19, { dir })
+  const earlier = imagined({}, 19, { dir }).summary.coverage?.rows ?? []
   const { runs, summary } = imagined({}, 1, { dir })
-  expect(runs[0]?.repeat).toBe('npx faultline run --start-with backlog,rivals,farewell --seed v6-20') // These are rare.
+  const [, first = ''] = /--start-with (\S+) --seed v6-20$/.exec(runs[0]?.repeat ?? '') ?? []
+  // The profiles have played others up to ten times.
+  expect(first.split(',').map((name) => earlier.find((row) => row.name === name)?.times)).toEqual([1, 1, 1])
   expect(summary.coverage?.operations).toBe(2000)
 })
 

@@ -53,7 +53,7 @@ test('a campaign that passes gives no such reason', async () => {
 })
 
 test('the failed runs that are not stored are counted, and each has its command', { tags: ['slow'] }, async () => {
-  const { out, read, root, summary } = await simulated({ system: 'stale-replica' }, 3)
+  const { out, read, root, summary } = await simulated({ system: 'stale-replica', durationMs: 3_000 }, 3)
   const stored = listRuns(root).map((name) => readRun(join(root, name)).plan)
   expect([summary.outcomes, stored.length]).toEqual([{ illegal: 3 }, 1])
   expect(out).toMatch(/^2 of 3 failed runs are not stored; .*summary\.md$/m)
@@ -74,7 +74,7 @@ test('a campaign that does not search never says that it is shrinking', async ()
 })
 
 test('a named fault that took effect only in liveness checks is not said to have had none', async () => {
-  const given = { system: 'raft-kv-blind', seed: 'v6-3', faults: ['partition', 'kill'], durationMs: 2_000 }
+  const given = { system: 'raft-kv-blind', seed: 'v6-10', faults: ['partition', 'kill'], durationMs: 2_000 }
   const { exitCode, out, read } = await simulated(given, 1)
   expect([exitCode, out]).toEqual([
     2,

@@ -12,6 +12,7 @@ import type { OutcomeName } from '../../results/store/outcome.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
 import { simulate } from '../run/parallel/finished-run.ts'
+import { storedPlan } from '../tests/fixtures/stored-plans.ts'
 import { CampaignResults, type ResultsOptions } from './results.ts'
 import { planCampaign, readDefinition, realRuns, simulatedRuns } from './schedule/planned-runs.ts'
 import { exitCodeOfRuns } from './vacuous-runs.ts'
@@ -385,12 +386,11 @@ function withoutTimes(text: string): string {
 test('simulated runs reach all coverage points, also those runs that the summary only counts', {
   tags: ['long'],
 }, async () => {
-  const systemOptions = { snapshotEvery: 20, keepEntries: 0 }
-  const faults = ['pause:leader', 'power', 'disk:slow', 'crash-point']
-  const planned = simulatedRuns({ nodes: 3, faults, systemOptions, seed: '1' }, 3)
+  const planned = simulatedRuns({ seed: '1' }, 3)
   const results = resultsOf({ modes: ['sim'], validListed: 1 })
   results.begin(planned)
-  for (let run = results.next(); run !== undefined; run = results.next()) results.add((await simulate(run)).run)
+  for (const at of [1, 2, 3])
+    results.add((await simulate({ ...results.next()!, plan: storedPlan(`coverage-points/${at}`) })).run)
   const { situations: coveragePoints = [], onlyCounted } = results.write({ isCutShort: false })
   expect(onlyCounted).toBeGreaterThan(0)
   expect(coveragePoints.map(({ runs, advice }) => [runs, advice])).toEqual(Array(7).fill([3, undefined]))

@@ -28,7 +28,7 @@ function played(name: string, idle: readonly string[]): CountedRun {
 
 test.each([
   ['between-votes', 'disk-step1', 'its fault disk-step had no effect'],
-  ['between-votes', 'hold7', 'the message that it waits for was not sent'],
+  ['between-votes', 'hold8', 'the message that it waits for was not sent'],
   ['sleeper', 'partition1', 'its fault partition had no effect'],
   ['crash', 'crash-point1', 'its fault crash-point had no effect'],
   ['single', 'pause1', 'its fault pause had no effect'],
@@ -40,7 +40,7 @@ test.each([
 test.each([
   ['sleeper', 'the faults that the planner has added', ['weather1', 'restart1']],
   ['single', 'the faults that the planner has added', ['weather1', 'restart1']],
-  ['between-votes', 'the holds that only bar messages', ['hold1', 'hold2', 'hold3', 'hold4', 'hold6']],
+  ['between-votes', 'the holds that only bar messages', ['hold1', 'hold2', 'hold3', 'hold5', 'hold7']],
   ['purge', 'a change that is needless, and one that is refused', ['membership1', 'membership2']],
 ])('%s counts without an effect of %s', (name, _what, idle) => {
   expect(tallyOf(played(name, idle), allScenarios).scenarios).toEqual({ [name]: { tries: 1, effects: 1 } })

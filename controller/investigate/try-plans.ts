@@ -176,13 +176,7 @@ export function runningToEnd({ overtimeMs: _overtimeMs, ...plan }: Plan): Plan {
 }
 
 export function withUsualEnd(plan: Plan): Plan {
-  const {
-    endsAtViolation: _violation,
-    endsAtBrokenRule: _rule,
-    hurriesAfterViolation: _hurries,
-    endsSoonAfter: _soon,
-    ...usual
-  } = plan
+  const { endsAtViolation: _violation, endsAtBrokenRule: _rule, endsSoonAfter: _soon, ...usual } = plan
   return usual
 }
 

@@ -200,7 +200,6 @@ const plan = object({
   overtimeMs: v.optional(v.pipe(v.number(), v.minValue(0))),
   hasBriefWaits: v.optional(v.boolean()),
   endsAtBrokenRule: v.optional(v.boolean()),
-  hurriesAfterViolation: v.optional(v.boolean()),
   hurriesAfterCrash: v.optional(v.boolean()),
   rotation: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0))),
   examinationDelayMs: v.optional(v.pipe(v.number(), v.minValue(0))),

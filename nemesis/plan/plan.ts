@@ -135,13 +135,8 @@ export interface Plan {
   /** After a crash, the run waits only briefly for the system to serve, as it does after a broken rule. Default: false. */
   readonly hurriesAfterCrash?: boolean
   /**
-   * After `endsAtViolation` has ended the main phase of a key-value workload, an open recovery gets only a few failovers.
-   * A system that needs longer is not called stuck. Default: false.
-   */
-  readonly hurriesAfterViolation?: boolean
-  /**
-   * As `endsAtViolation` with `hurriesAfterViolation`, and the open ops time out at once. With `any-failure`, a broken rule
-   * also ends the main phase, after a few failovers. A simulation without a failure keeps its fingerprint.
+   * As `endsAtViolation`, but the open ops time out at once, and an open recovery of a key-value workload gets only a few
+   * failovers. With `any-failure`, a broken rule also ends the main phase. A simulation without a failure keeps its fingerprint.
    */
   readonly endsSoonAfter?: 'violation' | 'any-failure'
   /** A simulation waits only briefly for a failover that the system has not promised. Default: for the whole bound. */

@@ -11,8 +11,8 @@ import { readFindings, record } from '../../../results/findings/store.ts'
 import { illegalRun } from '../../../results/store/examples.fixture.ts'
 import { type FakeOutcome, fakeSystem } from '../../investigate/verify/fake-system.fixture.ts'
 import { reproducerGiven } from '../../investigate/verify/reproducer.ts'
-import { planOf } from '../../planning/planner/planner.ts'
 import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
+import { storedPlan } from '../../tests/fixtures/stored-plans.ts'
 import { Campaign } from '../campaign.ts'
 import { realRuns } from '../schedule/planned-runs.ts'
 import { Budget } from './budget.ts'
@@ -25,7 +25,7 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true }))
 
 const system = 'raft-kv-blind'
-const plan = planOf({ seed: 'v6-plain-1', system, durationMs: 3_000, systemOptions: { bug: 'double-vote' } })
+const plan = storedPlan('blind/short')
 const isTry = ({ seed }: Plan): boolean => seed === plan.seed || seed.startsWith('try')
 /** Only the reproducer shows the bug. */
 const rarely = (each: Plan): FakeOutcome => (isTry(each) && each.system.options.bug ? { outcome: 'stuck' } : {})

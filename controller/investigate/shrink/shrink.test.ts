@@ -10,11 +10,10 @@ import { soughtOf } from '../../../results/findings/wanted.ts'
 import { illegalRun } from '../../../results/store/examples.fixture.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
 import { experimentSentences } from '../../../results/text/run/experiments.ts'
-import { simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
-import { withTasks } from '../../planning/inputs/fewer-faults.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { type FinishedRun, simulate } from '../../run/parallel/finished-run.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
+import { storedPlan } from '../../tests/fixtures/stored-plans.ts'
 import { isBeyondChance } from '../ledger/chance.ts'
 import { asIfReal, trialsWith } from '../trials.fixture.ts'
 import { keepingOthers, type Trials, withSeed } from '../try-plans.ts'
@@ -26,10 +25,7 @@ import { beginMs } from './loop.ts'
 import { type Progress, shrink } from './shrink.ts'
 
 const stuck = soughtOf({ signature: 'raft-kv/stuck', outcome: 'stuck', symptoms: [], explains: [] })
-const plan = withTasks(
-  planOf({ durationMs: 60_000, seed: '1', isSimulated: true, faults: ['partition', 'kill', 'pause'] }),
-  () => [],
-)
+const plan = storedPlan('timed-faults')
 const forMs = Number.POSITIVE_INFINITY
 const has = (tried: Plan, kind: string): boolean => faultsOf(tried).some(({ fault }) => fault === kind)
 
@@ -385,16 +381,15 @@ test('only the reproducer and the runs of other findings keep their files', asyn
 })
 
 test.each([
-  ['leader-local-read', 'v6-4', 300],
-  ['vote-length-only', 'v6-6', 100],
+  ['leader-local-read', 300],
+  ['vote-length-only', 100],
   // A power cut came long after its write was lost.
-  ['commit-minority', 'v6-103', 100],
+  ['commit-minority', 100],
 ])(
   'a blind failure of %s shrinks to one scenario within the time of real runs',
   { tags: ['long'] },
-  async (bug, seed, seconds) => {
-    const runs = simulatedRuns({ system: 'raft-kv-blind', systemOptions: { bug }, seed }, 1)
-    const failed = await simulate(runs.at(0))
+  async (bug, seconds) => {
+    const failed = await simulate({ id: bug, mode: 'sim', group: '', plan: storedPlan(`blind/${bug}`) })
     const trials = asIfReal()
     const { hit, rate } = await shrink(failed, soughtOf(failed.run.failures[0]!), { forMs: seconds * 1000, trials })
     expect(trials.nowMs()).toBeLessThanOrEqual(seconds * 1000)

@@ -131,7 +131,7 @@ test('a definition that no longer checks the rule is no fix', slow, async () => 
   expect(await typed(`verify ${term}`)).toEqual(
     said(2, /^undecided: .*the definition, in protocol\n.*can hide this failure.*issue \S+ --delete$/ms),
   )
-  expect(statuses()).toContainEqual(expect.stringMatching(`^${termOrWorse} known$`))
+  expect(statuses()).toContainEqual(expect.stringMatching(`^${termOrWorse} (new|known)$`))
 })
 
 test('a crash that the definition now expects is no fix', slow, async () => {

@@ -1,4 +1,5 @@
 /** @module-tag slow */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,6 +12,7 @@ import { realRuns } from '../../campaign/schedule/planned-runs.ts'
 import { campaignFrom } from '../../commands/run/campaign.ts'
 import { shrink } from '../../investigate/shrink/shrink.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
+import { storedPlan } from '../../tests/fixtures/stored-plans.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { readPlan } from '../inputs/read-plan.ts'
 import { planOf } from './planner.ts'
@@ -233,7 +235,7 @@ test('the plans of a black box do not depend on its bug', () => {
 test('a finding of scenarios repeats exactly from its stored plan, and shrinks to one scenario', {
   tags: ['long'],
 }, async () => {
-  const drawn = blind('leader-local-read', 1)
+  const drawn = storedPlan('blind/single-and-sleeper')
   const [single, sleeper] = ['single', 'sleeper'].map(
     (name) => drawn.scenarios!.list.find((each) => each.name === name)!,
   )

@@ -7,6 +7,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { readRun } from '../../../results/store/load.ts'
 import { check } from '../../commands/recorded/check.fixture.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { storedPlan } from '../../tests/fixtures/stored-plans.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { decideKeyValue } from './key-value.ts'
@@ -43,8 +44,8 @@ async function compared(plan: Plan) {
 }
 
 test('check names the lost writes of a run, although a shorter key has a stale read', { tags: ['long'] }, async () => {
-  const anomaly = await compared(planOf({ ...blind, systemOptions: { bug: 'commit-minority' }, seed: 'v6-6' }))
-  expect(anomaly).toMatchObject({ class: 'lost acknowledged write', damage: expect.stringMatching(/^173 of /) })
+  const anomaly = await compared(storedPlan('blind/many-lost-writes'))
+  expect(anomaly).toMatchObject({ class: 'lost acknowledged write', damage: expect.stringMatching(/^124 of /) })
 })
 
 test.each(['commit-minority', 'leader-local-read', 'double-vote'])(

@@ -20,14 +20,14 @@ const blindFailures: Readonly<Record<string, readonly (number | 'plan')[]>> = {
   'ack-before-commit': [1, 2, 'plan'],
   'ack-before-fsync': ['plan'],
   'ack-last-index': [28],
-  'append-no-prev-check': [3, 4, 'plan'],
+  'append-no-prev-check': [0, 3, 4],
   'commit-beyond-verified': [18],
   'commit-minority': [1, 2, 'plan'],
   'double-vote': [1, 5],
   'duplicate-vote-counted': ['plan'],
   'follower-local-read': [1, 2, 'plan'],
   'leader-local-read': [2, 3, 'plan'],
-  'no-noop-on-election': ['plan'],
+  'no-noop-on-election': [0],
   'overlapping-changes': [8, 9, 'plan'],
   'restart-applies-uncommitted': [13, 18],
   'rpc-failure-counts-as-vote': [1, 2, 'plan'],
@@ -35,7 +35,7 @@ const blindFailures: Readonly<Record<string, readonly (number | 'plan')[]>> = {
   'snapshot-forgets-members': [12, 'plan'],
   'snapshot-index-behind-state': ['plan'],
   'stepdown-term-not-durable': ['plan'],
-  'unconditional-truncate': ['plan'],
+  'unconditional-truncate': [0, 'plan'],
   'vote-length-only': [4, 8],
   'vote-no-log-check': [2, 3],
   'vote-not-persisted': [1, 5],
@@ -99,7 +99,7 @@ function withoutClues({ origin }: Problem): Pick<Problem, 'origin'> {
 }
 
 test('the check refuses a cause with another node or time, or with a guess', { tags: ['slow'] }, async () => {
-  const run = await runSimulated(planFor('unconditional-truncate', 'plan'))
+  const run = await runSimulated(planFor('unconditional-truncate', 0))
   const { why = '', problems: [problem] = [] } = run.outcome
   expect(why).toMatch(
     /^The value was last read via n1 at \S+ s, and first missing via n3 at \S+ s\. In between, n1 died \(SIGKILL\)\.$/,

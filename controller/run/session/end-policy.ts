@@ -56,7 +56,7 @@ export function endPolicyOf(plan: Plan, { atFailure, ...limits }: Ending = {}): 
     },
     isBriefAfter: {
       crash: plan.hurriesAfterCrash === true,
-      violation: (isHurried || plan.hurriesAfterViolation === true) && plan.hasOpenRecovery === true,
+      violation: isHurried && plan.hasOpenRecovery === true,
     },
     overtimeMs: plan.overtimeMs ?? 0,
     abandonsOps: isPrompt,

@@ -97,7 +97,12 @@ test.each([
           return lies ? { type: 'ok', output: { value: -7 } } : undefined
         },
       },
-      plan: { durationMs: 5000, hasOpenRecovery: true, endsAtViolation: true, hurriesAfterViolation: hurries },
+      plan: {
+        durationMs: 5000,
+        hasOpenRecovery: true,
+        endsAtViolation: true,
+        ...(hurries && { endsSoonAfter: 'violation' }),
+      },
       onStart: (_system, clock) =>
         clock.after(3e6, () => {
           state = 'breaking'

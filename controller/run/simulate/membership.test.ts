@@ -82,10 +82,10 @@ test('a node that joins while another fault keeps it dead starts when that fault
 
 test('move-leader hands over to the named node', async () => {
   const run = await simulate(
-    ['n2', 'n3'].map((node, at) => fault('move-leader', 'these', 2000 * (at + 1), 1900, { nodes: [node] })),
+    ['n2', 'n4'].map((node, at) => fault('move-leader', 'these', 1000 * (at + 1), 900, { nodes: [node] })),
   )
-  expect(run.evidence[1]?.effect).toMatch(/^n3 took over from/)
-  expect(run.events.findLast(isElection)).toMatchObject({ node: 'n3' })
+  expect(run.evidence[1]?.effect).toMatch(/^n4 took over from/)
+  expect(run.events.findLast(isElection)).toMatchObject({ node: 'n4' })
 })
 
 test.each(['1', '2', '3'])(

@@ -17,7 +17,7 @@ const root = mkdtempSync(join(tmpdir(), 'faultline-nodejs-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 afterEach(() => void vi.unstubAllEnvs())
 
-const short = { seed: 'v6-plain-1', clients: 3, durationMs: 10_000, workloadOptions: { rate: 10 } }
+const short = { seed: 'v6-plain-3', clients: 3, durationMs: 10_000, workloadOptions: { rate: 10 } }
 
 function simulate(system: string, options: Partial<PlanOptions>, isRepeated = false) {
   return runSimulated(

@@ -77,7 +77,8 @@ describe('a campaign with a known bug', { tags: ['long'] }, () => {
     campaign = typed('simulate', ...bugged, '--root', root)
   })
 
-  const first = /^new {7}raft-kv\/illegal\/stale-read-from-deposed-leader {2}1 of (\d+) runs?, first in seed (\d+): /m
+  const first =
+    /^new {7}raft-kv\/illegal\/stale-read-from-deposed-leader {2}1 of (\d+) runs?, first in seed v6-plain-(\d+): /m
 
   test('stops at the first failure, prints its seed and cause, and stores it', { tags: ['long'] }, async () => {
     const { code, out } = await campaign
@@ -94,7 +95,10 @@ describe('a campaign with a known bug', { tags: ['long'] }, () => {
     const { runs, findings, ...facts } = JSON.parse(readFileSync(join(dir, 'summary.json'), 'utf8'))
     const [, , seed = ''] = first.exec(out) ?? []
     expect(facts).toMatchObject({ passed: false, exitCode: 1, planned: 5, finished: Number(seed) - 6 })
-    expect(runs.at(-1)).toMatchObject({ id: `seed ${seed}`, repeat: expect.stringContaining(`--seed ${seed}`) })
+    expect(runs.at(-1)).toMatchObject({
+      id: `seed v6-plain-${seed}`,
+      repeat: expect.stringContaining(`--seed v6-plain-${seed}`),
+    })
     expect(realpathSync(join(dir, findings[0].dir))).toBe(realpathSync(join(cwd, root, 'latest')))
   })
 
@@ -112,7 +116,7 @@ describe('a campaign with a known bug', { tags: ['long'] }, () => {
   test('prints a command that repeats the failure', { tags: ['long'] }, async () => {
     const { out } = await campaign
     const [, command = ''] = /^ {2}repeat {6}(.+)$/m.exec(out) ?? []
-    expect(command).toMatch(/^npx faultline simulate --plain --bug leader-local-read --time 10 --seed \d+$/)
+    expect(command).toMatch(/^npx faultline simulate --bug leader-local-read --time 10 --seed v6-plain-\d+$/)
     const again = await pasted(command)
     expect([again.code, outcomeIn('pasted')]).toEqual([1, outcomeIn(root)])
     expect(out).toContain(`\n  ${outcomeIn('pasted').cause?.replace('stale read: ', '')} `)
@@ -181,7 +185,7 @@ test('for a single seed the whole report is printed, with the fingerprint of its
   expect([code, outcomeIn('one').outcome]).toEqual([0, 'valid'])
   expect(digest).toMatch(/^[0-9a-f]{16}$/)
   expect(out).toContain(`${steps.toLocaleString('en-US')} events, fingerprint ${digest}`)
-  const repeat = 'npx faultline simulate --faults kill --time 5 --seed 1'
+  const repeat = 'npx faultline simulate --faults kill --time 5 --seed v6-1'
   expect(out).toContain(repeat)
   const { environment } = readRun(realpathSync(join(cwd, 'one', 'latest')))
   expect(environment).toMatchObject({ mode: 'sim', repeat })

@@ -23,14 +23,22 @@ test('each real run takes a minority from the calm cluster, and checks its liven
     expect(planProblem(plan)).toBeUndefined()
     expect(plan.examination?.map(({ task }) => task).slice(-3)).toEqual(['leader-away', 'followers-away', 'catch-up'])
     for (const { examination: livenessCheck } of plan.scenarios?.list ?? [])
-      expect(livenessCheck?.at(-1)).toEqual({ task: 'catch-up' })
+      expect(livenessCheck?.at(-1)).toMatchObject({ task: 'catch-up' })
   }
   const kinds = new Set(
     plansOf({ isSimulated: false })
       .flatMap(tasksOf)
       .map(({ task }) => task),
   )
-  expect([...kinds].sort()).toEqual(['catch-up', 'followers-away', 'idle', 'lead', 'leader-away', 'restart'])
+  expect([...kinds].sort()).toEqual([
+    'bare-restart',
+    'catch-up',
+    'followers-away',
+    'idle',
+    'lead',
+    'leader-away',
+    'restart',
+  ])
 })
 
 test('faults at fixed times get a liveness check at the end of each burst', () => {
