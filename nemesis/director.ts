@@ -18,6 +18,7 @@ import type {
   CueStep,
   ElectionStep,
   FailoverStep,
+  FillStep,
   FinishStep,
   HeldStep,
   Label,
@@ -42,6 +43,8 @@ export interface DirectorOptions {
   hasOddList(): boolean
   /** Called after each scenario. Begins its liveness check, if any, during which `clock` stands still. */
   checkLiveness?(livenessCheck: LivenessCheck | undefined): void
+  /** Called after the last scenario and its liveness check, if the main phase ends with them. */
+  onPlayed?(): void
   /** The liveness check before the first scenario. */
   readonly opening?: LivenessCheck | undefined
 }
@@ -67,6 +70,8 @@ const settleMs = 120
 const pollMs = 5
 /** The writes of a step `failover`. Few of them may be open at once, or the read that follows would not be sent. */
 const eagerWrites = { everyMs: 30, timeoutMs: 500 }
+/** The writes that a step `fill` sends at once. */
+const fillBurst = 25
 const shortestFailoverMs = 300
 /** A failover that takes this many times longer than the usual one has failed. */
 const timeLimits = 4
@@ -137,25 +142,29 @@ export class Director {
         yield { ms: settleMs }
         if (hasOddList()) yield { ms: oddListMs, until: () => !hasOddList() }
         yield* healthy()
-        if (this.#nowMs > Math.max(durationMs / 2, durationMs - quietEndMs)) return
+        if (!scenarios.endsMain && this.#nowMs > Math.max(durationMs / 2, durationMs - quietEndMs)) return
         yield* this.#play(scenario, round === 1 ? scenario.id : idInRound(scenario.id, round))
         checkLiveness?.(scenario.examination)
         if (scenarios.calmMs !== undefined) yield { ms: scenarios.calmMs }
       }
     }
+    if (!scenarios.endsMain) return
+    yield { ms: settleMs }
+    yield* healthy()
+    this.#options.onPlayed?.()
   }
 
   *#play({ name, steps }: PlannedScenario, id: string): Waiting {
     const play: Play = { id, name, nodes: new Map(), faults: new Map() }
     for (const step of steps) {
-      if (step.step !== 'failover') yield* this.#take(step, play)
-      else if (!(yield* this.#failover(step, play))) break
+      if (step.step !== 'failover' && step.step !== 'fill') yield* this.#take(step, play)
+      else if (!(yield* step.step === 'fill' ? this.#fill(step, play) : this.#failover(step, play))) break
     }
     for (const fault of play.faults.values()) fault.end()
     play.endSilence?.()
   }
 
-  *#take(step: Exclude<Step, FailoverStep>, play: Play): Waiting {
+  *#take(step: Exclude<Step, FailoverStep | FillStep>, play: Play): Waiting {
     switch (step.step) {
       case 'choose':
         return void play.nodes.set(step.as, this.#choose(step, play))
@@ -237,10 +246,9 @@ export class Director {
 
   /** Returns whether the nodes acknowledged the writes in time. */
   *#writes(nodes: readonly NodeId[], count: number, ms: number): Waiting<boolean> {
-    const sum = (): number => nodes.reduce((total, node) => total + (this.#acknowledged.get(node) ?? 0), 0)
-    const goal = sum() + count
-    yield { ms, until: () => sum() >= goal }
-    return sum() >= goal
+    const goal = this.#writesOf(nodes) + count
+    yield { ms, until: () => this.#writesOf(nodes) >= goal }
+    return this.#writesOf(nodes) >= goal
   }
 
   *#failover({ outside, sendsWrites }: FailoverStep, play: Play): Waiting<boolean> {
@@ -258,7 +266,7 @@ export class Director {
     // Behind slow links, a new leader may acknowledge nothing before its clients time out.
     for (let ledMs = 0; ledMs < this.#failoverMs; ledMs += this.#leads(nodes) ? stepMs : 0) {
       if (this.#nowMs - fromMs >= (this.#mayHaveQuorum(outside, play) ? ms : this.#failoverMs)) return false
-      if (sendsWrites) this.#writeAtLeader(nodes)
+      if (sendsWrites) this.#writeAtLeader(nodes, { timeoutMs: eagerWrites.timeoutMs })
       if (!(yield* this.#writes(nodes, 1, stepMs))) continue
       this.#failoversMs.push(this.#nowMs - fromMs)
       break
@@ -266,9 +274,27 @@ export class Director {
     return true
   }
 
-  #writeAtLeader(among: readonly NodeId[]): void {
+  *#fill({ count, outside }: FillStep, play: Play): Waiting<boolean> {
+    const nodes = this.#outside(outside, play)
+    const goal = this.#writesOf(nodes) + count
+    let progressMs = this.#nowMs
+    for (let done = goal - count; done < goal; done = this.#writesOf(nodes)) {
+      const burst = Math.min(fillBurst, goal - done)
+      this.#writeAtLeader(nodes, { count: burst })
+      yield* this.#writes(nodes, burst, this.#failoverMs)
+      if (this.#writesOf(nodes) > done) progressMs = this.#nowMs
+      else if (this.#nowMs - progressMs >= timeLimits * this.#failoverMs) return false
+    }
+    return true
+  }
+
+  #writesOf(nodes: readonly NodeId[]): number {
+    return nodes.reduce((total, node) => total + (this.#acknowledged.get(node) ?? 0), 0)
+  }
+
+  #writeAtLeader(among: readonly NodeId[], options: Parameters<Cues['write']>[1]): void {
     const node = this.#leader(among) ?? among[this.#blindWrites++ % among.length]
-    if (node !== undefined) this.#options.cues?.write(node, { timeoutMs: eagerWrites.timeoutMs })
+    if (node !== undefined) this.#options.cues?.write(node, options)
   }
 
   /** Without a quorum, the wait lasts only long enough for the faults to take effect. */

@@ -14,6 +14,7 @@ import { wipe } from './faults/change-faults.ts'
 import { Injector, type InjectorOptions } from './injector.ts'
 import type { LivenessCheck } from './plan/liveness-check.ts'
 import type { FaultEvidence, PlannedFault, Trigger, TriggerEvent } from './plan/plan.ts'
+import { longestMs } from './plan/plan-schema.ts'
 import type { Scenarios } from './plan/scenario.ts'
 import { PlanClock } from './plan-clock.ts'
 import type { Lag } from './recovery/lag.ts'
@@ -29,6 +30,7 @@ export interface ScheduleOptions extends InjectorOptions {
   readonly hasOpenPace?: boolean | undefined
   /** Called when a liveness check is due. */
   readonly checkLiveness?: (livenessCheck: LivenessCheck, aftermath: Aftermath) => void
+  readonly onPlayed?: (() => void) | undefined
   /** The clients, for the steps of scenarios. */
   readonly cues?: Cues
   /** Time 0 of the main phase and of the history, on `clock`. */
@@ -90,6 +92,7 @@ export class Schedule {
         cues: options.cues,
         begin: (fault) => this.beginNow(fault),
         opening: opening?.livenessCheck,
+        onPlayed: () => options.onPlayed?.(),
         checkLiveness: (livenessCheck) =>
           (livenessCheck || this.#livenessChecks.hasWipe) && this.#livenessChecks.checkLiveness(livenessCheck ?? []),
         hasOddList: () => this.#injector.membership?.hasContradiction === true,
@@ -142,7 +145,8 @@ export class Schedule {
   beginNow(fault: Omit<PlannedFault, 'begin' | 'forMs'>): DirectedFault {
     const nowMs = (): number => Math.round((this.#planClock.nowUs() - this.#options.startUs) / 1000)
     const atMs = nowMs()
-    const untilEndMs = Math.max(0, (this.#options.scenarios?.durationMs ?? 0) - atMs)
+    const { durationMs = 0, endsMain } = this.#options.scenarios ?? {}
+    const untilEndMs = endsMain ? longestMs : Math.max(0, durationMs - atMs)
     const entry = this.#injector.entryOf({ ...fault, begin: { atMs }, forMs: untilEndMs })
     this.#entries.push(entry)
     if (entry.state === 'planned') this.#beginOrPostpone(entry)

@@ -115,6 +115,11 @@ export interface FaultTraits {
   readonly milder?: string
   /** The name of a fault without which plans do not draw this one, unless `vary.faults` lists it. */
   readonly drawnWith?: string
+  /**
+   * Its tests in the suite, as `NAME` or `NAME:TARGET`, each with the scenario that plays it. In `single`, it occurs alone.
+   * Default: one such test, with a drawn target.
+   */
+  readonly tests?: Readonly<Record<string, string>>
 }
 
 /** How a fault is named and drawn, and which nodes and links it hits. */

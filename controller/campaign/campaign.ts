@@ -12,8 +12,6 @@ import type { Refusal } from '../../cluster/interfaces/runtime.ts'
 import { removeRun } from '../../results/catalog/prune.ts'
 import { readRow } from '../../results/catalog/run-list.ts'
 import { idOf } from '../../results/findings/finding.ts'
-import { findingOf } from '../../results/findings/grouping.ts'
-import { isExplained } from '../../results/findings/known-issues.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { cluesOf, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
 import { newestRunOf, shownRunOf } from '../../results/findings/shown-run.ts'
@@ -117,21 +115,9 @@ export class Campaign {
     return withIssues.some((signature) => failureNamed({ signature }).system === label)
   }
 
-  /** Adds a failed run of an earlier plan. Returns whether it ends the campaign, which a known issue does not. */
-  async addRerun(finished: FinishedRun, print: (line: string) => void): Promise<boolean> {
-    const { mode = 'real' } = finished.run
-    // The definition was tested when its finding was new.
-    const isTested = finished.run.failures.every((failure) => findingOf(failure, this.results.earlier))
-    if (
-      this.#responses.isMisread(finished) ||
-      (!isTested && (await this.#responses.discredits(finished, mode, print)))
-    ) {
-      this.results.mistake = this.#responses.mistake?.text
-      return true
-    }
-    this.#add({ ...finished, run: { ...finished.run, isRerun: true } })
-    await this.#queue.save({ leftMs: Number.POSITIVE_INFINITY })
-    return !isExplained(finished.run, this.results.findings())
+  /** Whether a failure, an error or an interrupt has ended the last part. */
+  get isOver(): boolean {
+    return this.#search.isOver
   }
 
   /** Removes old results if the limit calls for that. No run may be in progress. */
@@ -172,7 +158,7 @@ export class Campaign {
   /** Returns the line to print: one for each real run, and one for the first simulated failure of each kind. */
   #add(finished: FinishedRun): string | undefined {
     const { run } = finished
-    this.results.add(run)
+    this.results.add(run, finished.outcome)
     this.results.unrepeatedFailure ??= finished.unrepeatedFailure
     if (finished.functions) this.results.functions.add(finished.functions)
     this.#validExamples.add(finished)

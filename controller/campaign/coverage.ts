@@ -65,14 +65,10 @@ export class CampaignCoverage {
     if (!this.#items.has(planned.mode)) this.#items.set(planned.mode, planned.drawableItems?.() ?? [])
   }
 
-  /** What the planned runs on real processes have tested. */
-  realTally(): Tally {
-    return [...this.#real.values()].reduce((sum, run) => withTally(sum, tallyIn(run)), emptyTally)
-  }
-
   /** Both are empty or absent if no run was counted. */
   tested(): { readonly situations: CoveragePointRow[]; readonly coverage?: Coverage } {
-    const [real, sim] = [this.realTally(), this.#simulated.tally]
+    const real = [...this.#real.values()].reduce((sum, run) => withTally(sum, tallyIn(run)), emptyTally)
+    const sim = this.#simulated.tally
     const tally = withTally(real, sim)
     const rows = coverageRows([...this.#items.values()].flat(), tally, allScenarios)
     const totals = [...this.#real.values()].reduce(

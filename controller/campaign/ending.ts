@@ -32,7 +32,6 @@ import { files } from '../../results/store/run.ts'
 import { blindSpotLines, briefBlindSpotLines } from '../../results/text/campaign/blind-spots.ts'
 import { caveatsOf } from '../../results/text/campaign/caveats.ts'
 import { missingText } from '../../results/text/campaign/coverage-table.ts'
-import type { Gap } from '../../results/text/campaign/gaps.ts'
 import { hintText, isAboutSetup } from '../../results/text/campaign/hints.ts'
 import { hasSetupError, setupErrorRuns, unstoredText } from '../../results/text/campaign/notable-runs.ts'
 import { type CampaignSummary, isStillOpen, noFailoverText } from '../../results/text/campaign/of-campaign.ts'
@@ -53,8 +52,6 @@ export interface Ending {
   readonly diskWarning?: string | undefined
   /** `faultline test` describes only one failure, by its newest run, and prints the next commands itself. Default: false. */
   readonly isLoop?: boolean
-  /** Replaces the first gaps of the summary. These are shown whole, however many lines they take. */
-  readonly gaps?: readonly Gap[] | undefined
   /** Whether the trail is followed by an excerpt of the user's code. Default: only in a terminal. */
   readonly showsCode?: boolean
 }
@@ -103,7 +100,6 @@ function linesWithoutFindings(ending: Ending, layout: Layout): Line[] {
     ...commandLines(stillOpen && !ending.isLoop ? nextSteps(stillOpen, ending.root) : []),
   ]
   const fits = (lines: readonly Line[]): boolean =>
-    ending.gaps !== undefined ||
     layout.heightOf(lines) <= (summary.passed && !summary.stillOpen ? maxLinesOfPass : maxLines)
   const first = Number(fits(linesWith(1, 0)))
   const listed = mostThatFit(Math.min(findings.length, maxClosed), (each) => fits(linesWith(first, each)))
@@ -124,14 +120,13 @@ function linesWithFindings(ending: Ending, layout: Layout): Line[] {
   const open = openFindingsIn(summary)
   const [first] = open
   const closed = findings.filter((row) => !isOpen(row))
-  const uncovered = ending.gaps ? gapLines(ending.gaps, layout) : unauditedLines(ending, layout)
-  const head = [...resultLines(ending, layout), ...uncovered, ...hintLines(summary, layout, true)]
+  const head = [...resultLines(ending, layout), ...unauditedLines(ending, layout), ...hintLines(summary, layout, true)]
   const foot = [
     { text: '' },
     { text: labelled('page', join(ending.dir, siteFiles.index)) },
     ...commandLines(first && !ending.isLoop ? nextSteps(first, root).slice(0, 1) : []),
   ]
-  const room = maxLines - layout.heightOf([...head, ...foot]) + (ending.gaps ? layout.heightOf(uncovered) : 0)
+  const room = maxLines - layout.heightOf([...head, ...foot])
   const shown = [...open, ...closed.slice(0, maxClosed)]
   const bodyWith = (listed: number, detailed: number, trail: readonly string[] = []): Line[] => [
     { text: '' },
@@ -203,11 +198,7 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
   const { summary, dir, continuation, problems, diskWarning } = ending
   const { finished, outcomes, canary, notSimulated, onlySimulated, mistake, setupWarnings } = summary
   const counts = Object.entries(outcomes).map(([outcome, times]) => `${times} ${outcome}`)
-  // The edit loop lists its reruns that passed above this line.
-  const runs =
-    ending.isLoop && finished === 0 && !mistake
-      ? 'No run of the search has finished'
-      : `${plural(finished, 'run')}: ${counts.join(', ') || (mistake ? 'none counted' : 'none finished')}`
+  const runs = `${plural(finished, 'run')}: ${counts.join(', ') || (mistake ? 'none counted' : 'none finished')}`
   const missing = missingText(summary)
   const unstored = unstoredText(summary)
   const warnings = [
@@ -276,36 +267,27 @@ function unauditedLines({ isLoop, summary: { blindSpots } }: Ending, layout: Lay
 }
 
 /** The overview with so many gaps. */
-function overviewLines({ summary, gaps: all }: Ending, layout: Layout, most: number): Line[] {
+function overviewLines({ summary }: Ending, layout: Layout, most: number): Line[] {
   const isOver = summary.incomplete === undefined
   const { amounts, comparison, faultsText, gaps, hasSurvived, subject } = overviewOf(summary, { isOver })
   if (summary.coverage === undefined || hasOnlySetupErrors(summary)) return []
   const row = (label: string, text: string, minLength = 0): Line[] =>
     text === '' ? [] : [{ text: layout.oneLine(labelled(label, text), minLength) }]
   const [shown, others] = [gaps.slice(0, most), gaps.slice(most, gapsAtMost)]
-  const uncovered = all
-    ? gapLines(all, layout)
-    : [
-        ...shown.flatMap(({ text, fix }, at) => [
-          ...row(at === 0 ? 'not covered' : '', text),
-          ...row('', `  ${fix}`, blindSpotLength),
-        ]),
-        // Without room for their remedies, the other gaps share a line.
-        ...row(most === 0 ? 'not covered' : '', others.map(({ text }) => text).join(' ')),
-      ]
+  const uncovered = [
+    ...shown.flatMap(({ text, fix }, at) => [
+      ...row(at === 0 ? 'not covered' : '', text),
+      ...row('', `  ${fix}`, blindSpotLength),
+    ]),
+    // Without room for their remedies, the other gaps share a line.
+    ...row(most === 0 ? 'not covered' : '', others.map(({ text }) => text).join(' ')),
+  ]
   return [
     ...row('tested', `${subject && `${subject}: `}${amounts.join(', and ')}`, maxColumns),
     ...row(hasSurvived ? 'survived' : 'injected', faultsText),
     ...uncovered.map((line) => ({ ...line, colour: pc.yellow })),
     ...row('earlier', comparison),
   ]
-}
-
-function gapLines(gaps: readonly Gap[], layout: Layout): Line[] {
-  return gaps
-    .flatMap(({ text, fix }) => [text, `  ${fix}`])
-    .flatMap((text, at) => layout.paragraph(labelled(at === 0 ? 'not covered' : '', text)))
-    .map((line) => ({ ...line, colour: pc.yellow }))
 }
 
 /** The first hint, and the number of the others. Beside open findings, only a warning about the setup is worth its room. */

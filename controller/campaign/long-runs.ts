@@ -1,5 +1,4 @@
 /** Tells the user how far the simulated runs of a campaign have come, if they take long. */
-import type { FinishedRun } from '../run/parallel/finished-run.ts'
 import type { PlannedRun } from '../run/parallel/planned-run.ts'
 
 const longMs = 5000
@@ -11,8 +10,6 @@ interface Running {
   /** The simulated seconds so far, and those that the plan has for its main phase. */
   readonly seconds: number
   readonly plannedS: number
-  /** Present if the run was stopped, and had the time to check its history. */
-  readonly checked?: FinishedRun
 }
 
 export class LongRuns {
@@ -28,46 +25,15 @@ export class LongRuns {
     this.#running.delete(id)
   }
 
-  /** Takes a run that was stopped before it had failed. */
-  cutShort(checked: FinishedRun): void {
-    const { id, seconds } = checked.run
-    const running = this.#running.get(id)
-    if (running) this.#running.set(id, { ...running, seconds, checked })
-  }
-
   /** The end of the line of progress. Empty unless a run takes long. */
   progressText(): string {
     const [[id, run] = []] = this.#running
-    if (!run || !isLong(run) || run.seconds === 0) return ''
-    return `; ${id} is at ${simulatedText(run.seconds)}${hasLongWaits(run) ? ', after long waits for the store' : ''}`
-  }
-
-  /** The lines for the runs that have not ended. `isFirst`: the time limit has left the campaign without a run. */
-  stoppedLines({ isFirst }: { isFirst: boolean }): string[] {
-    return [...this.#running].flatMap(([id, run]) => {
-      if (!isFirst && !isLong(run)) return []
-      const result = run.checked ? 'without a failure so far' : 'and its history was not checked'
-      const sentences = [
-        `${id} was stopped at ${simulatedText(run.seconds)}, ${result}`,
-        run.checked?.recorded?.cutoff?.inCallback,
-        hasLongWaits(run) &&
-          `Its --time is ${run.plannedS} s, but a run also waits for the store's failovers and recovery`,
-        isFirst &&
-          `A longer --for or a shorter ${hasLongWaits(run) ? 'timeout in the store' : '--time'} lets a run finish`,
-      ]
-      return sentences.filter(Boolean).join('. ')
-    })
+    if (!run || performance.now() - run.sinceMs < longMs || run.seconds === 0) return ''
+    const hasLongWaits = run.seconds > run.plannedS + Math.max(run.plannedS, usualWaitsS)
+    return `; ${id} is at ${simulatedText(run.seconds)}${hasLongWaits ? ', after long waits for the store' : ''}`
   }
 }
 
 export function simulatedText(seconds: number): string {
   return `${seconds.toFixed(1)} s of simulated time`
-}
-
-function isLong({ sinceMs }: Running): boolean {
-  return performance.now() - sinceMs >= longMs
-}
-
-function hasLongWaits({ plannedS, seconds }: Running): boolean {
-  return seconds > plannedS + Math.max(plannedS, usualWaitsS)
 }

@@ -6,6 +6,7 @@ import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { nameIn } from '../../nemesis/registry.ts'
 import { missingRows } from '../../results/analysis/coverage/coverage.ts'
+import { applicable, hasTooFewResults, inState, type TestRow } from '../../results/analysis/coverage/suite-rows.ts'
 import { findingNamed, withOutcome } from '../../results/findings/causes.ts'
 import { type CampaignRun, type Finding, isPlanned } from '../../results/findings/finding.ts'
 import { type CampaignRuns, findingsOf, isSeen, statusOf } from '../../results/findings/findings.ts'
@@ -15,7 +16,14 @@ import { runsOf } from '../../results/findings/reproducers.ts'
 import { type PassedCampaign, readPasses, recordPass } from '../../results/findings/revisions.ts'
 import { rowOf } from '../../results/findings/rows.ts'
 import { failureNamed, labelOf, systemWord } from '../../results/findings/signatures.ts'
-import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
+import {
+  exitCodeOf,
+  isFailure,
+  type Outcome,
+  type OutcomeName,
+  outcomes,
+  worstOf,
+} from '../../results/store/outcome.ts'
 import { type Revision, versionText } from '../../results/store/run.ts'
 import { writeAtomically } from '../../results/store/store.ts'
 import { BlindSpotTally } from '../../results/text/campaign/blind-spots.ts'
@@ -30,7 +38,6 @@ import {
   type CampaignSummary,
   type Canary,
   campaignSummary,
-  type OpenWait,
   type PassedRun,
   readCampaign,
 } from '../../results/text/campaign/of-campaign.ts'
@@ -38,7 +45,7 @@ import { excludedFaultsOf, type SetAside, setAside } from '../investigate/verify
 import { hasForeignLabel, withLabel } from '../planning/inputs/labels.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'
-import type { PlannedRun, PlannedRuns } from '../run/parallel/planned-run.ts'
+import type { PlannedRun, PlannedRuns, RunResult, TestRuns } from '../run/parallel/planned-run.ts'
 import { CampaignCoverage } from './coverage.ts'
 import { exitCodeOfRuns, type Settings, vacuousText } from './vacuous-runs.ts'
 import type { Results } from './work/task.ts'
@@ -59,8 +66,8 @@ export interface ResultsOptions extends Pick<CampaignRuns, 'joinsOnlyIssues'> {
   readonly modes: readonly Mode[]
   /** Otherwise the campaign ends with the first failure, and does not look for all known findings. */
   readonly keepGoing?: boolean
-  /** Decides how many runs may be vacuous. Default: `named` for a list of real runs, and otherwise `drawn`. */
-  readonly runSettings?: Settings
+  /** The campaign of `faultline test`, in which a user waits and edits. Too many unreached tests fail it. Default: false. */
+  readonly isEditLoop?: boolean
   /** Only valid runs with the first so many seeds are listed, to limit the size of the files. */
   readonly validListed?: number
   /** The most simulated runs of any outcome in `summary.json`. Default: no limit. */
@@ -93,7 +100,8 @@ export class CampaignResults implements Results {
   readonly hints = new HintTally()
   readonly passedRuns: PassedRun[] = []
   readonly functions = new FunctionTally()
-  readonly openWaits: OpenWait[] = []
+  /** Their rows become the table of tests. */
+  readonly suites = new Set<TestRuns>()
   /** The time for the work on findings in the real part. */
   findingMs: number
   canary: Canary | undefined
@@ -107,6 +115,7 @@ export class CampaignResults implements Results {
   readonly #options: ResultsOptions
   /** The present part of the campaign. */
   #planned: PlannedRuns | undefined
+  #tests: TestRuns | undefined
   /** The runs that are left when the time is over are not missing, unless there was no time for any. */
   #isTimed = false
   /** How many runs of this part `next` has looked at, and how many have a result. */
@@ -116,8 +125,8 @@ export class CampaignResults implements Results {
   readonly #runs = new Map<string, CampaignRun>()
   readonly #tries = new Map<string, number>()
   readonly #repeated = new Set<string>()
-  /** The place of each real run that `next` has looked at. */
-  readonly #indexes = new Map<string, number>()
+  /** Gives each real run again that `next` has looked at. */
+  readonly #again = new Map<string, () => PlannedRun>()
   /** Valid simulated runs that are not in `#runs`. An integer sum does not depend on the order of the runs. */
   #onlyCounted = 0
   #onlyCountedUs = 0
@@ -160,8 +169,13 @@ export class CampaignResults implements Results {
   }
 
   /** Begins the next part of the campaign. */
-  begin(planned: PlannedRuns, { isTimed = false } = {}): void {
+  begin(
+    planned: PlannedRuns,
+    { isTimed = false, tests }: { isTimed?: boolean; tests?: TestRuns | undefined } = {},
+  ): void {
     this.#planned = planned
+    this.#tests = tests
+    if (tests) this.suites.add(tests)
     this.#isTimed = isTimed
     this.#given = 0
     this.#ended = 0
@@ -172,41 +186,61 @@ export class CampaignResults implements Results {
   }
 
   /**
-   * The next run of this part. Real runs that said nothing about the system are repeated once: at the end, or at once if
-   * the runs have no end.
+   * The next run of this part: one of its tests, or else a planned one. Real runs that said nothing about the system are
+   * repeated once: at the end, or at once if the runs have no end.
    */
   next(): PlannedRun | undefined {
+    const run = this.#nextTest() ?? this.#nextPlanned()
+    if (run === undefined) return undefined
+    for (const fault of run.isRerun ? [] : excludedFaultsOf(run.plan)) this.#overridden.add(nameIn(fault))
+    return { ...run, plan: withLabel(run.plan, this.label) }
+  }
+
+  /** A resumed campaign has the results of some runs already. */
+  #nextTest(): PlannedRun | undefined {
+    for (;;) {
+      const run = this.#tests?.next()
+      const before = run && this.#runs.get(run.id)
+      if (run?.mode === 'real') this.#again.set(run.id, () => run)
+      if (before === undefined) return run
+      this.#tell({ run: before })
+    }
+  }
+
+  #nextPlanned(): PlannedRun | undefined {
     const planned = this.#planned
     if (planned === undefined) return undefined
     for (;;) {
       const isAtEnd = this.#given >= planned.count
       const again = isAtEnd || this.#isEndless ? this.#takeRepeated() : undefined
-      if (again !== undefined) return this.#runAt(planned, again)
-      if (isAtEnd) return undefined
+      if (again !== undefined || isAtEnd) return again
       const index = this.#given++
       const id = planned.idAt(index)
-      if (planned.mode === 'real') this.#indexes.set(id, index)
-      if (!this.#tries.has(id)) return this.#runAt(planned, index)
+      if (planned.mode === 'real') this.#again.set(id, () => planned.at(index))
+      if (!this.#tries.has(id)) return planned.at(index)
     }
   }
 
-  #runAt(planned: PlannedRuns, index: number): PlannedRun {
-    const run = planned.at(index, this.#coverage.realTally())
-    for (const fault of excludedFaultsOf(run.plan)) this.#overridden.add(nameIn(fault))
-    return { ...run, plan: withLabel(run.plan, this.label) }
-  }
-
-  /** Returns the index of a run that waits to be repeated. */
-  #takeRepeated(): number | undefined {
-    const id = [...this.#repeated].find((each) => this.#indexes.has(each))
+  #takeRepeated(): PlannedRun | undefined {
+    const id = [...this.#repeated].find((each) => this.#again.has(each))
     if (id === undefined) return undefined
     this.#repeated.delete(id)
-    return this.#indexes.get(id)
+    return this.#again.get(id)?.()
   }
 
-  add(run: CampaignRun): void {
+  add(run: CampaignRun, outcome?: Outcome): void {
     this.#list(run)
     this.#coverage.add(run)
+    if (run.tests || run.isRerun) this.#tell({ run, ...(outcome && { outcome }) })
+  }
+
+  #tell(result: RunResult): void {
+    this.#tests?.learn(result, outcomeBeside(result.run, this.findings()))
+  }
+
+  /** The tests of all suites, with their present states. */
+  tests(): TestRow[] {
+    return [...this.suites].flatMap((suite) => suite.rows())
   }
 
   #list({ setupWarnings = [], ...run }: CampaignRun): void {
@@ -219,9 +253,9 @@ export class CampaignResults implements Results {
     const { id, mode, outcome, seconds, seedNumber = 0 } = run
     const tries = (this.#tries.get(id) ?? 0) + 1
     this.#tries.set(id, tries)
-    if (isPlanned(run) && tries === 1) this.#ended++
+    if (isPlanned(run) && !run.tests && tries === 1) this.#ended++
     // Without an end, a new seed is a better use of the time than a vacuous one.
-    const isUseless = outcome === 'harness' || (outcome === 'vacuous' && !this.#isEndless)
+    const isUseless = outcome === 'harness' || (outcome === 'vacuous' && !this.#isEndless && !run.tests)
     if (isPlanned(run) && mode === 'real' && isUseless && tries === 1) this.#repeated.add(id)
     else this.#repeated.delete(id)
     if (isPlanned(run) && this.#planned) this.#coverage.addPlanned(this.#planned)
@@ -243,11 +277,13 @@ export class CampaignResults implements Results {
     } else this.#runs.set(id, mode === 'sim' ? listed : run)
   }
 
-  /** The results, without the valid runs that are only counted: simulated runs first, then by seed, then the tries. */
+  /** The results, without the valid runs that are only counted: simulated runs first, then the suite, then by seed, then the tries. */
   runs(): CampaignRun[] {
     const isReal = ({ mode }: CampaignRun): number => Number(mode === 'real')
     const placeOf = ({ seedNumber = Number.MAX_VALUE }: CampaignRun): number => seedNumber
-    return [...this.#runs.values()].sort((a, b) => isReal(a) - isReal(b) || placeOf(a) - placeOf(b))
+    return [...this.#runs.values()].sort(
+      (a, b) => isReal(a) - isReal(b) || Number(!a.tests) - Number(!b.tests) || placeOf(a) - placeOf(b),
+    )
   }
 
   get finished(): number {
@@ -373,7 +409,7 @@ export class CampaignResults implements Results {
   }
 
   #facts({ isCutShort, codes = [], incomplete }: SummaryOptions): CampaignFacts {
-    const { root } = this.#options
+    const { isEditLoop, root } = this.#options
     const { notSimulated, onlySimulated, hasDroppedSimulation, unrepeatedFailure } = this
     const runs = this.runs()
     const modes = this.#options.modes.filter(
@@ -381,11 +417,18 @@ export class CampaignResults implements Results {
     )
     const [mode, other] = modes
     const findings = this.findings()
+    const tests = this.tests()
+    const unreached =
+      isEditLoop && hasTooFewResults(tests)
+        ? `${inState(tests, 'not reached').length} of ${applicable(tests).length} tests were not reached, which is more than a fifth`
+        : undefined
+    // The tests of a vacuous run get another one.
+    const counted = runs.filter((run) => run.outcome !== 'vacuous' || !(run.tests || run.isRerun))
     const settingsOf = (each: Mode): Settings =>
-      this.#options.runSettings ?? (each === 'sim' || this.#isEndless ? 'drawn' : 'named')
+      isEditLoop ? 'brief' : each === 'sim' || this.#isEndless ? 'drawn' : 'named'
     const moreValidOf = (each: Mode): number => (each === 'sim' ? this.#onlyCounted : 0)
     const codeOf = (each: Mode): number => {
-      const ofMode = runs.filter((run) => run.mode === each)
+      const ofMode = counted.filter((run) => run.mode === each)
       const seen = ofMode.map((run) => outcomeBeside(run, findings))
       // The few runs before a refusal may be vacuous by chance.
       if (each === 'sim' && notSimulated !== undefined) return exitCodeOf(['valid', ...seen.filter(isFailure)])
@@ -394,12 +437,13 @@ export class CampaignResults implements Results {
     const tooFewResults = modes
       .filter((each) => each === 'real' || notSimulated === undefined)
       .flatMap((each) => {
-        const seen = runs.flatMap(({ mode, outcome }) => (mode === each ? outcome : []))
+        const seen = counted.flatMap(({ mode, outcome }) => (mode === each ? outcome : []))
         // A part without runs may not have begun yet.
         const isPending = seen.length + moreValidOf(each) === 0 && (isCutShort || this.finished === 0)
         const noun = each === 'sim' ? 'simulated run' : 'real run'
         return isPending ? [] : (vacuousText(settingsOf(each), seen, { noun, moreValid: moreValidOf(each) }) ?? [])
       })
+      .concat(unreached ?? [])
       .join('; ')
     const tested = this.#coverage.tested()
     const blindSpots = this.#blindSpots.rows()
@@ -420,7 +464,9 @@ export class CampaignResults implements Results {
         ...modes.map(codeOf),
         ...(unrepeatedFailure === undefined ? [] : [outcomes.harness.exitCode]),
         ...(this.canary?.isCaught === false && this.finished > 0 ? [outcomes.harness.exitCode] : []),
-        ...((isCutShort && this.left > 0) || lacksNamed ? [outcomes.vacuous.exitCode] : []),
+        ...((isCutShort && (this.left > 0 || inState(tests, 'not run').length > 0)) || lacksNamed || unreached
+          ? [outcomes.vacuous.exitCode]
+          : []),
       ]),
       ...(this.canary === undefined ? {} : { canary: this.canary }),
       ...(notSimulated === undefined ? {} : { notSimulated }),
@@ -437,7 +483,7 @@ export class CampaignResults implements Results {
       ...this.#unseen(findings),
       ...tested,
       ...(this.findingMs >= 1000 && { findingSeconds: Math.round(this.findingMs / 1000) }),
-      ...(this.openWaits.length > 0 && { openWaits: this.openWaits }),
+      ...(tests.length > 0 && { tests }),
       ...(functions && { functions }),
       ...(blindSpots.length > 0 && { blindSpots }),
       ...(hints.length > 0 && { hints }),

@@ -1,15 +1,22 @@
-/** Does the planned runs of a campaign. Each part takes turns between its runs and the work on their findings. */
+/**
+ * The one loop of `test`, `simulate`, `campaign` and `nightly`. It takes the runs of a part from their source until that is
+ * empty, the time is over, or a failure ends the campaign. The time only keeps runs from beginning, so no result is dropped.
+ */
 
 import { writeFileSync } from 'node:fs'
 import type { Plan } from '../../nemesis/plan/plan.ts'
+import { applicable, inState } from '../../results/analysis/coverage/suite-rows.ts'
 import { idOf } from '../../results/findings/finding.ts'
+import { findingOf } from '../../results/findings/grouping.ts'
 import { isExplained } from '../../results/findings/known-issues.ts'
 import { count, plural } from '../../results/format/figures.ts'
+import { visible } from '../../results/format/html.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
-import { longestTimerMs, nowOf, withTimeLimit } from '../investigate/try-plans.ts'
+import { nowOf, withTimeLimit } from '../investigate/try-plans.ts'
+import { isOfTwoVersions } from '../run/code-fingerprint.ts'
 import type { DoRuns } from '../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
-import type { PlannedRun, PlannedRuns } from '../run/parallel/planned-run.ts'
+import type { PlannedRun, PlannedRuns, TestRuns } from '../run/parallel/planned-run.ts'
 import type { RealOptions } from '../run/parallel/real-runs.ts'
 import { WaitInterrupted } from '../run/project-turn.ts'
 import type { Ending } from '../run/session/end-policy.ts'
@@ -20,30 +27,22 @@ import type { CampaignFiles } from './campaign-files.ts'
 import type { ResponseTests } from './first-anomaly.ts'
 import { LongRuns } from './long-runs.ts'
 import { MajorityWaits } from './majority-waits.ts'
-import type { CampaignResults } from './results.ts'
+import type { CampaignResults, ResultsOptions } from './results.ts'
 import type { ValidExamples } from './valid-examples.ts'
-import { Budget, firstRunMs, stopMs } from './work/budget.ts'
+import { Budget } from './work/budget.ts'
 import type { QueueOptions, WorkQueue } from './work/queue.ts'
 
-export interface SearchOptions extends QueueOptions, Pick<RealOptions, 'consent'> {
+export interface SearchOptions extends QueueOptions, Pick<RealOptions, 'consent'>, Pick<ResultsOptions, 'isEditLoop'> {
   readonly dir: string
   /** Does the runs. Default: this machine. */
   readonly doRuns?: DoRuns
 }
 
 export interface PartOptions {
-  /** Limits the runs and the work on their findings together. Only the first run may end later: see `firstRunMs`. */
+  /** Their runs come before the planned ones. */
+  readonly tests?: TestRuns | undefined
+  /** No run begins after this time, apart from the first. It also limits the work on findings. */
   readonly forMs?: number | undefined
-  /** The first line on the screen. Default: the runs that are left, and the directory of the campaign. */
-  readonly heading?: string
-  /** The caller describes the bug, so its run gets only one line. Default: false. */
-  readonly omitsCause?: boolean
-  /** The last run interrupts those beside it, and interrupted runs leave no files and no result. Default: false. */
-  readonly stopsAtOnce?: boolean
-  /** Whether a finished run is left out of the results. Default: none is. */
-  readonly isIgnored?: (finished: FinishedRun, print: (line: string) => void) => boolean
-  /** Whether a real run ends its faults at its first failure. Default: if a time limit may cut it too. */
-  readonly endsAtFailure?: (plan: Plan) => boolean
 }
 
 /** The campaign for which the runs are done. */
@@ -60,198 +59,239 @@ interface Host {
   hasKnownIssues(): boolean
 }
 
-interface Round extends PartOptions {
-  readonly isFirst: boolean
+/** The state of one part. */
+interface Part {
+  readonly planned: PlannedRuns
+  readonly tests: TestRuns | undefined
+  readonly budget: Budget
   readonly waits: MajorityWaits
+  readonly longRuns: LongRuns
+  /** The simulated runs that have failed, and have not ended yet. */
+  readonly failing: Set<string>
+  /** The work on findings for which time is reserved. */
+  pending: ReturnType<WorkQueue['pending']>
+  given: number
+  ended: number
+  /** The latest runs in a row in which the tester has failed. */
+  broken: number
+  print(line: string): void
 }
 
-/** A healthy system of usual speed ends a liveness check, or its recovery, sooner than this. */
-const suspiciousWaitMs = 20_000
 /** A campaign without a list of runs ends after so many failures of the tester in a row, as more would only fill the disk. */
 const mostBrokenRuns = 5
+/** In a log, the edit loop says so seldom how far it is, so that a pass stays short. */
+const editLoopLogMs = 60_000
 
 export class Search {
   readonly #host: Host
   readonly #options: SearchOptions
+  /** Interrupts the runs beside the one that has ended the edit loop. */
+  readonly #answered = new AbortController()
   #failed = 0
   #hasFoundBug = false
+  #isOver = false
 
   constructor(host: Host, options: SearchOptions) {
     this.#host = host
     this.#options = options
   }
 
-  async run(planned: PlannedRuns, part: PartOptions): Promise<void> {
+  /** Whether a failure, a mistake in the definition or an interrupt has ended the campaign. */
+  get isOver(): boolean {
+    return this.#isOver || this.#options.signal.aborted
+  }
+
+  async run(planned: PlannedRuns, options: PartOptions): Promise<void> {
     const { files, onError, queue, responses, results } = this.#host
-    const { forMs = Number.POSITIVE_INFINITY } = part
+    const { signal } = this.#options
     if (responses.mistake) return
-    const { mode } = planned
-    // A listed run counts as done, so it must be whole. A worker may begin its run much later.
-    const cutsRuns = mode === 'real' && !Number.isFinite(planned.count) && this.#options.doRuns === undefined
-    const budget = new Budget({ ...planned, cutsRuns }, forMs, () => nowOf(this.#options))
-    const waits = new MajorityWaits(forMs)
-    results.begin(planned, { isTimed: Number.isFinite(forMs) })
-    if (mode === 'real') files.list(results.runs(), writeFileSync)
-    const { left } = results
-    const first = `from ${results.firstOpenId}`
-    const what = Number.isFinite(left) ? `${left} of ${planned.count} runs left, ${first}` : `starting ${first}`
-    console.log(part.heading ?? `${what}; the campaign is in ${this.#options.dir}`)
-    files.write()
+    const part = this.#begin(planned, options)
+    const { budget } = part
     // The findings may need less than the time that was reserved for them. Further runs then get the rest.
-    for (let isFirst = true, mayGoOn = true; mayGoOn; isFirst = false) {
-      mayGoOn = await this.#doRuns(planned, budget, { ...part, isFirst, waits })
+    for (let mayGoOn = true; mayGoOn; ) {
+      mayGoOn = await this.#doRuns(part)
       const workBeganMs = performance.now()
       await queue.work(budget).catch((error: unknown) => {
         mayGoOn = false
         onError(error)
       })
-      if (mode === 'real') results.findingMs += performance.now() - workBeganMs
-      mayGoOn &&= !this.#options.signal.aborted && budget.hasTimeForRun(queue.pending(budget))
-      mayGoOn &&= mode === 'real' || (results.notSimulated === undefined && files.crash === undefined)
+      if (planned.mode === 'real') results.findingMs += performance.now() - workBeganMs
+      part.pending = queue.pending(budget)
+      mayGoOn &&= !signal.aborted && budget.hasTimeForRun(part.pending)
+      mayGoOn &&= planned.mode === 'real' || (results.notSimulated === undefined && files.crash === undefined)
     }
-    await this.#storeValidExamples(withTimeLimit(this.#options.signal, budget.leftMs)).catch(onError)
-    const unused = results.left > 0 && !this.#options.signal.aborted ? budget.unusedText() : undefined
+    await this.#storeValidExamples(withTimeLimit(signal, budget.leftMs)).catch(onError)
+    const unused = results.left > 0 && !signal.aborted ? budget.unusedText() : undefined
     if (unused !== undefined) console.log(unused)
   }
 
   /** Returns whether only the time has ended the runs. */
-  async #doRuns(planned: PlannedRuns, budget: Budget, round: Round): Promise<boolean> {
-    const { addRun, doRuns, files, onError, queue, responses, results } = this.#host
-    const { consent, root, keepGoing = true } = this.#options
-    const { omitsCause, stopsAtOnce } = round
-    const { mode } = planned
-    const timeUp = new AbortController()
-    const signal = AbortSignal.any([this.#options.signal, timeUp.signal])
-    let timer: NodeJS.Timeout | undefined
-    const startTimer = (leastMs = 0): void => {
-      clearTimeout(timer)
-      if ((mode === 'real' || isIsolated(planned.system)) && budget.leftMs < longestTimerMs)
-        timer = setTimeout(() => timeUp.abort(), Math.max(leastMs, budget.leftMs - (mode === 'real' ? stopMs : 0)))
-    }
-    if (!round.isFirst) startTimer()
-    else if (mode === 'sim') startTimer(firstRunMs)
-    const longRuns = new LongRuns()
-    /** The simulated runs that have failed, and have not ended yet. */
-    const failing = new Set<string>()
-    const state = (): string =>
-      `${plural(results.finished, 'run')}, ${count(this.#failed + failing.size)} failed${longRuns.progressText()}`
-    const progress = mode === 'sim' ? showProgress(state) : undefined
-    const print = progress?.print ?? console.log
-    let pending = queue.pending(budget)
-    let [given, ended, broken] = [0, 0, 0]
-    let isOver = false
-    /** The first real run, until it has ended. No timer stops it. */
-    let firstId: string | undefined
-    const hasTime = (): boolean => !signal.aborted && budget.hasTimeForRun(pending)
+  async #doRuns(part: Part): Promise<boolean> {
+    const { doRuns, files, onError, results } = this.#host
+    const { consent, isEditLoop, jobs, root } = this.#options
+    const { mode } = part.planned
+    const signal = AbortSignal.any([this.#options.signal, this.#answered.signal])
+    const hasTime = (): boolean => !signal.aborted && part.budget.hasTimeForRun(part.pending)
+    const isShown = mode === 'sim' || isEditLoop
+    const progress = isShown
+      ? showProgress(() => this.#progressText(part), isEditLoop ? editLoopLogMs : undefined)
+      : undefined
+    part.print = progress?.print ?? console.log
+    const endedBefore = part.ended
     try {
       await doRuns({
         mode,
         root,
         signal,
-        jobs: this.#options.jobs,
-        removesInterrupted: stopsAtOnce,
+        jobs,
+        removesInterrupted: isEditLoop,
         ...(consent && { consent }),
         // The first run always begins, so that a short campaign has a result.
-        next: () => {
-          const mayBegin = !isOver && (hasTime() || (round.isFirst && given === 0 && !signal.aborted))
-          given += Number(mayBegin)
-          const next = mayBegin ? results.next() : undefined
-          if (next && mode === 'sim' && !this.#options.doRuns) longRuns.update(next, 0)
-          if (round.isFirst && given === 1 && mode === 'real') firstId = next?.id
-          if (next === undefined) return undefined
-          const afterMs = next.id !== firstId && mayBeCut(next.plan) ? budget.faultsEndMs(pending) : undefined
-          return round.waits.limited({ ...next, ending: { ...this.#endingOf(next, budget, round), afterMs } })
-        },
-        onFailure: (run, text) => {
-          if (failing.size === 0 && !this.#hasFoundBug) print(`${idOf(run)} ${text}`)
-          failing.add(run.id)
-        },
-        isAnswered: () => isOver,
-        isTimeOver: () => signal.aborted || (ended > 0 && !hasTime()),
-        onProgress: (run, seconds) => longRuns.update(run, seconds),
-        onCutShort: (finished) => (mode === 'real' ? this.#addOpenWait(finished) : longRuns.cutShort(finished)),
-        onFinished: async (finished) => {
-          longRuns.end(finished.run.id)
-          // A real run that Ctrl-C or the first failure has interrupted lacks its final reads.
-          const isStopped = stopsAtOnce && (isOver || this.#options.signal.aborted)
-          if (isStopped && mode === 'real' && finished.outcome.isInterrupted) return
-          if (round.isIgnored?.(finished, print)) return void failing.delete(finished.run.id)
-          // With workers, this machine may be unable to start the nodes.
-          const mayTest = mode === 'sim' || this.#options.doRuns === undefined
-          const isDiscredited =
-            responses.isMisread(finished) || (mayTest && (await responses.discredits(finished, mode, print)))
-          failing.delete(finished.run.id)
-          if (isDiscredited) {
-            results.mistake = responses.mistake?.text
-            isOver = true
-            return
-          }
-          const { run } = finished
-          ended++
-          budget.addRun(
-            run.seconds - round.waits.learn(finished) / 1000,
-            isFailure(run.outcome) ? undefined : run.spent,
-          )
-          if (run.id === firstId) firstId = undefined
-          // A worker may lose the first run.
-          if (firstId === undefined || this.#options.doRuns) startTimer()
-          if (isFailure(run.outcome)) this.#failed++
-          this.#hasFoundBug ||= outcomes[run.outcome].exitCode === 1
-          planned.learn?.(finished.plan, finished.outcome)
-          const text = addRun(finished)
-          if (text !== undefined)
-            print(omitsCause && outcomes[run.outcome].exitCode === 1 ? (text.split('\n')[0] ?? '') : text)
-          // Only a run that gets a line can change the findings that are pending.
-          if (text !== undefined) pending = queue.pending(budget)
-          broken = run.outcome === 'harness' ? broken + 1 : 0
-          isOver ||= broken >= mostBrokenRuns && !Number.isFinite(planned.count)
-          isOver ||= !keepGoing && isFailure(run.outcome) && !isExplained(run, results.findings())
-          if (isOver && stopsAtOnce) timeUp.abort()
-          if (text !== undefined && isFailure(run.outcome)) {
-            await queue.save(budget)
-            files.write() // A campaign that is killed now still shows the reproducer.
-          }
-          // With a time limit, the examples cannot wait until the end.
-          if (run.outcome === 'valid' && Number.isFinite(budget.leftMs)) await this.#storeValidExamples(signal)
-        },
+        next: () => (!this.isOver && (hasTime() || part.given === 0) ? this.#next(part) : undefined),
+        isAnswered: () => this.#isOver,
+        isTimeOver: () => signal.aborted || (part.ended > 0 && !hasTime()),
+        onProgress: (run, seconds) => part.longRuns.update(run, seconds),
+        onFailure: (run, text) => this.#announce(run, text, part),
+        onCutShort: ({ run }) => part.longRuns.end(run.id),
+        onFinished: (finished) => this.#take(finished, part),
       })
-      const isFirst = results.finished === 0 && timeUp.signal.aborted
-      if (signal.aborted && !(isOver && stopsAtOnce)) for (const line of longRuns.stoppedLines({ isFirst })) print(line)
-      return !isOver && ended > 0 && !hasTime() && results.left > 0
+      return !this.#isOver && part.ended > endedBefore && !hasTime() && results.left > 0
     } catch (error) {
       // A part that never got its turn must not pass.
-      if (error instanceof WaitInterrupted && round.isFirst && ended === 0) files.problems.add(error.message)
+      if (error instanceof WaitInterrupted && part.ended === 0) files.problems.add(error.message)
       else onError(error)
+      this.#isOver = true
       return false
     } finally {
-      clearTimeout(timer)
       progress?.stop()
     }
   }
 
-  /**
-   * The user waits for the first failure. Later runs go on after theirs, because a frequent bug would hide all others. A
-   * simulation ends early only if any failure ends the campaign, which one with a known issue does not.
-   */
-  #endingOf({ mode, plan }: PlannedRun, budget: Budget, { endsAtFailure }: Round): Ending {
-    const { doRuns: workers, keepGoing = true, modes } = this.#options
-    if (this.#hasFoundBug) return {}
-    if (mode === 'real') return budget.cutsRuns && (endsAtFailure ?? mayBeCut)(plan) ? { atFailure: 'heal' } : {}
-    if (workers || !isIsolated(plan.system.name)) return {}
-    // A nightly campaign runs unattended, and spares its runs the monitor.
-    if (modes.includes('real')) return { stallCpuMs }
-    return { atFailure: keepGoing || this.#host.hasKnownIssues() ? 'note' : 'heal', stallCpuMs }
+  #begin(planned: PlannedRuns, { forMs = Number.POSITIVE_INFINITY, tests }: PartOptions): Part {
+    const { files, queue, results } = this.#host
+    const { dir, doRuns: workers, isEditLoop } = this.#options
+    // A listed run counts as done, so it must be whole. A worker may begin its run much later.
+    const cutsRuns = planned.mode === 'real' && !Number.isFinite(planned.count) && workers === undefined
+    const budget = new Budget({ ...planned, cutsRuns }, forMs, () => nowOf(this.#options))
+    this.#isOver = false
+    results.begin(planned, { isTimed: Number.isFinite(forMs), tests })
+    if (planned.mode === 'real') files.list(results.runs(), writeFileSync)
+    const { left } = results
+    const suite = tests ? ` with a suite of ${plural(applicable(tests.rows()).length, 'test')}, and then` : ''
+    const what = Number.isFinite(left) ? `${left} of ${planned.count} runs left,` : `starting${suite}`
+    if (!isEditLoop) console.log(`${what} from ${results.firstOpenId}; the campaign is in ${dir}`)
+    files.write()
+    const state = { longRuns: new LongRuns(), failing: new Set<string>(), given: 0, ended: 0, broken: 0 }
+    const waits = new MajorityWaits(forMs)
+    return { ...state, planned, tests, budget, waits, pending: queue.pending(budget), print: console.log }
   }
 
-  /** A run without a verdict does not count, but a pass must not hide that its cluster seemed to be stuck. */
-  #addOpenWait({ outcome: { openWaitMs = 0 }, run: { id, repeat } }: FinishedRun): void {
-    if (openWaitMs >= suspiciousWaitMs && repeat !== undefined)
-      this.#host.results.openWaits.push({ id, seconds: Math.floor(openWaitMs / 1000), repeat })
+  #next(part: Part): PlannedRun | undefined {
+    const next = this.#host.results.next()
+    if (next === undefined) return undefined
+    if (next.mode === 'sim' && !this.#options.doRuns) part.longRuns.update(next, 0)
+    const afterMs = part.given++ > 0 && mayBeCut(next.plan) ? part.budget.faultsEndMs(part.pending) : undefined
+    return part.waits.limited({ ...next, ending: { ...this.#endingOf(next, part), ...next.ending, afterMs } })
+  }
+
+  /**
+   * The user waits for the first failure. Later runs go on after theirs, because a frequent bug would hide all others. A
+   * run must get beyond a known issue, and the share of successes in a few seconds says nothing.
+   */
+  #endingOf({ mode, plan }: PlannedRun, { budget }: Part): Ending {
+    const { doRuns: workers, isEditLoop, keepGoing = true, modes } = this.#options
+    if (this.#hasFoundBug) return {}
+    const stopsCampaign = !keepGoing && !this.#host.hasKnownIssues()
+    if (mode === 'real') {
+      const endsEarly = isEditLoop
+        ? stopsCampaign && plan.availability === undefined
+        : budget.cutsRuns && mayBeCut(plan)
+      return endsEarly ? { atFailure: 'heal' } : {}
+    }
+    if (workers || !isIsolated(plan.system.name)) return {}
+    // A nightly campaign runs unattended, and spares its runs the monitor.
+    return modes.includes('real') ? { stallCpuMs } : { atFailure: stopsCampaign ? 'heal' : 'note', stallCpuMs }
+  }
+
+  #announce(run: PlannedRun, text: string, { failing, print }: Part): void {
+    if (failing.size === 0 && !this.#hasFoundBug) print(`${idOf(run)} ${text}`)
+    failing.add(run.id)
+  }
+
+  #progressText({ failing, longRuns, tests }: Part): string {
+    const { results } = this.#host
+    const all = applicable(results.tests())
+    const left = inState(all, 'not run').length
+    const done = tests && left > 0 ? `${count(all.length - left)} of ${plural(all.length, 'test')} done, ` : ''
+    return `${done}${plural(results.finished, 'run')}, ${count(this.#failed + failing.size)} failed${longRuns.progressText()}`
+  }
+
+  async #take(finished: FinishedRun, part: Part): Promise<void> {
+    const { addRun, files, queue, results } = this.#host
+    const { isEditLoop, keepGoing = true, signal } = this.#options
+    const { budget, planned } = part
+    const { run } = finished
+    part.longRuns.end(run.id)
+    const counts = await this.#counts(finished, part)
+    part.failing.delete(run.id)
+    if (!counts) return
+    const hasFailed = isFailure(run.outcome)
+    part.ended++
+    budget.addRun(run.seconds - part.waits.learn(finished) / 1000, hasFailed ? undefined : run.spent)
+    this.#failed += Number(hasFailed)
+    this.#hasFoundBug ||= outcomes[run.outcome].exitCode === 1
+    if (run.repeat) planned.learn?.(finished.plan, finished.outcome)
+    const text = addRun(finished)
+    part.broken = run.outcome === 'harness' ? part.broken + 1 : 0
+    if (part.broken >= mostBrokenRuns && !Number.isFinite(planned.count)) this.#end()
+    if (!keepGoing && hasFailed && !isExplained(run, results.findings())) this.#end()
+    // Only a run that gets a line can change the findings that are pending.
+    if (text !== undefined) part.pending = queue.pending(budget)
+    if (text !== undefined && !isEditLoop) part.print(text)
+    if (text !== undefined && hasFailed) {
+      // The result of the edit loop describes the bug.
+      if (isEditLoop) part.print(outcomes[run.outcome].exitCode === 1 ? (text.split('\n')[0] ?? '') : text)
+      await queue.save(budget)
+      files.write() // A campaign that is killed now still shows the reproducer.
+    }
+    // With a time limit, the examples cannot wait until the end.
+    if (run.outcome === 'valid' && Number.isFinite(budget.leftMs)) await this.#storeValidExamples(signal)
+  }
+
+  /** Whether a run says something about the store. */
+  async #counts(finished: FinishedRun, { print, tests }: Part): Promise<boolean> {
+    const { responses, results } = this.#host
+    const { doRuns: workers, isEditLoop } = this.#options
+    const { outcome, run } = finished
+    const { mode = 'real' } = run
+    // A real run that Ctrl-C or the first failure has interrupted lacks its final reads.
+    if (isEditLoop && this.isOver && mode === 'real' && outcome.isInterrupted) return false
+    // A node that restarts after the user has saved a file loads code that is half edited.
+    if (isEditLoop && isOfTwoVersions(run.codeFingerprint)) {
+      print(visible(`${run.id} is not counted (${run.outcome}), because the store changed during it`))
+      tests?.learn(
+        { run: { ...run, outcome: 'unknown', failures: [], cause: 'the store changed during it' } },
+        'unknown',
+      )
+      return false
+    }
+    // The definition was tested when a finding was new. With workers, this machine may be unable to start the nodes.
+    const isTested = run.isRerun && run.failures.every((failure) => findingOf(failure, results.earlier))
+    const mayTest = !isTested && (mode === 'sim' || workers === undefined)
+    if (!responses.isMisread(finished) && !(mayTest && (await responses.discredits(finished, mode, print)))) return true
+    results.mistake = responses.mistake?.text
+    this.#end()
+    return false
+  }
+
+  #end(): void {
+    this.#isOver = true
+    if (this.#options.isEditLoop) this.#answered.abort()
   }
 
   #storeValidExamples(signal: AbortSignal): Promise<void> {
-    const { keepGoing = true } = this.#options
-    return this.#host.validExamples.store(signal, { wantsPassedRun: keepGoing || this.#failed === 0 })
+    const { isEditLoop, keepGoing = true } = this.#options
+    return this.#host.validExamples.store(signal, { wantsPassedRun: keepGoing || (this.#failed === 0 && !isEditLoop) })
   }
 }
 

@@ -8,7 +8,6 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import { longestMs } from '../../nemesis/plan/plan-schema.ts'
 import { storedScenarioName } from '../../results/analysis/coverage/scenario-texts.ts'
 import { defaultRoot } from '../../results/store/store.ts'
-import { firstRunMs } from '../campaign/work/budget.ts'
 import { bareDurations, type DurationFlag } from '../planning/inputs/durations.ts'
 import { defaults, type PlanOptions } from '../planning/inputs/options.ts'
 import { firstSeed, parseSeed, randomSeed, seedText } from '../planning/inputs/seed.ts'
@@ -337,7 +336,7 @@ export const settings = [
 ]
 
 /** What may exceed the `--for` of a campaign. */
-export const beyondLimit = `The first real run and simulations of built-in nodes finish, the first simulation of Node.js programs gets at least ${firstRunMs / 1000} s, and a failure is still checked and keeps at least its plan`
+export const beyondLimit = 'A run that has begun always finishes, and a failure keeps at least its plan'
 
 /** Writing the summaries and exiting take about this long. */
 const exitMs = 500

@@ -12,7 +12,7 @@ export interface TestOptions {
   /** The file of a definition, or the name of a built-in system. Default: the one of the last call, or the only one. */
   readonly system?: string | URL | undefined
   readonly systemOptions?: Readonly<Record<string, unknown>> | undefined
-  /** The time of the search. Default: a minute in simulation, and three on real processes. */
+  /** The time of a random search after the suite. Default: there is none. */
   readonly forMs?: number | undefined
   /** The number of runs at once. Default: as many as the machine carries. */
   readonly jobs?: number | undefined

@@ -2,7 +2,7 @@
 import pc from 'picocolors'
 import { reportsLeaders, type SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
-import { count } from '../../results/format/figures.ts'
+import { count, plural } from '../../results/format/figures.ts'
 import { type ProgressLine, showProgress } from '../terminal/display.ts'
 import type { Session } from './session/session.ts'
 
@@ -42,12 +42,13 @@ export function showRun(plan: Plan, kind: SystemKind): Display {
 }
 
 function titlesOf(plan: Plan): Record<RunPhase, string> {
-  const { system, workload, clients, durationMs } = plan
+  const { system, workload, clients, durationMs, scenarios } = plan
+  const length = scenarios?.endsMain ? plural(scenarios.list.length, 'scenario') : `${durationMs / 1000} s`
   const kinds = [...new Set(faultsOf(plan).map((planned) => planned.fault))].join(', ')
   const bug = system.bug === undefined ? '' : ` with the bug ${system.bug}`
   return {
     start: `start ${system.nodes} ${system.nodes === 1 ? 'node' : 'nodes'} of ${system.name}${bug}`,
-    main: `run ${clients} clients for ${durationMs / 1000} s (${workload.name}) under faults: ${kinds || 'none'}`,
+    main: `run ${clients} clients for ${length} (${workload.name}) under faults: ${kinds || 'none'}`,
     recover: 'heal all faults, and wait until the system has recovered',
     final: 'final reads of all keys',
     sweep: 'kill each leader in turn, and read all keys again',

@@ -13,6 +13,7 @@ const texts: Readonly<Record<StepDeath, string>> = {
 
 export const diskStep = defineFault({
   name: 'disk-step',
+  tests: { 'disk-step': 'stumble' },
   summary: 'kill nodes or cut their power at each distinct step of their disk work, and restart them at once',
   noun: 'a crash at a disk step',
   title: 'crashes in disk I/O',

@@ -16,6 +16,7 @@ const changes: Readonly<Record<MemberChange, number>> = {
 
 export const membership = defineFault({
   name: 'membership',
+  tests: { membership: 'turnover' },
   summary: 'remove members, wipe them, and add them again as new members',
   noun: 'a membership change',
   title: 'membership changes',
@@ -35,6 +36,7 @@ export const membership = defineFault({
 
 export const moveLeader = defineFault({
   name: 'move-leader',
+  tests: { 'move-leader': 'transfer' },
   summary: 'ask the leader to transfer its leadership to another member',
   title: 'leadership transfers',
   picks: { leader: 1 },
@@ -56,6 +58,7 @@ export const moveLeader = defineFault({
 /** It takes place in the next liveness check: see `liveness/wipe.ts`. `idle` hits a follower while no client sends. */
 export const wipe = defineFault({
   name: 'wipe',
+  tests: { wipe: 'lost-disk' },
   summary: 'delete all data of a member, and restart it under its old name',
   title: 'lost disks',
   picks: { follower: 2, leader: 1, idle: 2 },

@@ -26,6 +26,7 @@ const places: readonly Place[] = ['all']
 /** The nodes of its target are the senders, and those of `from` the receivers. */
 export const hold = defineFault({
   name: 'hold',
+  tests: { hold: 'late-append' },
   summary: 'hold messages of Raft, such as a reply or a snapshot, then deliver them late',
   title: 'delayed messages',
   harm: 'separation',

@@ -101,6 +101,7 @@ const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
   finish: { fault: v.string(), failovers: amount },
   wait: { failovers: amount, atLeastMs: v.optional(amount) },
   writes: { count: amount, outside: names, failovers: amount },
+  fill: { count: v.pipe(wholeAbove0, within32Bits), outside: names },
   election: { outside: names, failovers: amount },
   failover: { outside: names, sendsWrites: v.optional(v.literal(true)) },
   held: { fault: v.string(), failovers: amount },
@@ -176,6 +177,7 @@ const plan = object({
       measuredFailoverMs: v.optional(v.pipe(above0, within32Bits)),
       calmMs: v.optional(amount),
       playsOnce: v.optional(v.literal(true)),
+      endsMain: v.optional(v.literal(true)),
       healthyWrites: v.optional(wholeAbove0),
       list: v.array(
         object({
@@ -228,6 +230,7 @@ function* contradictionsOf({ durationMs, faults, scenarios }: Plan): Generator<s
       yield `faults[${at}].begin.atMs is ${begin.atMs}; expected a time within the main phase of ${durationMs} ms`
     }
   }
+  if (scenarios?.endsMain && !scenarios.playsOnce) yield 'scenarios.endsMain is true; expected scenarios.playsOnce too'
   const list = scenarios?.list ?? []
   yield* repeatedIds('scenarios.list', list)
   for (const scenario of list) yield* wrongNames(scenario)

@@ -30,6 +30,7 @@ export type Step =
   | FinishStep
   | WaitStep
   | WritesStep
+  | FillStep
   | ElectionStep
   | FailoverStep
   | HeldStep
@@ -84,6 +85,13 @@ export interface WritesStep {
   readonly count: number
   readonly outside: readonly Label[]
   readonly failovers: number
+}
+
+/** Writes at the leader until the nodes have acknowledged `count` writes. If they stop acknowledging, the scenario ends. */
+export interface FillStep {
+  readonly step: 'fill'
+  readonly count: number
+  readonly outside: readonly Label[]
 }
 
 /** Waits until a node outside says that it leads, but at most `failovers`. */
@@ -144,6 +152,8 @@ export interface Scenarios {
   readonly list: readonly PlannedScenario[]
   /** They do not start over. Default: false. */
   readonly playsOnce?: true
+  /** With `playsOnce`: the main phase ends with the last one, and the plan's duration is only an estimate. Default: false. */
+  readonly endsMain?: true
 }
 
 /** The chosen nodes that a step refers to. */

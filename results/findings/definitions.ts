@@ -26,7 +26,6 @@ const testedSchema = v.object({
   /** What the latest probe of payloads has ruled out. A short search may draw no plan with payloads, and so have no probe. */
   payloadGap: v.optional(v.object({ text: v.string(), fix: v.string() })),
   /** The first seed that no simulated search has used. */
-  nextSeed: v.optional(v.string()),
 })
 
 const entrySchema = v.object({

@@ -221,6 +221,8 @@ export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemNa
   readonly isFromShrinking?: boolean
   /** The run was not planned. It had a plan that failed before, or one near it. */
   readonly isRerun?: true
+  /** The titles of the tests of the suite that it has played. */
+  readonly tests?: readonly string[]
   /** The campaign has added options, so only `repeat` gives its plan. */
   readonly isSteered?: boolean
   /** As in its outcome. */
@@ -267,7 +269,7 @@ export interface RunHint {
   readonly text: string
 }
 
-/** Whether a run is one of the campaign's seeds. */
+/** Whether a run has one of the campaign's seeds, or belongs to its suite. */
 export function isPlanned({ seedNumber }: CampaignRun): boolean {
   return seedNumber !== undefined
 }

@@ -15,6 +15,7 @@ import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { withProblemNamed } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
+import { statusOf } from '../../../results/findings/findings.ts'
 import { storedRun } from '../../../results/findings/shown-run.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
@@ -55,7 +56,7 @@ interface CallSettings extends CampaignSettings {
 }
 
 /** The runs of the latest finding. A real run is far slower, and also varies without a new seed. */
-const most = { sim: { seeds: 3, nearby: 24 }, real: { seeds: 2, nearby: 6 } }
+const most = { sim: { seeds: 2, nearby: 6 }, real: { seeds: 1, nearby: 2 } }
 
 /** Returns `undefined` for a finding without a plan. Throws a `UsageError` if the definition can no longer run its plans. */
 export function earlierOf(finding: Finding, { isReal, label, root, ...settings }: CallSettings): Earlier | undefined {
@@ -77,7 +78,7 @@ export function earlierOf(finding: Finding, { isReal, label, root, ...settings }
   }
   const [newest] = recent
   const latest = newest ?? reproducer
-  const plans = [...recent, reproducer].map(current)
+  const plans = [...recent, reproducer].slice(0, hasPassed(finding) ? 1 : undefined).map(current)
   const otherPlans = [...(reproducer.otherPlans ?? []), reproducer.plan].map(
     (plan) => current({ mode: latest.mode, plan }).plan,
   )
@@ -88,6 +89,11 @@ export function earlierOf(finding: Finding, { isReal, label, root, ...settings }
     rule: newest ? ruleOf(finding, newest) : reproducer.rule,
     failed: { system: latest.plan.system, codeFingerprint: latest.codeFingerprint },
   }
+}
+
+/** Such a finding keeps only the plan of its latest failure, until `verify` closes it. */
+export function hasPassed(finding: Finding): boolean {
+  return statusOf(finding) === 'not seen'
 }
 
 /** The rule of the audit that a finding stands for in a run, which may have broken others too. */
@@ -121,7 +127,7 @@ export function* furtherReruns(all: readonly Earlier[], mode: Mode): Generator<R
           at: turn * 2 ** rank,
         })),
       )
-      .filter(({ earlier }) => earlier.reproducer.mode === mode)
+      .filter(({ earlier }) => earlier.reproducer.mode === mode && !hasPassed(earlier.finding))
       .sort((a, b) => a.at - b.at)
   for (const { earlier } of inTurn(most[mode].seeds))
     yield { kind: 'new seed', mode, plan: withSeed(earlier.reproducer.plan, randomSeed()), owners: [earlier] }

@@ -1,5 +1,6 @@
 /** What `faultline test --json` prints, and the library's `test` returns. It has the facts of the screen. */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import type { TestRow } from '../../../results/analysis/coverage/suite-rows.ts'
 import type { NextStep } from '../../../results/findings/advice.ts'
 import type { FindingStatus } from '../../../results/findings/finding.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
@@ -25,6 +26,12 @@ export interface TestResult {
   readonly otherFindings: readonly string[]
   /** The findings that were open before this call, the latest first. */
   readonly earlier: readonly Standing[]
+  /** Each test of the suite. Empty if the call ended before it. */
+  readonly tests: readonly TestRow[]
+  /** `--first-seed` with this seed repeats the suite and the search. Absent like the tests. */
+  readonly firstSeed?: string
+  /** The flags that have narrowed the suite. */
+  readonly narrowedBy?: readonly string[]
   /** Present if the outcome is `passed`. */
   readonly covered?: Covered
   /** The page of this call. */
@@ -52,7 +59,7 @@ export interface TestFailure {
 export interface Covered {
   /** The runs of plans that failed before, and of plans near them. */
   readonly reruns: number
-  /** The runs with new seeds. */
+  /** The runs of the suite and of the search. */
   readonly runs: number
   /** The number of faults of each kind that took effect in those. */
   readonly faults: Readonly<Record<string, number>>

@@ -5,7 +5,7 @@ import { findingNamed } from '../../../results/findings/causes.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
 import { findingOf } from '../../../results/findings/grouping.ts'
-import { exemptingIssue, isExplained, unexplainedIn } from '../../../results/findings/known-issues.ts'
+import { exemptingIssue, unexplainedIn } from '../../../results/findings/known-issues.ts'
 import { hasName, isSame } from '../../../results/findings/relation.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
@@ -13,7 +13,7 @@ import { excludedText } from '../../../results/text/campaign/caveats.ts'
 import { hidingFields } from '../../investigate/verify/changes.ts'
 import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
 import type { Results } from '../work/task.ts'
-import type { Reran } from './rerun.ts'
+import type { Reran } from './rerun-runs.ts'
 import { type Earlier, ruleOf } from './reruns.ts'
 
 export interface Standing {
@@ -42,7 +42,7 @@ export function standingOf(earlier: Earlier, done: readonly Reran[], results: Re
   const newIn = ({ finished: { run } }: Reran): RunFailure[] =>
     unexplainedIn(run, findings).filter(({ outcome }) => outcomes[outcome].exitCode === 1)
   // A run goes on after a known issue, so it has tested this finding too.
-  const passed = own.filter(({ finished: { run } }) => run.outcome === 'valid' || isExplained(run, findings))
+  const passed = own.filter(({ outcome }) => outcome === 'valid')
   const [passes, failed] = [passed.length, own.find((each) => newIn(each).length > 0)]
   const facts = { finding: finding.signature, passes }
   const again = findingNamed(findings, finding.signature)
@@ -100,7 +100,8 @@ export function standingOf(earlier: Earlier, done: readonly Reran[], results: Re
 function stillFailing({ finding, rule: before }: Earlier, failed: Reran | undefined): Pick<Standing, 'rules' | 'text'> {
   if (!failed?.finished.run.failures.some((failure) => isSame(failure, finding)))
     return { text: 'still fails, with another plan' }
-  const now = before === undefined ? undefined : ruleOf(finding, failed.finished)
+  const now =
+    before === undefined ? undefined : ruleOf(finding, { outcome: failed.finished.outcome, plan: failed.plan })
   if (failed.kind !== 'stored plan') return { text: `still fails, with a ${failed.kind}` }
   if (before === undefined || now === undefined || now === before) return { text: 'still fails' }
   return { rules: { before, now }, text: `has changed: ${before} no longer occurs. The same plan now breaks ${now}` }

@@ -6,21 +6,20 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import { seedPrefix } from '../../../nemesis/plan/plan.ts'
 import type { CoverageItem } from '../../../results/analysis/coverage/coverage.ts'
-import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { wrapStoreError } from '../../../results/store/disk.ts'
 import { isFields } from '../../../results/store/fields.ts'
+import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import { longChecks } from '../../planning/inputs/fewer-faults.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
-import { systemNamed } from '../../planning/inputs/parts.ts'
+import { systemNamed, workloadFor } from '../../planning/inputs/parts.ts'
 import { numberOf, seedAfter, seedText } from '../../planning/inputs/seed.ts'
 import { seedSource } from '../../planning/inputs/seed-source.ts'
 import { drawableItemsOf } from '../../planning/planner/drawable-items.ts'
 import { planOf, repeatablePlan } from '../../planning/planner/planner.ts'
 import { longestTimeoutMs } from '../../planning/planner/ranges/ranges.ts'
 import { asWord, type PlannedRuns } from '../../run/parallel/planned-run.ts'
-import { generalRunsFirst } from './opening.ts'
-import { atLeader, cheaper, shortRuns, without } from './short-runs.ts'
-import { Steering } from './steering.ts'
+import { withNamedFirst } from './named-first.ts'
+import { SuiteRuns } from './suite-runs.ts'
 
 /** `given` has the first seed. The runs take `workloads` in turn. Without them, each seed draws one. */
 export function simulatedRuns(given: PlanOptions, count: number, workloads: readonly string[] = []): PlannedRuns {
@@ -33,16 +32,29 @@ export function simulatedRuns(given: PlanOptions, count: number, workloads: read
     systemOptions: options.systemOptions,
     count,
     idAt,
-    at(index, seen) {
+    at(index) {
       const seed = seedAfter(options.seed, index)
       const workload = workloads[numberOf(seed) % workloads.length]
       const open = { ...options, ...(workload && { workload }), seed, isSimulated: true }
-      // The results must not depend on the order in which threads finish. So only the first run gets the named faults.
-      const asked = seen && index === 0 ? new Steering().steered(open, emptyTally) : open
+      const asked = index === 0 ? withNamedFirst(open) : open
       return drawnRun(idAt(index), asked, asked !== open)
     },
     drawableItems: () => drawableItemsOfAll({ ...options, isSimulated: true }, { workloads }),
   }
+}
+
+/** The suite for these options, whose seed is its first one. */
+export function suiteRuns(options: PlanOptions): SuiteRuns {
+  return new SuiteRuns(withListedNodes(options))
+}
+
+/** The suite with which a campaign begins. A list of runs, or of several fault sets or workloads, leaves no room for one. */
+export function openingSuite({ open }: Pick<CampaignDefinition, 'open'>): SuiteRuns | undefined {
+  if (open === undefined) return undefined
+  const { common, faultSets: [faults, ...otherSets] = [], firstSeed, workloads: [workload, ...others] = [] } = open
+  if (otherSets.length + others.length > 0 || (common.startsWith ?? common.bug ?? common.availability) !== undefined)
+    return undefined
+  return suiteRuns({ ...common, ...(faults && { faults }), ...(workload && { workload }), seed: firstSeed })
 }
 
 /** The size becomes an option of each run, so its command shows it, and the seed alone keeps its plan. */
@@ -107,10 +119,10 @@ export function planCampaign({ workloads, faultSets, seeds, common }: CampaignMa
   return { campaign: 1, runs }
 }
 
-/** The runs of `campaign` and `nightly`: those of `realRuns`, most without long checks, and at first also short ones. */
+/** The runs of `campaign` and `nightly`: those of `realRuns`, but most without long checks. */
 export function campaignRuns(definition: CampaignDefinition): PlannedRuns {
   const { open } = definition
-  return open ? openRuns(open, { hasShortRuns: isUnrestricted(open) }) : realRuns(definition)
+  return open ? openRuns(open, { isBrisk: isUnrestricted(open) }) : realRuns(definition)
 }
 
 /** A user who names faults, scenarios, several workloads or an availability has chosen the runs. */
@@ -121,7 +133,7 @@ function isUnrestricted({ common, faultSets, workloads = [] }: OpenCampaign): bo
 
 /** The listed runs, or those of consecutive seeds. */
 export function realRuns({ hasDefaultFaults, open, runs }: CampaignDefinition): PlannedRuns {
-  if (open !== undefined) return openRuns(open, { hasShortRuns: false })
+  if (open !== undefined) return openRuns(open, { isBrisk: false })
   const first = runs[0]?.asked
   return {
     mode: 'real',
@@ -153,35 +165,15 @@ function groupOf({
   return `${asWord(workload)} ${faults.join('+') || 'none'}`
 }
 
-/** A campaign begins with so many short runs. Each consecutive seed is then followed by more, while there are any. */
-const shortRunsFirst = 2
-const shortRunsInTurn = 7
 /** One in so many runs keeps its long checks, which take about as long as its faults, and spreads its requests. */
 const thoroughEvery = 5
 
-function openRuns(open: OpenCampaign, { hasShortRuns }: { readonly hasShortRuns: boolean }): PlannedRuns {
+function openRuns(open: OpenCampaign, { isBrisk }: { readonly isBrisk: boolean }): PlannedRuns {
   const { faultSets = [], firstSeed, workloads = [] } = open
   const common = withListedNodes(open.common)
   /** The longest drawn timeout that the system did not meet. */
   let unmetMs = 0
-  const steering = new Steering()
-  const optionsOf = (index: number, seed: string): PlanOptions => {
-    const faults = faultSets[index % faultSets.length]
-    const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
-    return { ...common, ...(faults && { faults }), ...(workload && { workload }), seed }
-  }
-  const seedAt = generalRunsFirst(firstSeed, optionsOf)
-  const short = hasShortRuns ? shortRuns(optionsOf(0, firstSeed)) : []
-  /** The options of the short run at this place, or else the index of a consecutive seed. */
-  const placeOf = (index: number): PlanOptions | number => {
-    const turns = (index - shortRunsFirst) / (shortRunsInTurn + 1)
-    const shortBefore = Math.min(short.length, index - Math.ceil(turns))
-    return (Number.isInteger(turns) ? undefined : short[shortBefore]) ?? index - shortBefore
-  }
-  const idAt = (index: number): string => {
-    const place = placeOf(index)
-    return `run ${typeof place === 'number' ? seedAt(place) : place.seed}`
-  }
+  const idAt = (index: number): string => `run ${seedAfter(firstSeed, index)}`
   return {
     mode: 'real',
     system: common.system ?? defaults.system,
@@ -189,19 +181,19 @@ function openRuns(open: OpenCampaign, { hasShortRuns }: { readonly hasShortRuns:
     systemOptions: common.systemOptions,
     count: Number.POSITIVE_INFINITY,
     idAt,
-    at(index, seen) {
-      const place = placeOf(index)
-      const isShort = typeof place !== 'number'
-      const drawn = isShort ? place : optionsOf(place, seedAt(place))
-      const steered = isShort
-        ? cheaper(steering.withOwnStart(drawn, seen ?? emptyTally))
-        : seen
-          ? steering.steered(drawn, seen)
-          : drawn
-      const isThorough = !hasShortRuns || (index + 1) % thoroughEvery === 0
-      const chosen = isThorough ? steered : atLeader(without(steered, [longChecks]))
+    at(index) {
+      const faults = faultSets[index % faultSets.length]
+      const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
+      const drawn = {
+        ...common,
+        ...(faults && { faults }),
+        ...(workload && { workload }),
+        seed: seedAfter(firstSeed, index),
+      }
+      const named = index < Math.max(1, faultSets.length) ? withNamedFirst(drawn) : drawn
+      const chosen = isBrisk && (index + 1) % thoroughEvery !== 0 ? brisk(named) : named
       const asked = planOf(chosen).opTimeoutMs > unmetMs ? chosen : { ...chosen, opTimeoutMs: longestTimeoutMs }
-      return drawnRun(idAt(index), asked, isShort || asked !== drawn)
+      return drawnRun(idAt(index), asked, asked !== drawn)
     },
     drawableItems: () => drawableItemsOfAll({ ...common, seed: firstSeed }, { workloads, faultSets }),
     learn({ opTimeoutMs }, { counts, outcome }) {
@@ -210,6 +202,18 @@ function openRuns(open: OpenCampaign, { hasShortRuns }: { readonly hasShortRuns:
       if (isDrawn && outcome === 'vacuous' && counts.info > counts.ok) unmetMs = Math.max(unmetMs, opTimeoutMs)
     },
   }
+}
+
+/**
+ * Leaves out the long checks, and sends most requests to a node that serves them. Workloads other than those of a key-value
+ * store may keep a client at one node on purpose.
+ */
+function brisk(asked: PlanOptions): PlanOptions {
+  const kind = systemNamed(asked.system ?? defaults.system)
+  const isOpen = (asked.prefersLeader ?? kind.defaults?.prefersLeader) === undefined
+  const isKeyValue = keyValueModelOf(workloadFor(kind, planOf(asked).workload.name)) !== undefined
+  const without = [...new Set([...(asked.without ?? []), longChecks])]
+  return { ...asked, without, ...(isOpen && isKeyValue && { prefersLeader: true }) }
 }
 
 /** The drawable items of runs that take these workloads and fault sets in turn. An empty list leaves the choice open. */

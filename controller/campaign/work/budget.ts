@@ -24,8 +24,6 @@ const noticeableMs = 5_000
 const usualSpent = { start: 3, recovery: 2, report: 1 }
 /** An interrupted real run needs this time to stop its nodes. */
 export const stopMs = 2_000
-/** A shorter campaign gives its first simulated run this time, so that it has a result. A first real run always finishes. */
-export const firstRunMs = 15_000
 /** A run that is cut to fit needs this time for its faults, and this share of the longest run. */
 const leastFaults = { ms: 5_000, share: 0.1 }
 

@@ -7,6 +7,7 @@ import { inCampaign } from '../../campaign/campaign-directory.ts'
 import {
   type CampaignDefinition,
   campaignRuns,
+  openingSuite,
   planCampaign,
   readDefinition,
   realRuns,
@@ -49,7 +50,7 @@ export function campaignCommand(): Command {
   const all = defaults.faults.join('+')
   const command = new Command('campaign')
     .description(
-      'Test a system many times, and group the failures into findings. With --for, it runs new seeds with random settings until the time is up. Otherwise it runs every combination of workloads, fault sets and seeds. The exit code is that of the worst outcome, apart from known issues and, with --for, a few vacuous runs.',
+      'Test a system many times, and group the failures into findings. With --for, it runs the suite of `test`, and then new seeds with random settings until the time is up. Otherwise it runs every combination of workloads, fault sets and seeds. The exit code is that of the worst outcome, apart from known issues and, with --for, a few vacuous runs.',
     )
     .addOption(workloadsOption())
     .option(
@@ -81,11 +82,12 @@ async function campaign(options: CampaignCommandOptions): Promise<number> {
   const definition = resume === undefined ? campaignFrom(options) : definitionIn(resume)
   const forMs = options.for ?? definition.open?.forMs
   const planned = campaignRuns(definition)
+  const tests = openingSuite(definition)
   const { system, bug, systemOptions } = planned
   return inCampaign({ ...options, system }, async (place) => {
     if (resume === undefined) writeDefinition(place.dir, definition)
     const running = new Campaign({ ...place, system, bug, systemOptions, modes: ['real'] })
-    await running.run(planned, { forMs: forMs && timeLeft(forMs) })
+    await running.run(planned, { tests, forMs: forMs && timeLeft(forMs) })
     return running.end(`--resume ${place.dir}`)
   })
 }

@@ -11,6 +11,7 @@ import { Campaign } from '../../campaign/campaign.ts'
 import { inCampaign, type Place } from '../../campaign/campaign-directory.ts'
 import {
   campaignRuns,
+  openingSuite,
   seedOfNow,
   simulatedRuns,
   simulatedSeedOfNow,
@@ -21,7 +22,7 @@ import { defaults } from '../../planning/inputs/options.ts'
 import { NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
 import { seedText } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import type { PlannedRuns } from '../../run/parallel/planned-run.ts'
+import type { PlannedRuns, TestRuns } from '../../run/parallel/planned-run.ts'
 import { checkSimulable, isIsolated } from '../../run/simulate/simulate.ts'
 import { type Trial, trialOf } from '../../run/simulate/trial.ts'
 import {
@@ -52,7 +53,7 @@ const realOverheadMs = 15_000
 export function nightlyCommand(): Command {
   const command = new Command('nightly')
     .description(
-      'Run a nightly campaign from cron or CI. It runs new seeds in simulation and on real processes, shrinks new findings, tries simulated ones on real processes, and retests known ones with its own options. Outside Linux, it only simulates. The exit code is that of the worst outcome, apart from known issues and a few vacuous runs.',
+      'Run a nightly campaign from cron or CI. It runs the suite of `test` and then new seeds, in simulation and on real processes, shrinks new findings, tries simulated ones on real processes, and retests known ones with its own options. Outside Linux, it only simulates. The exit code is that of the worst outcome, apart from known issues and a few vacuous runs.',
     )
     .addOption(
       new Option('--for <duration>', `time limit, such as 10m or 8h. ${beyondLimit}. The canaries always finish`)
@@ -90,12 +91,13 @@ async function nightly(options: NightlyOptions): Promise<number> {
     if (trial.why !== undefined) night.giveUpSimulation({ ...trial, why: trial.why }, trial)
     if (isSimulated && !signal.aborted) {
       const firstRealMs = real.at(0).plan.durationMs + realOverheadMs
-      await night.run(seeds, { forMs: Math.max(leftMs() / 10, Math.min(leftMs() / 2, leftMs() - firstRealMs)) })
+      const forMs = Math.max(leftMs() / 10, Math.min(leftMs() / 2, leftMs() - firstRealMs))
+      await night.run(seeds, { tests: simulatedSuite(options), forMs })
     }
     try {
       if (!signal.aborted) {
         writeDefinition(dir, { ...definition, isNightly: true })
-        await night.run(real, { forMs: leftMs() })
+        await night.run(real, { tests: openingSuite(definition), forMs: leftMs() })
       }
     } catch (error) {
       night.fail(error)
@@ -116,7 +118,7 @@ async function simulatedNightly(options: NightlyOptions, { why, remedy }: Obstac
     const night = await beginNight(seeds, { ...place, modes: ['sim'], maxBytes: options.limit })
     night.results.onlySimulated = why
     console.log(`${onlySimulatedText(why)}. For those, ${remedy}`)
-    if (!place.signal.aborted) await night.run(seeds, { forMs: timeLeft(options.for) })
+    if (!place.signal.aborted) await night.run(seeds, { tests: simulatedSuite(options), forMs: timeLeft(options.for) })
     return night.end()
   })
 }
@@ -139,6 +141,11 @@ async function beginNight(
   return night
 }
 
+function simulatedSuite(options: NightlyOptions): TestRuns | undefined {
+  const { seed: firstSeed, ...common } = planOptionsFrom({ ...options, seed: seedOfNow() })
+  return openingSuite({ open: { firstSeed, workloads: options.workloads, common: { ...common, isSimulated: true } } })
+}
+
 function newSeeds(options: NightlyOptions): PlannedRuns {
   const first = planOptionsFrom({ ...options, seed: simulatedSeedOfNow() })
   return simulatedRuns(first, Number.POSITIVE_INFINITY, options.workloads)
@@ -149,9 +156,9 @@ function seedsOf(options: NightlyOptions): PlannedRuns {
   const seeds = newSeeds(options)
   return {
     ...seeds,
-    at(index, seen) {
+    at(index) {
       try {
-        return seeds.at(index, seen)
+        return seeds.at(index)
       } catch (error) {
         if (!(error instanceof UsageError)) throw error
         throw new NotSimulated(seeds.system, `the simulation refuses ${error.usage.given}`)

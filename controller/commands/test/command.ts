@@ -1,36 +1,47 @@
 /** `faultline test`: the edit loop. It shows one failure, and after an edit it first reruns the plans that failed. */
 import { Command, Option } from 'commander'
+import { seedOfNow } from '../../campaign/schedule/planned-runs.ts'
 import { isInterrupted } from '../../terminal/interrupt.ts'
 import { withJson } from '../../terminal/json-output.ts'
 import { exitAfterOutput } from '../../terminal/streams.ts'
-import { addSetup, addYes, countedSeed, duration, jobsOption, nameList, systemGiven } from '../options.ts'
+import {
+  addSetup,
+  addYes,
+  countedSeed,
+  duration,
+  jobsOption,
+  nameList,
+  scenarioOption,
+  systemGiven,
+} from '../options.ts'
 import { definitionNamed, usualDefinition } from './definition.ts'
-import { type TestOptions, testOnce, usualSearchMs } from './once.ts'
+import { type TestOptions, testOnce } from './once.ts'
 import { isWatched, tellWatcher, watch } from './watch.ts'
 
-interface CommandOptions extends Omit<TestOptions, 'isWatched' | 'system' | 'typed'> {
+interface CommandOptions extends Omit<TestOptions, 'firstSeed' | 'isWatched' | 'system' | 'typed'> {
+  readonly firstSeed?: string
   readonly system?: string
   readonly watch: boolean
   readonly json: boolean
 }
 
 export function testCommand(): Command {
-  const limits = `${usualSearchMs.sim / 60_000}m in simulation, and ${usualSearchMs.real / 60_000}m on real processes`
   const command = new Command('test')
     .description(
-      'Test your store, and stop at its first failure. Run it again after each edit: it first reruns the plans that failed before, and then searches with new seeds. It simulates if it can, and checks a definition that is new or has changed. The options for the settings of runs apply to the search.',
+      'Test your store, and stop at its first failure. Run it again after each edit: it first reruns the plans that failed before, and then runs a suite with a test for each scenario, fault and workload. It simulates if it can, and checks a definition that is new or has changed. Reruns keep their own settings.',
     )
     .argument(
       '[system]',
       'definition file or its folder, or the name of a built-in system (default: the one of the last call, or the only one)',
     )
-    .option('--for <duration>', `time of the search. Reruns can take as long again (default: ${limits})`, duration)
+    .option('--for <duration>', 'time of a random search after the suite (default: none)', duration)
     .option('--watch', 'start again when a file of the store changes', false)
     .addOption(new Option('--json', 'print the result as JSON, and all other output to standard error').default(false))
-    .option('--workload <name>', 'workload name or file (default: random)')
-    .option('--faults <names>', 'comma-separated faults, or none (default: a random choice from all)', nameList)
+    .option('--workload <name>', 'narrow the suite to this workload name or file (default: all)')
+    .option('--faults <names>', 'narrow the suite to these comma-separated faults, or none (default: all)', nameList)
+    .addOption(scenarioOption('all'))
     .option('--bug <name>', 'enable a known bug of a built-in system (default: none)')
-    .option('--first-seed <seed>', 'first seed of the search (default: one that no earlier call has used)', countedSeed)
+    .option('--first-seed <seed>', 'first seed of the suite and the search (default: a new one)', countedSeed)
     .addOption(jobsOption(', or of simulations'))
   return addYes(addSetup(command, 'always', 'the argument')).action(
     async (file: string | undefined, options: CommandOptions) => {
@@ -44,7 +55,7 @@ export function testCommand(): Command {
         return
       }
       const { exitCode } = await withJson(options.json, async () => {
-        const call = { ...options, system: systemOf(), typed, isWatched: isWatched() }
+        const call = { firstSeed: seedOfNow(), ...options, system: systemOf(), typed, isWatched: isWatched() }
         if (call.isWatched) tellWatcher(call)
         return testOnce(call)
       })

@@ -3,45 +3,42 @@
 import pc from 'picocolors'
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import { isDefinitionFile } from '../../../cluster/systems/load.ts'
+import { applicable } from '../../../results/analysis/coverage/suite-rows.ts'
 import { noteTested, testedOf } from '../../../results/findings/definitions.ts'
 import { readIssues } from '../../../results/findings/issues-file.ts'
+import { plural } from '../../../results/format/figures.ts'
 import { payloadGap } from '../../../results/text/payload-gap.ts'
 import { inCampaign } from '../../campaign/campaign-directory.ts'
 import { type Looped, loop } from '../../campaign/loop/loop.ts'
 import type { TestResult } from '../../campaign/loop/result.ts'
 import {
+  type CampaignDefinition,
   campaignRuns,
-  seedOfNow,
   simulatedRuns,
-  simulatedSeedOfNow,
+  suiteRuns,
   writeDefinition,
 } from '../../campaign/schedule/planned-runs.ts'
 import { claimLabel } from '../../planning/inputs/labels.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
-import { firstSeed, seedAfter } from '../../planning/inputs/seed.ts'
+import { parseSeed, seedText } from '../../planning/inputs/seed.ts'
 import { withRemedy } from '../../run/simulate/trial.ts'
 import { unlessInterrupted } from '../../terminal/interrupt.ts'
 import { type CampaignOptions, planOptionsFrom } from '../options.ts'
-import { campaignFrom } from '../run/campaign.ts'
 import { brokenResult, interruptedResult, resultOf } from './result.ts'
-import { obstacleToSimulation, type Setup, type SetupOptions, setUp, tellRealProcesses } from './setup.ts'
+import { obstacleToSimulation, type SetupOptions, setUp, tellRealProcesses } from './setup.ts'
 
 export interface TestOptions extends Omit<CampaignOptions, 'database' | 'firstSeed' | 'name' | 'system'> {
   readonly system: string
-  readonly firstSeed?: string
+  readonly firstSeed: string
   readonly yes: boolean
   /** The flags that the advised commands repeat. */
   readonly typed: readonly string[]
   readonly isWatched: boolean
 }
 
-/** The time of the search. In the real campaigns of `calibration/README.md`, a failure took up to 77 s, and a stall needs 120 s. */
-export const usualSearchMs: Readonly<Record<Mode, number>> = { sim: 60_000, real: 180_000 }
-
 export async function testOnce(options: TestOptions, refusal?: string): Promise<TestResult> {
   const { root, system, yes } = options
-  const given = { ...planOptionsFrom({ ...options, seed: options.firstSeed ?? firstSeed }), system }
+  const given = { ...planOptionsFrom({ ...options, seed: options.firstSeed }), system }
   const asked = await unlessInterrupted(async (): Promise<SetupOptions> => {
     const obstacle = refusal ?? obstacleToSimulation(given) // Reports a wrong name or option before anything is stored.
     return { given, root, label: claimLabel(root, system, [...readIssues().keys()]), yes, obstacle }
@@ -58,11 +55,11 @@ export async function testOnce(options: TestOptions, refusal?: string): Promise<
   if (setup.checked?.result === 'failed')
     console.log(pc.yellow('The check of the definition has failed. A run may show whether the store is at fault.'))
   try {
-    const looped = await inLoop(options, { label, mode: setup.mode })
+    const looped = await inLoop(options, setup.mode)
     // A check that has failed in this call stands. A second one might miss what it saw.
     const isDue =
       setup.checked?.result === 'begun' || (setup.checked?.result === 'failed' && setup.checks === undefined)
-    if (looped.ending.summary.passed && !looped.broken && isDue) {
+    if (looped.ending.summary.passed && isDue) {
       const { mode, notSimulated } = setup
       const whole = { ...asked, isWhole: true, obstacle: mode === 'real' ? notSimulated : undefined }
       setup = (await unlessInterrupted(() => setUp(whole))) ?? setup
@@ -79,30 +76,27 @@ export async function testOnce(options: TestOptions, refusal?: string): Promise<
   }
 }
 
-function inLoop(options: TestOptions, { label, mode }: { label: string } & Pick<Setup, 'mode'>): Promise<Looped> {
-  const { faults, for: forMs = usualSearchMs[mode], root, system, workload, yes } = options
-  const consent = { mayTouch: yes }
-  if (mode === 'real') {
-    const { faults: _faults, ...common } = options
-    const definition = campaignFrom({
-      ...common,
-      for: forMs,
-      firstSeed: options.firstSeed ?? seedOfNow(),
-      ...(workload && { workloads: [workload] }),
-      ...(faults && { faults: [faults] }),
-    })
-    return inCampaign(options, (place) => {
-      writeDefinition(place.dir, definition)
-      return loop({ ...place, consent, forMs, search: campaignRuns(definition) })
-    })
+function inLoop(options: TestOptions, mode: Mode): Promise<Looped> {
+  const { faults, firstSeed, for: forMs, workload, yes } = options
+  const seed = seedText(parseSeed(firstSeed, true))
+  const asked = planOptionsFrom({ ...options, seed })
+  const suite = suiteRuns({ ...asked, isSimulated: mode === 'sim' })
+  const { seed: _seed, faults: _faults, workload: _workload, ...common } = asked
+  const open = {
+    firstSeed: seed,
+    forMs,
+    common,
+    workloads: workload ? [workload] : [],
+    faultSets: faults ? [faults] : [],
   }
-  // The first call draws the plans of `simulate`. A built-in system has no place for its next seed.
-  const unused = isDefinitionFile(system) ? (testedOf(root, label)?.nextSeed ?? firstSeed) : simulatedSeedOfNow()
-  const seed = options.firstSeed ?? unused
-  const search = simulatedRuns(planOptionsFrom({ ...options, seed }), Number.POSITIVE_INFINITY)
-  return inCampaign(options, async (place) => {
-    const looped = await loop({ ...place, consent, forMs, search })
-    if (seed === unused) noteTested(root, label, { nextSeed: seedAfter(seed, looped.searched) })
-    return looped
+  const definition: CampaignDefinition = { campaign: 1, runs: [], open }
+  const search = mode === 'sim' ? simulatedRuns(asked, Number.POSITIVE_INFINITY) : campaignRuns(definition)
+  const tests = plural(applicable(suite.rows()).length, 'test')
+  return inCampaign(options, (place) => {
+    if (mode === 'real') writeDefinition(place.dir, definition)
+    console.log(
+      `Running ${tests} ${mode === 'sim' ? 'in simulation' : 'on real processes'}, with --first-seed ${seed}.`,
+    )
+    return loop({ ...place, consent: { mayTouch: yes }, forMs, search, suite })
   })
 }

@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import pc from 'picocolors'
+import { hasTooFewResults, inState } from '../../../results/analysis/coverage/suite-rows.ts'
 import { findingTitle, type NextStep } from '../../../results/findings/advice.ts'
 import type { FindingName } from '../../../results/findings/finding.ts'
 import { statusOf } from '../../../results/findings/findings.ts'
@@ -10,7 +11,6 @@ import { cluesOf, detailsOf, type FindingRow, shownDir } from '../../../results/
 import { storedRun } from '../../../results/findings/shown-run.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
-import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { commandOn } from '../../../results/format/shell.ts'
 import { sourceLine } from '../../../results/headline/clues.ts'
@@ -32,11 +32,13 @@ import { mayAddTrail } from '../../run/simulate/late-trail.ts'
 import { wrapped } from '../../terminal/display.ts'
 import { isInterrupted, unlessInterrupted } from '../../terminal/interrupt.ts'
 import { replayForTrail } from '../investigate/replay.ts'
+import { passLines, standingLine, unreachedLines } from './screen.ts'
 import type { Setup } from './setup.ts'
 
 interface Call {
   readonly system: string
   readonly root: string
+  readonly firstSeed: string
   readonly set: Readonly<Record<string, unknown>>
   readonly bug?: string
   /** The arguments of the command, apart from its definition and those that only choose its output. */
@@ -51,20 +53,15 @@ interface Verdict extends Pick<TestResult, 'next' | 'outcome' | 'reason'> {
 }
 
 const exitCodes = { passed: 0, failed: 1, undecided: 2, harness: 3 } satisfies Record<TestResult['outcome'], number>
+const narrowingFlags = ['--faults', '--scenario', '--workload', '--nodes', '--no-changes']
+const nothingTested = { otherFindings: [], earlier: [], tests: [] }
 const interrupted = 'The test was interrupted.'
 
-export function brokenResult(call: Call, setup: Setup, looped?: Looped): TestResult {
-  const { cause, dir } = looped?.broken?.run ?? {}
+export function brokenResult(call: Call, setup: Setup): TestResult {
   const next = again(call, 'Fix that, and run')
-  const lines = [
-    ...(cause ? [cause] : []),
-    ...(dir ? [`The logs are in ${join(dir, 'logs')}`] : []),
-    'The store could not be tested, so this is no finding.',
-    ...stepLines(next),
-  ]
-  console.log(`\n${lines.join('\n')}`)
-  const verdict = { outcome: 'harness', reason: cause ?? failedChecks(setup), next } as const
-  return { ...factsOf(call, setup, verdict), otherFindings: [], earlier: looped?.earlier ?? [], text: lines.join('\n') }
+  const text = ['The store could not be tested, so this is no finding.', ...stepLines(next)].join('\n')
+  console.log(`\n${text}`)
+  return { ...factsOf(call, setup, { outcome: 'harness', reason: failedChecks(setup), next }), ...nothingTested, text }
 }
 
 /** The result of a call that was interrupted before its first run. */
@@ -72,11 +69,10 @@ export function interruptedResult(call: Call): TestResult {
   const verdict = interruptedVerdict(call)
   const text = [interrupted, ...stepLines(verdict.next)].join('\n')
   console.log(`\n${text}`)
-  return { ...factsOf(call, {}, verdict), otherFindings: [], earlier: [], text }
+  return { ...factsOf(call, {}, verdict), ...nothingTested, text }
 }
 
 export async function resultOf(call: Call, setup: Setup, looped: Looped): Promise<TestResult> {
-  if (looped.broken) return brokenResult(call, setup, looped)
   const { earlier, ending } = looped
   // The lines of the earlier findings say more than these caveats.
   const { stillOpen: _open, setAside: _aside, ...summary } = ending.summary
@@ -84,22 +80,27 @@ export async function resultOf(call: Call, setup: Setup, looped: Looped): Promis
   if (first) await unlessInterrupted(() => addMissingTrail(first))
   const verdict = verdictOf(call, setup, { ...looped, first })
   const covered = verdict.outcome === 'passed' ? coveredIn(looped, setup) : undefined
-  const conclusion = covered ? passText(looped) : verdict.conclusion
+  const { tests = [] } = summary
+  const narrowedBy = narrowingFlags.filter((flag) => call.typed.some((word) => word.split('=')[0] === flag))
+  const linesOf = (options: Pick<Ending, 'showsCode'>): string[] => [
+    ...earlier.map(standingLine),
+    endingText({ ...ending, summary, isLoop: true, ...options }),
+    ...(hasTooFewResults(tests) && !first ? unreachedLines(tests) : []),
+    ...(verdict.conclusion ? [pc.yellow(wrapped(verdict.conclusion))] : []),
+  ]
   const screen = (options: Pick<Ending, 'showsCode'>): string =>
-    [
-      '',
-      ...earlier.map(standingLine),
-      endingText({ ...ending, summary, isLoop: true, gaps: covered?.gaps, ...options }),
-      ...(conclusion ? [(covered ? pc.green : pc.yellow)(wrapped(conclusion))] : []),
-      ...shrinkLines(call, setup, first),
-      ...stepLines(verdict.next),
-    ].join('\n')
+    ['', ...(covered ? passLines(looped, { covered, narrowedBy }) : linesOf(options)), ...stepLines(verdict.next)].join(
+      '\n',
+    )
   console.log(screen({}))
   return {
     ...factsOf(call, setup, verdict),
     ...(first && { failure: failureOf(first) }),
     otherFindings: others.map(({ signature }) => signature),
     earlier,
+    tests,
+    firstSeed: call.firstSeed,
+    ...(narrowedBy.length > 0 && { narrowedBy }),
     ...(covered && { covered }),
     page: join(ending.dir, siteFiles.index),
     text: stripVTControlCharacters(screen({ showsCode: false })).trim(),
@@ -128,20 +129,25 @@ function factsOf(
 function verdictOf(
   call: Call,
   setup: Setup,
-  { earlier, ending, first, forMs }: Looped & { first: FindingRow | undefined },
+  { earlier, ending, first }: Looped & { first: FindingRow | undefined },
 ): Verdict {
-  const { exitCode, finished, incomplete, mistake, runs, tooFewResults, unrepeatedFailure } = ending.summary
+  const { exitCode, incomplete, mistake, runs, tests = [], tooFewResults, unrepeatedFailure } = ending.summary
   if (first) return { outcome: 'failed', next: again(call, 'Edit the store, and run') }
-  if (exitCode === outcomes.harness.exitCode || mistake !== undefined) {
-    const reason = mistake ?? unrepeatedFailure ?? runs.find(({ outcome }) => outcome === 'harness')?.cause
+  const broken = runs.find(({ outcome }) => outcome === 'harness')
+  if (exitCode === outcomes.harness.exitCode || (mistake ?? broken) !== undefined) {
+    const reason = mistake ?? unrepeatedFailure ?? broken?.cause
     return { outcome: 'harness', ...(reason && { reason }), next: again(call, 'Fix that, and run') }
   }
   if (incomplete === 'interrupted') return interruptedVerdict(call)
   if (isInterrupted()) return { ...interruptedVerdict(call), conclusion: interrupted }
-  if (exitCode !== 0) {
+  if (exitCode !== 0 || inState(tests, 'not run').length > 0) {
     const reason = tooFewResults ?? 'The runs could not decide whether the store is correct.'
-    const purpose = finished === 0 ? 'Search for longer' : 'Change the definition, or search for longer'
-    return { outcome: 'undecided', reason, next: again({ ...call, typed: withMoreTime(call.typed, forMs) }, purpose) }
+    return {
+      outcome: 'undecided',
+      reason,
+      conclusion: `Undecided: ${reason}`,
+      next: again(call, 'Change the definition, and run'),
+    }
   }
   if (setup.checked?.result === 'failed') {
     const [conclusion, reason] = ['No run failed, but the check above did.', failedChecks(setup)]
@@ -165,12 +171,6 @@ function verdictOf(
   }
 }
 
-/** The same arguments, with at least three times as long a search. */
-export function withMoreTime(typed: readonly string[], forMs: number): string[] {
-  const others = typed.filter((word, at) => word.split('=')[0] !== '--for' && typed[at - 1] !== '--for')
-  return [...others, '--for', `${Math.max(1, Math.ceil((3 * forMs) / 60_000))}m`]
-}
-
 function interruptedVerdict(call: Call): Verdict {
   return { outcome: 'undecided', reason: interrupted, next: again(call, 'To finish it, run') }
 }
@@ -179,15 +179,7 @@ function failedChecks({ checks = [] }: Setup): string {
   return checks.flatMap(({ mark, text }) => (mark === 'failed' ? text : [])).join('\n')
 }
 
-function passText({ ending: { summary }, reruns }: Looped): string {
-  const count = summary.runs.filter(({ seedNumber }) => seedNumber !== undefined).length
-  const seeds = plural(count, 'new seed')
-  const runs = reruns === 0 ? seeds : `${plural(reruns, 'rerun')} and ${seeds}`
-  const missed = Math.round(100 * 0.9 ** count)
-  const few = ` These are few seeds: a bug that fails 1 run in 10 passes ${missed} % of such searches. Run it again, or raise --for.`
-  return `No new failure in ${runs}. That is no proof: a rare bug, or one that an edit has only made rarer, can pass.${missed > 5 ? few : ''}`
-}
-
+/** One command: the proof of the fixes, or else a longer search. */
 function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Standing[]): NextStep[] {
   const flags = [
     ...Object.entries(set).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
@@ -201,24 +193,23 @@ function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Stan
   const hasOthers = readFindings(root).some(
     (finding) => statusOf(finding) !== 'gone' && !fixes.some((signature) => haveSameSystem(finding, { signature })),
   )
-  const proofs = hasOthers
-    ? fixes.map((name) => ({ purpose: 'Prove the fix', command: command('verify', name) }))
-    : [{ purpose: 'Prove the fixes', command: command('verify', ...limit) }]
-  const night = {
-    purpose: 'Search for longer, such as each night',
-    command: command('nightly', '--system', system, ...(bug ? ['--bug', bug] : [])),
-  }
-  return fixes.length > 0 ? [...proofs, night] : [night]
+  const [fix] = fixes
+  if (fix === undefined)
+    return [
+      {
+        purpose: 'Search for rarer bugs, such as each night',
+        command: command('nightly', '--system', system, ...(bug ? ['--bug', bug] : [])),
+      },
+    ]
+  return [
+    hasOthers
+      ? { purpose: 'Prove the fix', command: command('verify', fix) }
+      : { purpose: 'Prove the fixes', command: command('verify', ...limit) },
+  ]
 }
 
 function haveSameSystem(a: FindingName, b: FindingName): boolean {
   return failureNamed(a).system === failureNamed(b).system
-}
-
-/** A proof needs the failure rate of the unfixed code. Only a simulation keeps that code. */
-function shrinkLines({ root }: Call, { mode }: Setup, row: FindingRow | undefined): string[] {
-  if (mode !== 'real' || row?.dir === undefined || row.keepsCode || row.rate?.hits) return []
-  return [`If you want to prove the fix later, first run: ${visible(commandOn('shrink', row.signature, root))}`]
 }
 
 function again({ isWatched, system, typed }: Call, purpose: string): NextStep[] {
@@ -240,21 +231,17 @@ function failureOf(row: FindingRow): TestFailure {
   }
 }
 
-function coveredIn({ ending: { summary }, reruns }: Looped, { payloadGap }: Setup): Covered {
+function coveredIn({ ending: { summary } }: Looped, { payloadGap }: Setup): Covered {
+  const reruns = summary.runs.filter(({ isRerun }) => isRerun).length
   const { faults } = overviewOf(summary)
   const unwritten = payloadGap && summary.acceptedPayloads === undefined ? [payloadGap] : []
   return {
     reruns,
-    runs: summary.finished,
+    runs: summary.finished - reruns,
     faults: Object.fromEntries(faults.map(({ times, title }) => [title, times])),
     hints: (summary.hints ?? []).map(({ dir, name, text }) => ({ name, text, ...(dir && { dir }) })),
     gaps: [...blindSpotGaps(summary.blindSpots), ...unwritten, ...gapsBesideBlindSpots(summary)],
   }
-}
-
-function standingLine({ finding, status, text }: Standing): string {
-  const colour = status === 'fails' ? pc.red : status === 'passes' ? pc.green : pc.yellow
-  return colour(wrapped(visible(`finding     ${finding} ${text}`)))
 }
 
 function stepLines(steps: readonly NextStep[]): string[] {

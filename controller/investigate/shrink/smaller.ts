@@ -130,7 +130,7 @@ function fewerWaits(scenario: PlannedScenario): PlannedScenario[] {
 }
 
 function isWait({ step }: Step): boolean {
-  return ['wait', 'writes', 'election', 'failover', 'held', 'ready'].includes(step)
+  return ['wait', 'writes', 'fill', 'election', 'failover', 'held', 'ready'].includes(step)
 }
 
 function isCue({ step }: Step): boolean {

@@ -118,7 +118,7 @@ function restricted(subject: Subject, without: readonly string[], lacking: Set<s
 }
 
 /** The audit changes nothing else in the plan. */
-function withAudit(plan: Plan, { kind, name }: Subject, isAudited: boolean | undefined): Plan {
+export function withAudit(plan: Plan, { kind, name }: Subject, isAudited: boolean | undefined): Plan {
   if (isAudited && kind.protocol === undefined) {
     throw new UsageError({
       given: [setting('audit'), ' with ', setting('system', name)],

@@ -213,11 +213,11 @@ function mayHold({ isExcluded, subject }: Ranges): boolean {
 }
 
 /** Whether the user or the definition has chosen this option of the workload. */
-function isSet({ given, subject }: Ranges, option: string): boolean {
+export function isSet({ given, subject }: Ranges, option: string): boolean {
   return [given, subject.preset, subject.kind.vary].some((each) => each?.workloadOptions?.[option] !== undefined)
 }
 
-function drawsPayloads(ranges: Ranges): boolean {
+export function drawsPayloads(ranges: Ranges): boolean {
   const { bug, inline, kind } = ranges.subject
   const hasRegister =
     ranges.workloads.includes('register') && workloadFor(kind, 'register', inline).source === undefined
@@ -225,7 +225,7 @@ function drawsPayloads(ranges: Ranges): boolean {
   return isWanted && hasRegister && kind.operations.includes('write') && bug === undefined
 }
 
-function rangesOfPayloads(ranges: Ranges, further: { readonly rate?: number[] } = {}): Partial<Ranges> {
+export function rangesOfPayloads(ranges: Ranges, further: { readonly rate?: number[] } = {}): Partial<Ranges> {
   const { drawWorld, opTimeoutsMs, subject } = ranges
   // With many keys, a damaged value survives until it is read.
   const own = Object.entries({ payloads: ['all'], keys: [16], ...further }).filter(([name]) => !isSet(ranges, name))

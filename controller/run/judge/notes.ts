@@ -153,11 +153,14 @@ function removedExitNotes({ crashes, events }: SessionResult): string[] {
   ]
 }
 
-export function shortenedNotes({ livenessResults, shortened }: SessionResult, { durationMs }: Plan): string[] {
+export function shortenedNotes(
+  { livenessResults, shortened }: SessionResult,
+  { durationMs, scenarios }: Plan,
+): string[] {
   if (shortened === undefined) return []
   // The plan's clock stands still during liveness checks, and all other times of a report are on the history's clock.
   const percent = Math.floor(planTimeUs(shortened.timeUs, livenessResults) / (10 * durationMs))
-  const when = `at ${moment(shortened.timeUs)}, after ${percent} % of their planned work`
+  const when = `at ${moment(shortened.timeUs)}${scenarios?.endsMain ? '' : `, after ${percent} % of their planned work`}`
   const advice = shortened.isPlanned ? '' : '. To test for longer, use a campaign of several runs'
   return [`the clients stopped ${when}, because ${shortened.reason}${advice}`]
 }

@@ -6,7 +6,6 @@ import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import { warn } from '../../../cluster/base/warnings.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import { emptyTally, withTally } from '../../../results/analysis/coverage/tally.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
 import { closeIdleProcesses, Interrupted, isIsolated } from '../simulate/simulate.ts'
@@ -18,7 +17,7 @@ import { clustersAtOnce, doReal, type RealOptions } from './real-runs.ts'
 export interface RunsOptions extends RealOptions {
   /** All runs are of this kind. */
   readonly mode: Mode
-  /** Returns the next run, or `undefined` if there is none. It may be asked again while real runs are in progress. */
+  /** Returns the next run, or `undefined` if there is none. It is asked again after each run that was still in progress. */
   readonly next: () => PlannedRun | undefined
   /** Runs that another machine has not begun by then are dropped. Default: never. */
   readonly isTimeOver?: () => boolean
@@ -57,6 +56,8 @@ const resourceLimits = { maxYoungGenerationSizeMb: 192 }
 /** The threads that simulate. A new one needs half a second until it is fast, so they stay until `stop`. */
 export class Threads {
   readonly #workers = new Map<number, Worker>()
+  /** Ends the wait for a thread that is stopped during its run. */
+  #stopped = new AbortController()
 
   /** Rejects with a `RunError` if the simulation crashes, and with `NotSimulated` if it refuses a program. */
   async simulate(at: number, planned: PlannedRun): Promise<FinishedRun> {
@@ -64,7 +65,7 @@ export class Threads {
       this.#workers.get(at) ?? new Worker(new URL('./simulation-thread.ts', import.meta.url), { resourceLimits })
     this.#workers.set(at, worker)
     worker.postMessage(planned)
-    const [finished] = await once(worker, 'message').catch((cause: unknown) => {
+    const [finished] = await once(worker, 'message', { signal: this.#stopped.signal }).catch((cause: unknown) => {
       throw new RunError(planned, cause)
     })
     if ('refusal' in finished) throw new NotSimulated(planned.plan.system.name, finished.refusal.why, finished.refusal)
@@ -74,6 +75,8 @@ export class Threads {
   async stop(): Promise<void> {
     const workers = [...this.#workers.values()]
     this.#workers.clear()
+    this.#stopped.abort()
+    this.#stopped = new AbortController()
     closeIdleProcesses(1) // The searches that follow use one.
     await Promise.all(workers.map((worker) => worker.terminate()))
   }
@@ -101,13 +104,11 @@ interface PlannedOptions extends Omit<RunsOptions, 'mode' | 'next'> {
 export function doPlanned(planned: PlannedRuns, options: PlannedOptions, run = doRuns): Promise<void> {
   const { signal, isOver, onFinished } = options
   let given = 0
-  let seen = emptyTally
   return run({
     ...options,
     mode: planned.mode,
-    next: () => (signal.aborted || given === planned.count || isOver?.() ? undefined : planned.at(given++, seen)),
+    next: () => (signal.aborted || given === planned.count || isOver?.() ? undefined : planned.at(given++)),
     onFinished(finished) {
-      seen = withTally(seen, finished.run.tally)
       planned.learn?.(finished.plan, finished.outcome)
       return onFinished(finished)
     },
@@ -120,6 +121,7 @@ async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate
   const dropped = new AbortController()
   const signal = AbortSignal.any([options.signal, dropped.signal])
   let [begun, ended, lastEnded] = [0, 0, 0]
+  let isInterrupted = false
   // A child process needs no thread that waits for it.
   const doOne = (at: number, planned: PlannedRun): Promise<FinishedRun> =>
     isIsolated(planned.plan.system.name)
@@ -130,32 +132,33 @@ async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate
           onFailure: onFailure && planned.ending?.atFailure && ((text) => onFailure(planned, text)),
         })
       : threads.simulate(at, planned)
-  const doOneByOne = async (at: number): Promise<void> => {
+  const length = typeof jobs === 'number' ? jobs : availableParallelism()
+  const idle = Array.from({ length }, (_none, at) => at)
+  const doAndReport = async (at: number, planned: PlannedRun): Promise<void> => {
+    const place = ++begun
     try {
-      for (let planned = next(); planned !== undefined; planned = dropped.signal.aborted ? undefined : next()) {
-        const place = ++begun
-        const finished = await doOne(at, planned)
-        ended++
-        lastEnded = Math.max(lastEnded, place)
-        const isCutShort = finished.recorded?.isUnrepeated && outcomes[finished.run.outcome].exitCode !== 1
-        if (isCutShort) onCutShort?.(finished)
-        else if (!dropped.signal.aborted) await onFinished(finished)
-        if (ended === lastEnded && isIsolated(planned.plan.system.name) && isAnswered?.()) dropped.abort()
-      }
+      const finished = await doOne(at, planned)
+      ended++
+      lastEnded = Math.max(lastEnded, place)
+      const isCutShort = finished.recorded?.isUnrepeated && outcomes[finished.run.outcome].exitCode !== 1
+      if (isCutShort) onCutShort?.(finished)
+      else if (!dropped.signal.aborted) await onFinished(finished)
+      if (ended === lastEnded && isIsolated(planned.plan.system.name) && isAnswered?.()) dropped.abort()
+      idle.unshift(at)
     } catch (error) {
       if (!(error instanceof Interrupted)) throw error
+      isInterrupted = true
     }
   }
-  try {
-    const length = typeof jobs === 'number' ? jobs : availableParallelism()
-    await Promise.all(Array.from({ length }, (_none, at) => doOneByOne(at)))
-  } catch (error) {
-    dropped.abort()
-    await threads.stop() // The others are still simulating.
-    throw error
-  } finally {
-    if (given === undefined) await threads.stop()
+  const start = (): Promise<void> | undefined => {
+    const planned = isInterrupted || dropped.signal.aborted ? undefined : next()
+    return planned && doAndReport(idle.shift() ?? 0, planned)
   }
+  const stopAll = (): Promise<void> => {
+    dropped.abort()
+    return threads.stop()
+  }
+  await keepBusy(() => length, start, stopAll).finally(() => given ?? threads.stop())
 }
 
 function doRealRuns(options: RunsOptions): Promise<void> {

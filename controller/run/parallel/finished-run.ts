@@ -139,7 +139,7 @@ export function storedCounts(dir: string): Pick<CampaignRun, 'situations' | 'tal
 }
 
 export function finishedRun(
-  { id, mode, group, plan, repeat, isSteered }: PlannedRun,
+  { id, mode, group, plan, repeat, isSteered, isRerun, tests }: PlannedRun,
   outcome: Outcome,
   more: Pick<CampaignRun, 'seconds' | 'spent' | 'dir' | 'systemVersion' | 'codeFingerprint' | 'situations' | 'tally'>,
 ): FinishedRun {
@@ -170,7 +170,10 @@ export function finishedRun(
     ...(outcome.hasFailedOver !== undefined && { hasFailedOver: outcome.hasFailedOver }),
     ...(outcome.usualLogErrors && { usualLogErrors: outcome.usualLogErrors }),
     ...more,
-    ...(repeat === undefined ? {} : { repeat, seedNumber: numberOf(plan.seed) }),
+    ...(repeat && { repeat }),
+    ...((repeat || tests) && { seedNumber: numberOf(plan.seed) }),
+    ...(tests && { tests }),
+    ...(isRerun && { isRerun }),
     ...(isSteered && { isSteered }),
   }
   return { run, plan, outcome }

@@ -2,8 +2,9 @@
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { CoverageItem } from '../../../results/analysis/coverage/coverage.ts'
-import type { Tally } from '../../../results/analysis/coverage/tally.ts'
-import type { Outcome } from '../../../results/store/outcome.ts'
+import type { TestRow } from '../../../results/analysis/coverage/suite-rows.ts'
+import type { CampaignRun } from '../../../results/findings/finding.ts'
+import type { Outcome, OutcomeName } from '../../../results/store/outcome.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import type { Ending } from '../session/end-policy.ts'
 
@@ -15,16 +16,20 @@ export interface PlannedRun {
   readonly isLikelyToFail?: boolean
   /** The code may have changed since the plan got its `acceptedPayloads`. Default: false. */
   readonly repeatsProbe?: boolean
-  /** Unique in the campaign, with the seed at the end: `register partition+kill 3`, `seed 7`. */
+  /** Unique in the campaign, as in `register partition+kill 3`, `seed 7` and `real suite run 2`. */
   readonly id: string
   readonly mode: Mode
   /** Runs of one group differ only in their seeds. */
   readonly group: string
   readonly plan: Plan
-  /** The command that repeats the run; absent if it is not a part of the campaign's plan. */
+  /** The command that repeats the run; absent unless its seed draws its plan. */
   readonly repeat?: string
   /** The campaign has added options, so the seed alone draws another plan. Default: false. */
   readonly isSteered?: boolean
+  /** The titles of the tests of a suite that it plays. */
+  readonly tests?: readonly string[]
+  /** It has a plan that failed before, or one near it. */
+  readonly isRerun?: true
   readonly ending?: Ending
 }
 
@@ -39,12 +44,26 @@ export interface PlannedRuns {
   /** `Infinity` if only the time ends the campaign. */
   readonly count: number
   idAt(index: number): string
-  /** With `seen`, which counts the finished runs on real processes, the run gets what those have missed. */
-  at(index: number, seen?: Tally): PlannedRun & { readonly repeat: string }
+  at(index: number): PlannedRun & { readonly repeat: string }
   /** What the runs can draw, and what they leave out. */
   drawableItems?(): readonly CoverageItem[]
   /** Lets a finished run change the plans of later ones. */
   learn?(plan: Plan, outcome: Pick<Outcome, 'outcome' | 'counts'>): void
+}
+
+export interface RunResult {
+  readonly run: CampaignRun
+  /** Absent for an earlier run of a resumed campaign. */
+  readonly outcome?: Outcome
+}
+
+/** The runs of named tests. Their results decide which runs follow. */
+export interface TestRuns {
+  /** `undefined` if none is left, or if the next one has to wait for a result. */
+  next(): PlannedRun | undefined
+  /** `outcome` leaves out the failures that known issues explain. */
+  learn(finished: RunResult, outcome: OutcomeName): void
+  rows(): TestRow[]
 }
 
 /** The first word of a group is its workload, whose path may contain spaces. */

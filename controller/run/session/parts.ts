@@ -42,6 +42,8 @@ export interface PartsOptions extends SessionOptions, Startup {
   readonly random: Random
   readonly state: Readonly<SessionState>
   readonly leaders: LeaderTracker
+  /** Called after the last scenario, if the main phase ends with it. */
+  readonly onPlayed: () => void
   /** The events of the system so far, on the history's clock. */
   readonly events: readonly SystemEvent[]
   readonly onMistake: (what: string) => void
@@ -76,6 +78,7 @@ export function createParts(options: PartsOptions): SessionParts {
     clock,
     startUs,
     onMistake: options.onMistake,
+    onPlayed: options.onPlayed,
   })
   const probes = probesFor(options, baseline)
   const timeLimits = new TimeLimits({

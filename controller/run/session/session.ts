@@ -254,6 +254,7 @@ export class Session {
     this.#messagesBefore = system.messageCounts?.()
     this.#log.begin(state.startUs)
     this.#failFast = this.#violations.watchHistory()
+    state.cancelWait = () => undefined
     const { checks, clients, schedule } = this.#connect(startup, random)
     this.#leaveMain = () => {
       state.cancelWait()
@@ -266,7 +267,8 @@ export class Session {
       { generator: spread, prefersLeader: plan.prefersLeader },
       () => this.phase === 'main' && this.#leaveMain(),
     )
-    state.cancelWait = schedule.after(plan.durationMs * 1000, () => this.#endMainWithin(this.policy.overtimeMs))
+    if (!plan.scenarios?.endsMain)
+      state.cancelWait = schedule.after(plan.durationMs * 1000, () => this.#endMainWithin(this.policy.overtimeMs))
     // The first election may have broken a rule already.
     this.#violations.checkReports()
   }
@@ -286,6 +288,7 @@ export class Session {
         this.#failFast?.observe(event)
       },
       onMistake: fail,
+      onPlayed: () => this.#shortened ?? this.#endMainWithin(this.policy.overtimeMs),
       endMain: (reason) => this.shorten(reason, { isPlanned: true }),
     })
     this.#checks = new FinalChecks({
@@ -302,8 +305,11 @@ export class Session {
 
   /** Ends the main phase as soon as enough ops have succeeded. */
   #endMainWithin(leftMs: number): void {
-    if (leftMs <= 0 || (this.history?.counts().ok ?? 0) >= fewOks) return this.#endMain()
-    this.#state.cancelWait = this.#options.clock.after(pollMs * 1000, () => this.#endMainWithin(leftMs - pollMs))
+    const { clock, plan } = this.#options
+    if (leftMs > 0 && (this.history?.counts().ok ?? 0) < fewOks)
+      this.#state.cancelWait = clock.after(pollMs * 1000, () => this.#endMainWithin(leftMs - pollMs))
+    else if (plan.scenarios?.endsMain) this.shorten('the last scenario had ended', { isPlanned: true })
+    else this.#endMain()
   }
 
   /** Without probes, the clients run on, because only their ops can show the recovery. */

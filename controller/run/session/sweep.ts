@@ -1,7 +1,10 @@
-/** The sweep: kills the leader, reads all keys from its successor, and restarts the killed node. One round for each node. */
+/**
+ * The sweep reads all keys through each node in turn. Each round kills the nodes that have led, and only then restarts as many
+ * as a majority needs. Those have missed the last term, so a node that has not led yet wins the election. In the last round,
+ * a restarted node leads.
+ */
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
-import { membersOf, votersOf } from '../../../cluster/interfaces/system.ts'
-import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { membersOf, type NodeId, votersOf } from '../../../cluster/interfaces/system.ts'
 import { triggerEventOf } from '../../../nemesis/triggers.ts'
 import { type FinalReads, type FinalReadsOptions, finalMs } from './final-reads.ts'
 
@@ -20,46 +23,54 @@ export interface SweepOptions extends Pick<FinalReadsOptions, 'system' | 'clock'
   readonly done: (end: SweepEnd) => void
 }
 
-export function sweep(options: SweepOptions, round = 1): void {
+interface Progress {
+  readonly rounds: number
+  readonly led: readonly NodeId[]
+  /** The earliest death comes first. */
+  readonly down: readonly NodeId[]
+}
+
+export function sweep(options: SweepOptions, { down, led, rounds }: Progress = { rounds: 0, led: [], down: [] }): void {
   const { system, kind, leaders, reads, done } = options
   const leader = leaders.newest
   const { crash } = system.controls
+  const voters = votersOf(system)
+  const end = (how: SweepEnd, nodes = down): void => {
+    for (const node of nodes) crash?.restart(node)
+    done(how)
+  }
   // A third-party system that never changed its leader may not be able to.
   const mayFailOver = !kind.isBlackBox || leaders.previous !== undefined
-  if (!mayFailOver || !crash || leader === undefined || options.isInterrupted()) return done('abandoned')
-  const members = membersOf(system)
+  if (!mayFailOver || !crash || leader === undefined || options.isInterrupted()) return end('abandoned')
   // Of fewer than three voters, none can be spared.
-  if (votersOf(system).length < Math.min(3, system.nodes.length)) return done('abandoned')
-  if (options.isOutOfTime()) return done(round > 1 ? 'complete' : 'abandoned')
-  if (round > members.length) return done('complete')
-  if (round === 1) options.onBegin()
-  crash.kill(leader)
+  if (voters.length < Math.min(3, system.nodes.length)) return end('abandoned')
+  if (options.isOutOfTime()) return end(rounds > 0 ? 'complete' : 'abandoned')
+  if (rounds === membersOf(system).length) return end('complete')
+  if (rounds === 0) options.onBegin()
+  const haveAllLed = voters.every((node) => node === leader || led.includes(node))
+  const victims = haveAllLed ? [leader] : [...led, leader]
+  const away = [...new Set([...down, ...victims])]
+  for (const node of victims) crash.kill(node)
+  for (const node of away.splice(0, away.length - ((voters.length - 1) >> 1))) crash.restart(node)
   // Before the election, the reads would use up their attempts.
-  const isElected = (event: SystemEvent): boolean => triggerEventOf(event) === 'leader-elected'
-  awaitEvent(options, isElected, () => {
-    reads.readAgain(`sweep ${round}`, () => {
-      if (options.isFrozen()) return done('frozen')
-      crash.restart(leader)
-      // Killing the next node earlier could leave no majority.
-      const isBack = (event: SystemEvent): boolean => event.type === 'node-ready' && event.node === leader
-      awaitEvent(options, isBack, () => sweep(options, round + 1))
-    })
+  awaitElection(options, (isElected) => {
+    // The remaining nodes may be unable to lead, as a witness is.
+    if (!isElected) return end('complete', away)
+    reads.readAgain(`sweep ${rounds + 1}`, () =>
+      options.isFrozen() ? done('frozen') : sweep(options, { rounds: rounds + 1, led: victims, down: away }),
+    )
   })
 }
 
-/** Goes on after the first such event, or after `finalMs` without one. */
-function awaitEvent(
-  { clock, system }: SweepOptions,
-  isAwaited: (event: SystemEvent) => boolean,
-  next: () => void,
-): void {
-  const goOn = (): void => {
+/** Goes on after the next election, or after `finalMs` without one. */
+function awaitElection({ clock, system }: SweepOptions, next: (isElected: boolean) => void): void {
+  const goOn = (isElected: boolean): void => {
     unsubscribe()
     cancel()
-    next()
+    next(isElected)
   }
   const unsubscribe = system.subscribe((event) => {
-    if (isAwaited(event)) goOn()
+    if (triggerEventOf(event) === 'leader-elected') goOn(true)
   })
-  const cancel = clock.after(finalMs * 1000, goOn)
+  const cancel = clock.after(finalMs * 1000, () => goOn(false))
 }

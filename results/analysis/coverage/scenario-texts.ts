@@ -66,6 +66,9 @@ const texts: Readonly<Record<string, string>> = {
   dwindle: 'the cluster shrinks to two voters and to one, and a voter fails at each size',
   'lost-disk': 'a member loses all its data, often after a snapshot',
   'short-backlog': 'a follower misses some writes, is needed for a majority and leads, and all nodes restart',
+  'long-log': 'a follower misses the end of 2,000 writes, and is needed after the leader has failed',
+  crowd: 'many clients write over slow links, and all nodes restart',
+  'quiet-cut': 'a follower of a quiet cluster loses only its link to the leader',
   'long-backlog': 'a follower misses hundreds of writes, is needed for a majority and leads, and all nodes restart',
 }
 

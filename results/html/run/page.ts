@@ -268,7 +268,7 @@ function runPanel(run: LoadedRun): Html {
     ...factsOf(run),
     [
       'clients',
-      `${plan.clients}, for ${duration(plan.durationMs * 1000)}, ${mode === 'sim' ? 'in simulation' : 'on real processes'}${retries}`,
+      `${plan.clients}, for ${plan.scenarios?.endsMain ? plural(plan.scenarios.list.length, 'scenario') : duration(plan.durationMs * 1000)}, ${mode === 'sim' ? 'in simulation' : 'on real processes'}${retries}`,
     ],
     [
       'options',

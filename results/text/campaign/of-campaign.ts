@@ -6,6 +6,7 @@ import type { AcceptedPayloads } from '../../../cluster/interfaces/payloads.ts'
 import type { HostFunction } from '../../../cluster/interfaces/system.ts'
 import type { Coverage } from '../../analysis/coverage/coverage.ts'
 import type { CoveragePointRow } from '../../analysis/coverage/rows.ts'
+import type { TestRow } from '../../analysis/coverage/suite-rows.ts'
 import type { CampaignRun } from '../../findings/finding.ts'
 import type { FindingRow } from '../../findings/rows.ts'
 import { migratedSummary } from '../../store/migrations/campaign.ts'
@@ -120,6 +121,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly situations?: readonly CoveragePointRow[]
   /** The workloads, faults and scenarios. Absent if no run has finished, or if they were not counted. */
   readonly coverage?: Coverage
+  /** The tests of its suite, for each mode. Absent if it had no suite. */
+  readonly tests?: readonly TestRow[]
   /** Present if the user's programs were simulated. */
   readonly functions?: FunctionSummary
   /** What the audit of messages did not check. Absent if there is nothing to say. */

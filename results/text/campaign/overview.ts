@@ -81,7 +81,7 @@ function amountTexts({ coverage, finished, mode, runs }: CampaignSummary): strin
   return [
     ...(sim ? [partText('simulated ', sim)] : []),
     ...(real ? [partText('real ', real)] : []),
-    ...(tries > 0 ? [`${plural(tries, 'failed run')} of reproducers`] : []),
+    ...(tries > 0 ? [`${plural(tries, 'run')} of reproducers`] : []),
     ...(uncounted > 0 ? [plural(uncounted, 'other run')] : []),
   ]
 }

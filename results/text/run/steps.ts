@@ -20,7 +20,8 @@ const most = { scenarios: 2, faults: 6 }
 export function stepsOf(plan: Plan, begun?: readonly FaultEvidence[]): Steps {
   const { clients, durationMs, system, workload, scenarios } = plan
   const values = payloadsOf(plan) ? ' and payloads' : ''
-  const setup = `On ${plural(system.nodes, 'node')}, run the workload ${workload.name} with ${plural(clients, 'client')}${values} for ${seconds(durationMs)}.`
+  const length = scenarios?.endsMain ? '' : ` for ${seconds(durationMs)}`
+  const setup = `On ${plural(system.nodes, 'node')}, run the workload ${workload.name} with ${plural(clients, 'client')}${values}${length}.`
   const ids = begun?.toSorted((a, b) => (a.beganUs ?? 0) - (b.beganUs ?? 0)).map(({ planned }) => planned.id)
   const faults = lastOf(plan.faults, ids, most.faults)
   const played = ids?.map((id) => scenarioOf(scenarios?.list ?? [], id)?.id ?? id)
@@ -84,6 +85,7 @@ function scenarioSteps({ steps }: PlannedScenario, { failoverMs }: Scenarios, no
     if (step.step === 'write') return `Send ${plural(step.count, 'write')} to ${nameOf(step.on)}.`
     if (step.step === 'read') return `Read at ${nameOf(step.on)}.`
     if (!('outside' in step)) return step.step === 'silence' ? 'Stop the clients.' : 'Let the clients continue.'
+    if (step.step === 'fill') return `Write ${plural(step.count, 'value')} at the leader${outside(step.outside)}.`
     if (step.step === 'election') return `Wait for a leader${outside(step.outside)}.`
     return `Wait for ${plural(step.step === 'writes' ? step.count : 1, 'acknowledged write')}${outside(step.outside)}.`
   }

@@ -82,17 +82,18 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   }
 }
 
-type Card = readonly [name: string, scenario: Scenario]
+export type Card = readonly [name: string, scenario: Scenario]
+type StepOptions = Omit<DrawScenariosOptions, 'durationMs'>
 
 /** A scenario that waits for a message which the run cannot hold is drawn again. A generated one then takes another way. */
-function reachableSteps(card: Card, at: number, options: DrawScenariosOptions): readonly Step[] {
+export function reachableSteps(card: Card, at: number, options: StepOptions): readonly Step[] {
   let steps = stepsOf(card, { isFirst: at === 0, random: options.random.fork(`scenario ${at}`) }, options)
   for (let again = 1; again < mostDraws && waitsInVain(steps, options); again++)
     steps = stepsOf(card, { isFirst: at === 0, random: options.random.fork(`scenario ${at} draw ${again}`) }, options)
   return steps
 }
 
-function waitsInVain(steps: readonly Step[], { without }: DrawScenariosOptions): boolean {
+function waitsInVain(steps: readonly Step[], { without }: StepOptions): boolean {
   return steps.some((step) => step.step === 'begin' && isHold(step) && without.includes(`hold:${step.target.pick}`))
 }
 
@@ -100,7 +101,7 @@ function waitsInVain(steps: readonly Step[], { without }: DrawScenariosOptions):
 function stepsOf(
   [, { write, hasNoOverlap, keepsLinks, needs, uses = [] }]: Card,
   { isFirst, random }: { readonly isFirst: boolean; readonly random: Random },
-  options: DrawScenariosOptions,
+  options: StepOptions,
 ): readonly Step[] {
   const { faults, requestFaults = [], slowShare } = options
   const script = new Script(options, random)

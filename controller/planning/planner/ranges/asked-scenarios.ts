@@ -3,7 +3,7 @@ import { changes, nameIn } from '../../../../nemesis/registry.ts'
 import type { PlanOptions } from '../../inputs/options.ts'
 import type { Seed } from '../../inputs/seed.ts'
 import type { Subject } from '../../inputs/subject.ts'
-import { allScenarios, generalScenarios } from '../scenarios/scenarios.ts'
+import { drawnScenarios, generalScenarios } from '../scenarios/scenarios.ts'
 import { isExcluded, keepsToDefaults } from './candidates.ts'
 import { addable, supportAtLargest, withFaults } from './needs.ts'
 import { type Ranges, rangesOf } from './ranges.ts'
@@ -25,7 +25,7 @@ function withAllScenarios(ranges: Ranges): Ranges {
   const whyNot = supportAtLargest(ranges)
   const mayChange = given.hasChanges !== false
   // Only some runs change their members, because those runs play little else.
-  const needs = Object.values(allScenarios)
+  const needs = Object.values(drawnScenarios)
     .flatMap(({ needs }) => needs)
     .filter((fault) => !Object.hasOwn(changes, nameIn(fault)) && (mayChange || fault !== 'restart') && !whyNot(fault))
   const isOpen = (given.hasChanges ?? given.faults ?? vary.faults) === undefined && !keepsToDefaults(subject)
@@ -34,7 +34,7 @@ function withAllScenarios(ranges: Ranges): Ranges {
     ...excluding,
     ...(isOpen && { changes: [false, true] }),
     scenarios: [true],
-    deck: Object.keys(allScenarios),
+    deck: Object.keys(drawnScenarios),
     faults(workload) {
       const wanted = ranges.faults(workload)
       return { ...wanted, names: withFaults(wanted.names, addable(needs, excluding, workload)) }

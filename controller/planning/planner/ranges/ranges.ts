@@ -12,7 +12,7 @@ import { workloads } from '../../../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../../inputs/options.ts'
 import { usualWorkloads, workloadFor, workloadsWithOptions } from '../../inputs/parts.ts'
 import type { Subject } from '../../inputs/subject.ts'
-import { generalScenarios, scenarioNamed } from '../scenarios/scenarios.ts'
+import { generalScenarios, scenarioNamed, scenariosByShownName } from '../scenarios/scenarios.ts'
 import { faultCandidates, isExcluded, keepsToDefaults, type Limits, workloadCandidates } from './candidates.ts'
 
 type Values = Readonly<Record<string, readonly unknown[]>>
@@ -292,9 +292,10 @@ function refuseUnknownNames(
   for (const name of Object.keys(vary.workloadOptions ?? {})) lookUp('workload option', known, name, String)
   const excludable = {
     ...faults,
+    ...scenariosByShownName,
     ...Object.fromEntries([...named, ...all.map(({ name }) => name)].map((name) => [name, name])),
   }
-  for (const name of Object.keys(vary.exclude ?? {})) lookUp('workload or fault', excludable, name, String)
+  for (const name of Object.keys(vary.exclude ?? {})) lookUp('workload, fault or scenario', excludable, name, String)
 }
 
 function oneIn(count: number): boolean[] {

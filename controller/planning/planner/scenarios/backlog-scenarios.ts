@@ -20,6 +20,7 @@ function backlogOf({ bursts, writes }: Record<'bursts' | 'writes', number>): Sce
     keepsLinks: true,
     hasNoOverlap: true,
     checks: ['lead', 'bare-restart'],
+    test: { setup: 'payloads', rank: 4 },
     write(s) {
       // Meanwhile, the ordinary clients write to many keys, and read what the last play has left.
       s.wait(0, 0, 1000)

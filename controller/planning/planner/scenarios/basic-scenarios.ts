@@ -8,6 +8,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
   /** Freeze and isolate the leader; when its successor has acknowledged writes, wake it, still isolated. */
   sleeper: {
     needs: [isolation, 'pause:leader'],
+    test: { rank: 1 },
     write(s) {
       const old = s.choose('leader', 1)
       const pause = s.hit('pause', old)
@@ -22,6 +23,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
   /** Restart the isolated leader, which has writes that no other node has, and hand over until it may lead again. */
   comeback: {
     needs: [isolation, 'kill:leader'],
+    test: { rank: 1 },
     write(s) {
       const old = s.choose('leader', s.has('kill') ? s.minority : 1)
       const cut = s.hit('partition', old)
@@ -35,6 +37,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
   /** The isolated leader dies with writes that no other node has, and returns long after the next election. */
   latecomer: {
     needs: [isolation, 'kill:leader'],
+    test: { rank: 1 },
     write(s) {
       const old = s.choose('leader', s.has('kill') ? s.minority : 1)
       const cut = s.hit('partition', old)
@@ -72,6 +75,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
   lockstep: {
     needs: ['partition', 'pause', 'kill'],
     keepsLinks: true,
+    test: { rank: 1 },
     write(s) {
       const voter = s.choose('follower', 1)
       const first = s.choose('follower', (s.nodes - 1) >> 1, [voter])
@@ -135,6 +139,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
   /** Isolate the leader; as soon as another one serves, take that one out and let the first back in. */
   handover: {
     needs: [isolation],
+    test: { rank: 1 },
     write: (s) => handOver(s, undefined, s.random.between(2, 4)),
   },
 
@@ -158,6 +163,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
   blackout: {
     needs: ['power'],
     minNodes: 1,
+    test: { rank: 1 },
     write(s) {
       const old = s.choose('leader', s.minority)
       const others = s.choose('follower', s.nodes, [old])
@@ -177,6 +183,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
   reboot: {
     needs: ['kill:all'],
     minNodes: 1,
+    test: { rank: 1 },
     write(s) {
       s.endSoon(s.drawn('kill:all'))
       s.failover([])

@@ -30,6 +30,7 @@ export const leaderScenarios: Readonly<Record<string, Scenario>> = {
   holdout: {
     needs: ['partition'],
     keepsLinks: true,
+    test: { rank: 9 },
     write(s) {
       const old = s.choose('leader', 1)
       if (s.nodes < 5) s.mute(s.choose('follower', s.nodes, [old]))
@@ -47,6 +48,7 @@ export const leaderScenarios: Readonly<Record<string, Scenario>> = {
   exile: {
     needs: ['partition:isolate-leader'],
     keepsLinks: true,
+    test: { rank: 9 },
     write(s) {
       const gone: Label[] = []
       do {
@@ -63,6 +65,7 @@ export const leaderScenarios: Readonly<Record<string, Scenario>> = {
   returnee: {
     needs: ['partition'],
     keepsLinks: true,
+    test: { rank: 9 },
     write(s) {
       s.wait(1.5, 1.5, 1200)
       const cut = s.hit('partition', s.choose('follower', 1))

@@ -16,6 +16,7 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
   /** Two to six short reigns. Former leaders often lead again. */
   rounds: {
     ...common,
+    test: { plays: 3, rank: 3 },
     write(s) {
       s.silence()
       const chain = new Chain(s)
@@ -31,6 +32,7 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
   /** One leader stays, while its followers miss writes and fail as they catch up. An election would reset its view of them. */
   'long-reign': {
     ...common,
+    test: { plays: 2 },
     write(s) {
       if (mixes(s, 'silent clients')) s.silence()
       const chain = new Chain(s)

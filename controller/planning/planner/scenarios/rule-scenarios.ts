@@ -180,6 +180,7 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
   'no-majority': {
     ...common,
     needs: ['partition'],
+    test: { setup: 'even' },
     write(s) {
       const first = s.choose('leader', s.nodes >> 1)
       const second = s.choose('follower', s.nodes >> 1, [first])

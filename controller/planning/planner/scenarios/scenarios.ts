@@ -12,6 +12,7 @@
  * - vote: who stands for election, and which votes arrive
  * - rule: the situation of one rule of Raft each
  * - backlog: a follower misses many bytes
+ * - load: a long log, many clients, and a quiet cluster
  * - round: generated rounds of leaders and partitions
  */
 
@@ -24,13 +25,15 @@ import { changeScenarios, smallClusterScenarios } from './change-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
 import { lateScenarios } from './late-scenarios.ts'
 import { lifeScenarios } from './life-scenarios.ts'
+import { loadScenarios } from './load-scenarios.ts'
 import { followerScenarios, leaderScenarios } from './role-scenarios.ts'
 import { roundScenarios } from './round-scenarios.ts'
 import { ruleScenarios } from './rule-scenarios.ts'
 import type { Scenario } from './script.ts'
 import { voteScenarios } from './vote-scenarios.ts'
 
-export const allScenarios: Readonly<Record<string, Scenario>> = {
+/** `--scenario all` draws from these. */
+export const drawnScenarios: Readonly<Record<string, Scenario>> = {
   ...basicScenarios,
   ...changeScenarios,
   ...diskScenarios,
@@ -46,22 +49,26 @@ export const allScenarios: Readonly<Record<string, Scenario>> = {
   ...backlogScenarios,
 }
 
+export const allScenarios: Readonly<Record<string, Scenario>> = { ...drawnScenarios, ...loadScenarios }
+
 /** The scenarios of a run that names none, and has no profile. */
 export const generalScenarios: readonly string[] = Object.keys({ ...basicScenarios, ...changeScenarios })
 
-const byShownName = Object.fromEntries(
+export const scenariosByShownName = Object.fromEntries(
   Object.entries(allScenarios).map(([name, scenario]) => [shownScenarioName(name), scenario]),
 )
 
 /** Throws a `UsageError` for an unknown name. With `faults`, the error says that one of those would also do. */
 export function scenarioNamed(name: string, faults?: Readonly<Record<string, unknown>>): Scenario {
   const shown = shownScenarioName(name)
-  if (faults && !Object.hasOwn(byShownName, shown))
-    lookUp('scenario or fault', { ...byShownName, ...faults }, name, (similar) => setting('start-with', [similar]))
-  return lookUp('scenario', byShownName, shown, (similar) => setting('scenario', [similar]))
+  if (faults && !Object.hasOwn(scenariosByShownName, shown))
+    lookUp('scenario or fault', { ...scenariosByShownName, ...faults }, name, (similar) =>
+      setting('start-with', [similar]),
+    )
+  return lookUp('scenario', scenariosByShownName, shown, (similar) => setting('scenario', [similar]))
 }
 
-export function minNodesOf({ minNodes = 3 }: Scenario): number {
+export function minNodesOf({ minNodes = 3 }: Pick<Scenario, 'minNodes'>): number {
   return minNodes
 }
 

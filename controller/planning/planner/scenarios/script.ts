@@ -34,8 +34,21 @@ export interface Scenario {
   readonly needsFinalRestart?: true
   /** The tasks of its liveness check, without which it shows little. Default: they are drawn. */
   readonly checks?: readonly FaultTask['task'][]
+  /** It does nothing without writes and reads on cue. Other scenarios then rely on the ordinary clients. */
+  readonly needsCues?: true
+  /** How the suite tests it. Default: one play, in a run with other tests. */
+  readonly test?: {
+    /** For a scenario that draws its steps, or exposes its bugs in only some plays. */
+    readonly plays?: number
+    /** From 1 to 9. Those that most often find a bug come first, and those that wait for long come last. Default: 5. */
+    readonly rank?: number
+    readonly setup?: TestSetup
+  }
   write(script: Script): void
 }
+
+/** The clusters and clients that some tests need. `../../suite/plan.ts` has their settings. */
+export type TestSetup = 'even' | 'payloads' | 'crowd' | 'long-log'
 
 interface ChangeOptions extends Pick<Target, 'fewestVoters'> {
   readonly at?: Label
@@ -177,6 +190,10 @@ export class Script {
 
   writes(count: number, outside: readonly Label[], failovers = 4): void {
     if (count > 0) this.steps.push({ step: 'writes', count, outside, failovers })
+  }
+
+  fill(count: number, outside: readonly Label[]): void {
+    this.steps.push({ step: 'fill', count, outside })
   }
 
   failover(outside: readonly Label[]): void {

@@ -1,0 +1,109 @@
+/** The lines of `faultline test` about its suite and its earlier findings. The page has all that they leave out. */
+import { join } from 'node:path'
+import pc from 'picocolors'
+import { nameIn } from '../../../nemesis/registry.ts'
+import { applicable, inState, type TestRow, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
+import { issueText, seenText } from '../../../results/findings/rows.ts'
+import { count, plural, shortened } from '../../../results/format/figures.ts'
+import { visible } from '../../../results/format/html.ts'
+import { siteFiles } from '../../../results/html/campaign/files.ts'
+import { hintText } from '../../../results/text/campaign/hints.ts'
+import { noFailoverText } from '../../../results/text/campaign/of-campaign.ts'
+import type { Looped } from '../../campaign/loop/loop.ts'
+import type { Covered } from '../../campaign/loop/result.ts'
+import type { Standing } from '../../campaign/loop/standings.ts'
+import { wrapped } from '../../terminal/display.ts'
+
+interface Pass {
+  readonly covered: Covered
+  readonly narrowedBy: readonly string[]
+}
+
+/** With its first line, the verdict, the page and the next command, a pass then has 15 lines. */
+const mostDetails = 8
+
+export function passLines({ earlier, ending: { dir, summary } }: Looped, { covered, narrowedBy }: Pass): string[] {
+  const { findings = [], hints = [], lacksFailover, runs, tests = [] } = summary
+  const searched = runs.filter((run) => run.repeat !== undefined).length
+  const search = searched === 0 ? '' : ` ${plural(searched, 'random run')} found nothing either.`
+  const narrowed = narrowedBy.length === 0 ? '' : ` The suite was narrowed by ${narrowedBy.join(', ')}.`
+  const reached = `${count(inState(tests, 'passed').length)} of ${plural(applicable(tests).length, 'test')}`
+  const known = findings.filter((row) => row.hits > 0 && !earlier.some(({ finding }) => finding === row.signature))
+  const groups = [
+    [
+      ...earlier.map(({ finding, text }) => `${finding} ${text}`),
+      ...known.map((row) => `${row.signature}${issueText(row)} ${seenText(row)}`),
+    ].map((text) => labelled('finding', text)),
+    byReason(inState(tests, 'not reached')).map((text) => labelled('not reached', text)),
+    byReason(inState(tests, 'does not apply')).map((text) => labelled('left out', text)),
+    [...(lacksFailover ? [noFailoverText] : []), ...covered.gaps.map(({ fix, text }) => `${text} ${fix}`)].map((text) =>
+      labelled('not covered', text),
+    ),
+    hints.map((hint) => labelled('hint', hintText(hint))),
+  ]
+  const shown = inTurns(groups, mostDetails)
+  const omitted = groups.flat().length - shown.length
+  return [
+    pc.green(
+      oneLine(
+        `Passed: ${reached} reached their aims in ${plural(summary.finished - searched, 'run')}.${search}${narrowed}`,
+        2,
+      ),
+    ),
+    ...shown.map((line) => oneLine(line, 1)),
+    `${labelled('page', join(dir, siteFiles.index))}${omitted > 0 ? ` (${plural(omitted, 'more line')})` : ''}`,
+  ]
+}
+
+/** The tests that keep a suite from passing, and the line of the definition that excludes them. */
+export function unreachedLines(tests: readonly TestRow[]): string[] {
+  const unreached = inState(tests, 'not reached')
+  const names = unreached.flatMap((test) =>
+    test.kind === 'scenario' ? testTitle(test) : ['fault', 'workload'].includes(test.kind) ? nameIn(test.name) : [],
+  )
+  return [
+    ...byReason(unreached).map((text) => wrapped(visible(labelled('not reached', text)))),
+    ...(names.length === 0
+      ? []
+      : [
+          'If the store cannot reach them, add this line to its definition:',
+          visible(
+            `  vary: { exclude: { ${[...new Set(names)].map((name) => `${JSON.stringify(name).replace(/^"([\w-]+)"$/, '$1')}: not reached`).join(', ')} } }`,
+          ),
+        ]),
+  ]
+}
+
+export function standingLine({ finding, status, text }: Standing): string {
+  const colour = status === 'fails' ? pc.red : status === 'passes' ? pc.green : pc.yellow
+  return colour(wrapped(visible(labelled('finding', `${finding} ${text}`))))
+}
+
+/** One text for each reason, the most frequent first. */
+function byReason(tests: readonly TestRow[]): string[] {
+  return [...Map.groupBy(tests, ({ why }) => why)]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .map(([why, group]) => {
+      const names =
+        group.length > 4
+          ? `${testTitle(group[0] as TestRow)} and ${group.length - 1} more`
+          : group.map(testTitle).join(', ')
+      return why === undefined ? names : `${names}: ${why}`
+    })
+}
+
+/** Each group gets one line before any gets another. They stay in their order. */
+function inTurns(groups: readonly (readonly string[])[], most: number): string[] {
+  const placed = groups.flatMap((lines) => lines.map((line, turn) => ({ line, turn })))
+  const kept = placed.toSorted((a, b) => a.turn - b.turn).slice(0, most)
+  return placed.filter((each) => kept.includes(each)).map(({ line }) => line)
+}
+
+/** A pipe gets the whole text. */
+function oneLine(text: string, rows: number): string {
+  return shortened(visible(text.replaceAll('\n', ' ')), rows * (process.stdout.columns || Number.POSITIVE_INFINITY))
+}
+
+function labelled(label: string, text: string): string {
+  return `${label.padEnd(11)} ${text}`
+}

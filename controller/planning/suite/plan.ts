@@ -1,0 +1,166 @@
+/** The plan of one run of a suite. It plays its tests once, and ends after the last one. */
+import { seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
+import { controlsOf } from '../../../cluster/interfaces/fault.ts'
+import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
+import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
+import { isExtra, nameIn } from '../../../nemesis/registry.ts'
+import { workloadFor } from '../inputs/parts.ts'
+import { parseSeed } from '../inputs/seed.ts'
+import { supportOf, unsupportedTargets } from '../inputs/subject.ts'
+import { withLivenessChecks, withNeededFollowers } from '../planner/draw/liveness-checks.ts'
+import { reachableSteps } from '../planner/draw/scenario-list.ts'
+import { drawClients, drawSettings } from '../planner/draw/settings.ts'
+import { withAudit } from '../planner/planner.ts'
+import { drawsPayloads, isSet, rangesOfPayloads } from '../planner/profiles.ts'
+import type { Ranges } from '../planner/ranges/ranges.ts'
+import { single } from '../planner/scenarios/basic-scenarios.ts'
+import { scenarioNamed, whyUnplayable } from '../planner/scenarios/scenarios.ts'
+import { allows, type Scenario, type TestSetup } from '../planner/scenarios/script.ts'
+import { type Suite, type SuiteTest, whyNoFault } from './suite.ts'
+
+interface Place {
+  readonly seed: string
+  readonly nodes: number
+  /** The index of the run in its round. */
+  readonly at: number
+}
+
+interface Play {
+  readonly name: string
+  /** The only fault of the scenario `single`. Default: a drawn one. */
+  readonly fault?: string
+}
+
+interface Load {
+  readonly clients: number
+  /** Operations per second and client. */
+  readonly rate: number
+  readonly workload?: string
+}
+
+/** Few clients with a low rate suffice, because scenarios send the requests that they need. */
+const usualLoad: Load = { clients: 4, rate: 10 }
+const loads: Readonly<Partial<Record<TestSetup, Load>>> = {
+  'long-log': { clients: 4, rate: 5, workload: 'register' },
+  crowd: { clients: 30, rate: 20, workload: 'append' },
+}
+
+/** For the estimate of a run's length. */
+const msPerPlay = 3000
+/** The scenarios of a workload or a size that has no run yet. */
+const generalPlays = ['handover', 'reboot', 'laggard', 'single']
+
+export function declaredBy(test: SuiteTest | undefined): NonNullable<Scenario['test']> {
+  return (test?.scenario !== undefined && scenarioNamed(test.scenario).test) || {}
+}
+
+export function needsOf({ kind, name, scenario }: SuiteTest): readonly string[] {
+  return [...(kind === 'fault' ? [name] : []), ...(scenario === undefined ? [] : scenarioNamed(scenario).needs)]
+}
+
+/** Whether a fault puts real nodes under `strace`. That slows them down, so only the runs that need it have such faults. */
+export function isTraced(choice: string, { ranges: { subject } }: Suite): boolean {
+  const fault = subject.known[nameIn(choice)]
+  const controls = fault && subject.mode === 'real' ? controlsOf(fault) : []
+  return controls.some((control) => ['crashPoint', 'disk', 'diskSteps', 'power'].includes(control))
+}
+
+export function planFor(suite: Suite, tests: readonly SuiteTest[], place: Place): Plan {
+  const { given, subject } = suite.ranges
+  const seed = parseSeed(place.seed)
+  const ranges = rangesFor(suite, tests[0], place)
+  const [random, pick] = [seededRandom(place.seed), stratifiedPicker(seed.number)]
+  const settings = drawSettings(ranges, { seed: place.seed, random, pick, hasChanges: false })
+  const world = ranges.drawWorld?.(random, place.nodes)
+  const workload = workloadFor(subject.kind, settings.workload.name, subject.inline)
+  const mayTrace = tests.flatMap(needsOf).some((fault) => isTraced(fault, suite))
+  const isUsable = (fault: string): boolean =>
+    whyNoFault(ranges, fault, workload, place.nodes) === undefined && (mayTrace || !isTraced(fault, suite))
+  const list = scenariosOf(tests, { ranges, settings, isUsable })
+  const plan: Plan = {
+    ...settings,
+    ...drawClients(ranges, settings, pick),
+    ...(world && { world }),
+    durationMs: msPerPlay * Math.max(2, list.length),
+    overtimeMs: 30_000,
+    ...(given.faults === undefined && { hasDrawnFaults: true }),
+    ...(isUsable('kill') && { sweep: true }),
+    ...(list.length > 0 && {
+      scenarios: {
+        failoverMs: Math.ceil((ranges.faultLengthMs ?? 2000) / 2),
+        ...(ranges.calmMs !== undefined && { calmMs: ranges.calmMs }),
+        healthyWrites: 3,
+        list,
+        playsOnce: true,
+        endsMain: true,
+      },
+    }),
+  }
+  const checked = withNeededFollowers(withLivenessChecks(plan, ranges, seed), ranges)
+  // The calm cluster is the same in each run, so only the second checks it in full. The others measure a failover.
+  const opening = checked.examination?.filter(({ task }) => task === 'leader-away')
+  const brief = opening && place.at !== 1 ? { ...checked, examination: opening, hasBriefWaits: true } : checked
+  return withAudit(brief, subject, given.isAudited)
+}
+
+function rangesFor({ ranges, workloads }: Suite, test: SuiteTest | undefined, { at, nodes }: Place): Ranges {
+  const { setup } = declaredBy(test)
+  const load = (setup && loads[setup]) ?? usualLoad
+  const inTurn = workloads.find((name) => name === load.workload) ?? workloads[at % workloads.length] ?? ''
+  const own = Object.entries({ rate: [load.rate], keys: [8] }).filter(([name]) => !isSet(ranges, name))
+  const usual: Ranges = {
+    ...ranges,
+    given: { ...ranges.given, nodes },
+    nodes: [nodes],
+    nodesForMembership: [nodes],
+    rareNodes: [],
+    workloads: [test?.kind === 'workload' ? test.name : inTurn],
+    rareWorkloads: [],
+    clients: [ranges.given.clients ?? load.clients],
+    opTimeoutsMs: [Math.max(...ranges.opTimeoutsMs)],
+    hotKeys: () => [],
+    workloadOptions: (each) => ({ ...ranges.workloadOptions(each), ...Object.fromEntries(own) }),
+  }
+  if (setup !== 'payloads' || !drawsPayloads(ranges)) return usual
+  return { ...usual, ...rangesOfPayloads(usual, { rate: [2] }), backlogBytes: 1.8e6 }
+}
+
+interface ScenarioOptions {
+  readonly ranges: Ranges
+  readonly settings: Plan
+  readonly isUsable: (fault: string) => boolean
+}
+
+function scenariosOf(tests: readonly SuiteTest[], { isUsable, ranges, settings }: ScenarioOptions): PlannedScenario[] {
+  const { subject } = ranges
+  const { seed, system, workload } = settings
+  const { names } = ranges.faults(workloadFor(subject.kind, workload.name, subject.inline))
+  const general = names.filter((fault) => !isExtra(fault) && isUsable(fault))
+  return playsOf(tests).flatMap(({ fault, name }, at) => {
+    const scenario = scenarioNamed(name)
+    const further = [...scenario.needs, ...(scenario.uses ?? [])].filter(isUsable)
+    const faults = [...new Set([...general, ...further, ...(fault ? [fault] : [])])]
+    const hasFault = (each: string): boolean => allows(faults, each)
+    if (faults.length === 0 || whyUnplayable(scenario, { nodes: system.nodes, hasFault })) return []
+    const write: Scenario['write'] = name === 'single' ? (script) => single(script, fault) : scenario.write
+    const steps = reachableSteps([name, { ...scenario, write, hasNoOverlap: true }], at, {
+      faults,
+      known: subject.known,
+      names: nodeNames(system),
+      nodes: system.nodes,
+      without: unsupportedTargets(subject, faults, supportOf(subject, system)),
+      random: seededRandom(seed).fork('scenarios'),
+      slowShare: 0.3,
+    })
+    return { id: `s${at + 1}`, name, steps }
+  })
+}
+
+function playsOf(tests: readonly SuiteTest[]): Play[] {
+  const plays = tests.flatMap((test): Play[] => {
+    const { kind, name, scenario } = test
+    if (scenario === undefined) return generalPlays.map((each) => ({ name: each }))
+    return Array(declaredBy(test).plays ?? 1).fill({ name: scenario, ...(kind === 'fault' && { fault: name }) })
+  })
+  return plays.some(({ name }) => scenarioNamed(name).needsFinalRestart) ? [...plays, { name: 'reboot' }] : plays
+}

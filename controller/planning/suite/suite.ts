@@ -1,0 +1,183 @@
+/**
+ * The suite of a definition: a test for each scenario, each kind of fault, each workload and each size of the cluster.
+ * Scenarios and faults declare what their tests need, so this file names none of them. `runs.ts` deals the tests to runs.
+ */
+import { nodeNames } from '../../../nemesis/plan/plan.ts'
+import { changes, nameIn, parseFault, restartFaults } from '../../../nemesis/registry.ts'
+import { shownScenarioName } from '../../../results/analysis/coverage/scenario-texts.ts'
+import type { TestName } from '../../../results/analysis/coverage/suite-rows.ts'
+import { keyRequestsOf } from '../../../workloads/clients/cues.ts'
+import type { Workload } from '../../../workloads/definition/workload.ts'
+import type { PlanOptions } from '../inputs/options.ts'
+import { workloadFor } from '../inputs/parts.ts'
+import { subjectOf, supportOf } from '../inputs/subject.ts'
+import { checkedSystem } from '../inputs/validate.ts'
+import { keepsToDefaults } from '../planner/ranges/candidates.ts'
+import { addable, highestNamedNode, wantedFaults } from '../planner/ranges/needs.ts'
+import { type Ranges, rangesOf } from '../planner/ranges/ranges.ts'
+import { allScenarios, generalScenarios, minNodesOf, scenariosByShownName } from '../planner/scenarios/scenarios.ts'
+import { allows, type Scenario } from '../planner/scenarios/script.ts'
+
+export interface SuiteTest extends TestName {
+  /** The scenario that plays it. A workload or a size has none, and takes any run. */
+  readonly scenario?: string
+  /** The target of a fault, as its evidence names it. Default: any. */
+  readonly pick?: string | undefined
+  /** The numbers of nodes on which it can run, the smallest first. */
+  readonly sizes: readonly number[]
+}
+
+export interface InapplicableTest extends TestName {
+  readonly why: string
+}
+
+export interface Suite {
+  readonly ranges: Ranges
+  /** The workloads under which scenarios and faults are tested, in turn. */
+  readonly workloads: readonly string[]
+  readonly tests: readonly SuiteTest[]
+  readonly inapplicable: readonly InapplicableTest[]
+}
+
+type Basis = Pick<Suite, 'ranges' | 'workloads'>
+type Candidate = SuiteTest | InapplicableTest
+type Needs = Omit<Scenario, 'write'>
+
+const notNamed = 'not in --scenario'
+
+/** Throws a `UsageError` for invalid options. `--faults`, `--scenario`, `--workload` and `--nodes` narrow the suite. */
+export function suiteOf(given: PlanOptions): Suite {
+  const ranges = rangesOf(subjectOf(given), given, true)
+  const basis = { ranges, workloads: mainWorkloads(ranges) }
+  const candidates = [...scenarioTests(basis), ...faultTests(basis), ...workloadTests(basis), ...sizeTests(basis)]
+  return {
+    ...basis,
+    tests: candidates.filter((test) => 'sizes' in test),
+    inapplicable: candidates.filter((test) => 'why' in test),
+  }
+}
+
+/** Why a run of this workload and size cannot have a fault; `undefined` if it can. */
+export function whyNoFault(ranges: Ranges, fault: string, workload: Workload, nodes: number): string | undefined {
+  const { given, isExcluded, subject } = ranges
+  const { names, rare = [] } = wantedFaults(ranges, workload)
+  const name = nameIn(fault)
+  const isListed = allows([...names, ...rare], fault)
+  if (!isListed && given.faults) return 'not in --faults'
+  if (!isListed && isExcluded(name)) return `vary excludes ${name}`
+  const unsupported = supportOf(subject, checkedSystem(subject, { ...given, nodes }).stored)(fault)
+  if (unsupported !== undefined) return `no fault ${name}: ${unsupported}`
+  if (isListed) return undefined
+  if (given.hasChanges === false && Object.hasOwn({ ...changes, ...restartFaults }, name))
+    return 'left out by --no-changes'
+  // A store that is never killed may keep its data only in memory.
+  if (Object.hasOwn(restartFaults, name) && !allows(names, 'kill:one')) return 'it needs the fault kill'
+  if (addable([fault], ranges, workload).length > 0) return undefined
+  if (subject.kind.vary?.faults) return 'not in vary.faults'
+  if (keepsToDefaults(subject)) return 'not among the default faults'
+  return workload.faults ? `not among the faults of ${workload.name}` : `vary excludes a fault that is like ${name}`
+}
+
+/** Scenarios need writes and reads on cue for their aims, so they get the workloads that have those, if there are any. */
+function mainWorkloads({ subject, workloads }: Ranges): string[] {
+  const cued = workloads.filter((name) => takesCues(workloadFor(subject.kind, name, subject.inline)))
+  return [...new Set(cued.length > 0 ? cued : workloads)]
+}
+
+function takesCues(workload: Workload): boolean {
+  return keyRequestsOf(workload, {}) !== undefined
+}
+
+function scenarioTests(basis: Basis): Candidate[] {
+  return Object.entries(allScenarios).map(([name, scenario]) => {
+    const why = whyLeftOut(name, basis.ranges)
+    const test = { kind: 'scenario', name } as const
+    return why === undefined ? placed({ ...test, scenario: name }, scenario, basis) : { ...test, why }
+  })
+}
+
+function whyLeftOut(scenario: string, { given, isExcluded }: Ranges): string | undefined {
+  if (given.scenarios) return given.scenarios.includes(scenario) ? undefined : notNamed
+  if (isExcluded(shownScenarioName(scenario))) return 'vary excludes it'
+  const distorts = given.availability !== undefined && !generalScenarios.includes(scenario)
+  return distorts ? 'its silent clients would distort --availability' : undefined
+}
+
+/** A fault that the user or the definition lists with its target is tested with that target. */
+function faultTests(basis: Basis): Candidate[] {
+  const { given, subject } = basis.ranges
+  const listed =
+    given.faults ?? subject.kind.vary?.faults ?? ((keepsToDefaults(subject) && subject.preset.faults) || [])
+  const names = nodeNames(checkedSystem(subject, { ...given, nodes: usualSizes(basis.ranges).at(-1) ?? 1 }).stored)
+  for (const choice of listed) parseFault(choice, { known: subject.known, names })
+  return Object.values(subject.known).flatMap(({ name: kind, tests = { [kind]: 'single' } }) => {
+    const targets = listed.includes(kind) ? [] : listed.filter((choice) => nameIn(choice) === kind)
+    return (targets.length > 0 ? targets : Object.keys(tests)).map((name): Candidate => {
+      if (given.scenarios) return { kind: 'fault', name, why: notNamed }
+      const { pick } = parseFault(name, { known: subject.known, names }).fixed
+      const playedBy = (scenario: string): Candidate => {
+        const { needs = [], ...played } = allScenarios[scenario] ?? {}
+        return placed({ kind: 'fault', name, pick, scenario }, { ...played, needs: [name, ...needs] }, basis)
+      }
+      const test = playedBy(tests[name] ?? 'single')
+      // A listed fault is tested even if the list lacks another fault of its scenario.
+      return 'why' in test && allows(listed, name) ? playedBy('single') : test
+    })
+  })
+}
+
+function workloadTests({ ranges }: Basis): Candidate[] {
+  const { given, rareWorkloads, subject, workloads } = ranges
+  const drawn = [...new Set([...workloads, ...rareWorkloads])]
+  const excluded = Object.keys(subject.kind.vary?.exclude ?? {}).filter(
+    (name) => ![...drawn, ...Object.keys({ ...subject.known, ...scenariosByShownName })].includes(name),
+  )
+  const sizes = preferred(usualSizes(ranges), { needs: [] }, ranges)
+  return [
+    ...drawn.map((name) => ({ kind: 'workload' as const, name, ...(given.scenarios ? { why: notNamed } : { sizes }) })),
+    ...excluded.map((name) => ({ kind: 'workload' as const, name, why: 'vary excludes it' })),
+  ]
+}
+
+function sizeTests({ ranges }: Basis): Candidate[] {
+  const sizes = usualSizes(ranges)
+  if (sizes.length < 2 || ranges.given.scenarios) return []
+  return sizes.map((size) => ({ kind: 'nodes', name: String(size), sizes: [size] }))
+}
+
+function usualSizes(ranges: Ranges): number[] {
+  return sizesAmong(ranges.nodes, ranges)
+}
+
+/** In ascending order. With `kill:n5`, a cluster has at least five nodes. */
+function sizesAmong(sizes: readonly number[], { given }: Ranges): number[] {
+  const fewest = highestNamedNode(given.faults ?? [])
+  return [...new Set(sizes.map((size) => Math.max(size, fewest)))].sort((a, b) => a - b)
+}
+
+/** Gives a test the sizes on which it can be played, or says why there is none. */
+function placed(test: Omit<SuiteTest, 'sizes'>, scenario: Needs, { ranges, workloads }: Basis): Candidate {
+  const { kind, inline } = ranges.subject
+  const workload = workloadFor(kind, workloads[0] ?? '', inline)
+  const inapplicable = (why: string): InapplicableTest => ({ kind: test.kind, name: test.name, why })
+  if (scenario.needsCues && !takesCues(workload)) return inapplicable('it needs the workload register or append')
+  const whyNot = (nodes: number): string | undefined =>
+    scenario.needs.map((fault) => whyNoFault(ranges, fault, workload, nodes)).find((why) => why !== undefined)
+  const rare = scenario.needs.includes('membership')
+    ? ranges.nodesForMembership
+    : scenario.test?.setup === 'even'
+      ? ranges.rareNodes
+      : []
+  const all = sizesAmong([...ranges.nodes, ...rare], ranges)
+  const fitting = all.filter((nodes) => nodes >= minNodesOf(scenario) && whyNot(nodes) === undefined)
+  if (fitting.length > 0) return { ...test, sizes: preferred(fitting, scenario, ranges) }
+  return inapplicable(whyNot(all.at(-1) ?? 1) ?? `it needs ${minNodesOf(scenario)} nodes`)
+}
+
+/** A cluster of fewer than three nodes has no failover, so it only serves if there is no other. */
+function preferred(sizes: readonly number[], { needs, test }: Needs, ranges: Ranges): readonly number[] {
+  const large = sizes.filter((size) => size >= 3)
+  const isBest = (size: number): boolean =>
+    test?.setup === 'even' ? size % 2 === 0 : !needs.includes('membership') || ranges.nodesForMembership.includes(size)
+  return [large.filter(isBest), large].find((each) => each.length > 0) ?? sizes
+}

@@ -1,0 +1,55 @@
+/** The tests of a suite with their states, as summaries store them. */
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import { shownScenarioName } from './scenario-texts.ts'
+
+export interface TestName {
+  /** A `finding` reruns the plans with which it has failed. `nodes` is a size of the cluster. */
+  readonly kind: 'finding' | 'scenario' | 'fault' | 'workload' | 'nodes'
+  /** A fault may have its target: `disk:full`. */
+  readonly name: string
+}
+
+/**
+ * - `passed`: it has reached its aim in a run without a new failure.
+ * - `failed`: it was played in a run that failed. Tests share their runs, so the cause may be in another one.
+ * - `not reached`: it has missed its aim with each of its seeds.
+ * - `not run`: a failure, the time limit or an interrupt has ended the suite before it.
+ */
+export const testStates = ['failed', 'not reached', 'not run', 'passed', 'does not apply'] as const
+export type TestState = (typeof testStates)[number]
+
+export interface TestRow extends TestName {
+  readonly mode: Mode
+  readonly state: TestState
+  /** Why it was not reached, or does not apply. A clause. */
+  readonly why?: string
+  /** The id of the run that has failed. */
+  readonly run?: string
+}
+
+/** A suite in which a larger share is not reached decides nothing. */
+const mostUnreached = 1 / 5
+
+export function hasTooFewResults(rows: readonly TestRow[]): boolean {
+  return inState(rows, 'not reached').length > mostUnreached * applicable(rows).length
+}
+
+export function inState(rows: readonly TestRow[], ...states: readonly TestState[]): TestRow[] {
+  return rows.filter(({ state }) => states.includes(state))
+}
+
+export function applicable(rows: readonly TestRow[]): TestRow[] {
+  return rows.filter(({ state }) => state !== 'does not apply')
+}
+
+/** `lagging-majority`, `fault kill`, `workload append`, `nodes 5`. */
+export function testTitle({ kind, name }: TestName): string {
+  return kind === 'scenario' ? shownScenarioName(name) : `${kind} ${name}`
+}
+
+/** `52 passed, 2 not reached`. */
+export function stateCountsText(rows: readonly TestRow[]): string {
+  return (['passed', 'failed', 'not reached', 'not run'] as const)
+    .flatMap((state) => (inState(rows, state).length === 0 ? [] : `${inState(rows, state).length} ${state}`))
+    .join(', ')
+}
