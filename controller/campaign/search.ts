@@ -79,8 +79,6 @@ interface Part {
 
 /** A campaign without a list of runs ends after so many failures of the tester in a row, as more would only fill the disk. */
 const mostBrokenRuns = 5
-/** In a log, the edit loop says so seldom how far it is, so that a pass stays short. */
-const editLoopLogMs = 60_000
 
 export class Search {
   readonly #host: Host
@@ -134,7 +132,7 @@ export class Search {
     const hasTime = (): boolean => !signal.aborted && part.budget.hasTimeForRun(part.pending)
     const isShown = mode === 'sim' || isEditLoop
     const progress = isShown
-      ? showProgress(() => this.#progressText(part), isEditLoop ? editLoopLogMs : undefined)
+      ? showProgress(() => this.#progressText(part))
       : undefined
     part.print = progress?.print ?? console.log
     const endedBefore = part.ended

@@ -10,10 +10,14 @@ import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import { builtInFaults } from '../../../nemesis/registry.ts'
 import { scenarioText, shownScenarioName } from '../../../results/analysis/coverage/scenario-texts.ts'
+import { applicable, inState, type TestRow, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
 import { workloads } from '../../../workloads/index.ts'
+import { suiteRuns } from '../../campaign/schedule/planned-runs.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
+import { firstSeed } from '../../planning/inputs/seed.ts'
 import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 import { systemGiven } from '../options.ts'
+import { obstacleToSimulation } from '../test/setup.ts'
 
 /** The lines of each list, by the word that selects it. */
 const topics: Readonly<Record<string, () => string[]>> = {
@@ -39,7 +43,7 @@ export function listCommand(): Command {
     )
     .argument(
       '[system]',
-      `name or definition file of one system, to list only its options, faults and workloads; or one of ${Object.keys(topics).join(', ')}`,
+      `name or definition file of one system, to list only its options, faults, workloads and suite; or one of ${Object.keys(topics).join(', ')}`,
     )
     .option('--system <name>', 'the same as the argument (default: list everything)')
     .action((argument: string | undefined, options: { readonly system?: string }) => {
@@ -65,6 +69,20 @@ function systemLines(name: string): string[] {
   return [
     ...section('system (options with --set)', { [name]: system }),
     ...(system.listed?.length ? section('its workloads (--workload NAME, options with --with)', listed) : []),
+    ...suiteLines(name),
+  ]
+}
+
+/** The suite of the runtime that `faultline test` tries first. */
+function suiteLines(system: string): string[] {
+  const given = { system, seed: firstSeed }
+  const isSimulated = obstacleToSimulation(given) === undefined
+  const rows = suiteRuns({ ...given, isSimulated }).rows()
+  const entryOf = (test: TestRow): [string, Listed] => [testTitle(test), { summary: test.why ?? (test.kind === 'scenario' ? scenarioText(test.name) : '') }]
+  const title = `its suite ${isSimulated ? 'in simulation' : 'on real processes'} (faultline test)`
+  return [
+    ...section(title, Object.fromEntries(applicable(rows).map(entryOf))),
+    ...section('tests that do not apply', Object.fromEntries(inState(rows, 'does not apply').map(entryOf))),
   ]
 }
 
@@ -87,7 +105,7 @@ interface Listed {
 function section(title: string, registry: Readonly<Record<string, Listed>>): string[] {
   const lines = [title]
   for (const [name, { summary, options, faults: own = [] }] of Object.entries(registry)) {
-    lines.push(`  ${name.padEnd(34)} ${summary}`)
+    lines.push(`  ${name.padEnd(34)} ${summary}`.trimEnd())
     for (const [option, spec] of Object.entries(options ?? {})) {
       lines.push(`      ${`${option}=${spec.default}`.padEnd(30)} ${spec.summary}`)
     }

@@ -1,5 +1,7 @@
 /** The page of a campaign. Its result and the findings that fail it come first. The coverage and the details follow. */
 
+import { scenarioText } from '../../analysis/coverage/scenario-texts.ts'
+import { hasTooFewResults, inState, stateCountsText, testStates, testTitle } from '../../analysis/coverage/suite-rows.ts'
 import type { CampaignRun } from '../../findings/finding.ts'
 import { isOpen, statusWord } from '../../findings/rows.ts'
 import { count, plural } from '../../format/figures.ts'
@@ -51,6 +53,7 @@ export function campaignPage(campaign: ShownCampaign, place: Place): Page {
 ${open.map((finding) => findingCard(finding, place))}
 ${overviewPanels(summary, overview, links)}
 ${unseen.map((finding) => findingCard(finding, place))}
+${suitePanels(summary, links)}
 ${others.length === 0 ? undefined : html`<h2 class="group">Findings that do not fail this campaign</h2>`}
 ${others.map((finding) => briefCard(finding, links))}
 <h2 class="group" id="details">Details</h2>
@@ -155,6 +158,21 @@ function notices({ summary, state }: ShownCampaign): string[] {
     exitCode > outcomes.harness.exitCode && !mistake && 'An error ended the campaign. Its output has the details.',
     onlySimulated && onlySimulatedText(onlySimulated),
   ].flatMap((notice) => notice || [])
+}
+
+/** One table for each mode, with the tests that need attention first. */
+function suitePanels({ runs, tests = [] }: CampaignSummary, links: Links): Part {
+  return [...Map.groupBy(tests, ({ mode }) => mode)].map(([mode, own]) => {
+    const rows = testStates
+      .flatMap((state) => inState(own, state))
+      .map((test) => {
+        const run = runs.find(({ id }) => id === test.run)
+        const detail = run ? linked(links.report(runName(run)), run.id) : withCode(test.why ?? '')
+        return [html`<code>${testTitle(test)}</code>`, test.state, detail, test.kind === 'scenario' ? scenarioText(test.name) : '']
+      })
+    const heading = `The suite ${mode === 'sim' ? 'in simulation' : 'on real processes'}: ${stateCountsText(own)}`
+    return folded(heading, html`<div class="tested">${tableOf(['test', 'state', 'why', 'aim'], rows)}</div>`, hasTooFewResults(own))
+  })
 }
 
 function hintsPanel({ hints = [] }: CampaignSummary, links: Links): Part {
