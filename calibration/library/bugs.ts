@@ -255,4 +255,20 @@ export const furtherMemberBugs = {
   },
 } as const satisfies Record<string, Bug>
 
-export const allBugs = { ...bugs, ...furtherBugs, ...heldOutBugs, ...memberBugs, ...furtherMemberBugs }
+/** These need a particular load. Run them with `load.yaml`, as the README describes. */
+export const loadBugs = {
+  'new-leader-sends-whole-log': {
+    mistake: 'a new leader sends its whole log in one request, which followers refuse above 1,000 entries',
+    source: 'adapted from a public store',
+  },
+  'snapshot-ahead-of-apply': {
+    mistake: 'a leader takes a snapshot between two batches of its apply loop, and labels it with the commit index',
+    source: 'adapted from a public store',
+  },
+  'lease-ignored-when-idle': {
+    mistake: 'a follower without new entries for three election timeouts votes, although heartbeats renew the lease',
+    source: 'adapted from a public store',
+  },
+} as const satisfies Record<string, Bug>
+
+export const allBugs = { ...bugs, ...furtherBugs, ...heldOutBugs, ...memberBugs, ...furtherMemberBugs, ...loadBugs }

@@ -4,7 +4,7 @@ import { execaNode } from 'execa'
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
-import { allBugs, bugs, furtherBugs, furtherMemberBugs, heldOutBugs, memberBugs } from './bugs.ts'
+import { allBugs, bugs, furtherBugs, furtherMemberBugs, heldOutBugs, loadBugs, memberBugs } from './bugs.ts'
 
 const bench = join(import.meta.dirname, '../../scripts/bench/library.ts')
 const flags = '--nodes 3 --time 5 --clients 3 --faults kill:leader --fault-length 1 --set snapshotEvery=10'
@@ -15,7 +15,7 @@ test('the store implements every bug of the table', () => {
 })
 
 test('each bug belongs to exactly one set', () => {
-  expect([bugs, furtherBugs, heldOutBugs, memberBugs, furtherMemberBugs].flatMap(Object.keys)).toEqual(
+  expect([bugs, furtherBugs, heldOutBugs, memberBugs, furtherMemberBugs, loadBugs].flatMap(Object.keys)).toEqual(
     Object.keys(allBugs),
   )
 })

@@ -16,6 +16,7 @@ export let leader: string | null = null
 
 let leadership: Leadership
 let heardAtMs = hasBug('lease-forgotten-at-restart') ? -Infinity : now()
+let entryAtMs = now()
 let timer: NodeJS.Timeout | undefined
 let isStopped = false
 /** Increases whenever the pending requests for votes become obsolete. */
@@ -61,6 +62,10 @@ export function acceptLeader(request: { readonly term: number; readonly leaderId
   return true
 }
 
+export function noteNewEntries(): void {
+  entryAtMs = now()
+}
+
 export function onPreVote(request: VoteRequest): VoteReply {
   if (isRemoved(request.candidateId)) return { term, voteGranted: false, isRemoved: true }
   return { term, voteGranted: !abstains() && !hasLiveLeader() && request.term > term && isUpToDate(request) }
@@ -87,6 +92,7 @@ export function onTimeoutNow(request: TimeoutNowRequest): void {
 /** Leases rely on this: a node does not vote soon after it has heard from a leader, or after its start. */
 function hasLiveLeader(): boolean {
   if (hasBug('lease-ignored-by-voter')) return role === 'leader'
+  if (hasBug('lease-ignored-when-idle') && now() - entryAtMs > 3 * electionMs) return role === 'leader'
   return (role === 'leader' || now() - heardAtMs < electionMs) && !hasBug('no-pre-vote')
 }
 

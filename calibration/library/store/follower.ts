@@ -1,6 +1,6 @@
 /** Receives entries and snapshots from the leader. */
 import { configurationAt, reloadConfiguration } from './configuration.ts'
-import { acceptLeader } from './election.ts'
+import { acceptLeader, noteNewEntries } from './election.ts'
 import type { AppendReply, AppendRequest, Item, Snapshot, SnapshotReply, SnapshotRequest } from './messages.ts'
 import { hasBug } from './settings.ts'
 import { applied, commitUpTo, restore } from './state-machine.ts'
@@ -43,6 +43,7 @@ export function onAppend(request: AppendRequest): AppendReply {
     }
   }
   commitUpTo(Math.min(leaderCommit, prevLogIndex + entries.length))
+  if (entries.length > 0) noteNewEntries()
   return { term, success: true }
 }
 

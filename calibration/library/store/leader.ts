@@ -123,7 +123,7 @@ function progressOf(peer: string): Progress | undefined {
 function newProgress(peer: string): Progress {
   return {
     peer,
-    next: lastIndex() + 1,
+    next: (hasBug('new-leader-sends-whole-log') ? base.index : lastIndex()) + 1,
     match: hasBug('match-survives-stepdown') ? (progressOf(peer)?.match ?? 0) : 0,
     inFlight: 0,
     round: 0,
@@ -197,6 +197,7 @@ async function replicate(follower: Progress): Promise<void> {
   follower.askedAtMs = sent.ms
   const reply = await call(follower.peer, '/append', request)
   if (transfers === follower.transfers || !hasBug('window-leaks-at-snapshot')) follower.inFlight--
+  if (reply?.status === 413) return
   if (reply === undefined) return
   if (reply.term > term) return follow(reply.term)
   const counts = request.term === term || (hasBug('reply-of-old-term-counts') && reply.success)
@@ -222,7 +223,8 @@ function withholdsSnapshot({ next, installed }: Progress): boolean {
 function nextAppend({ next, isInSnapshot }: Progress): AppendRequest {
   const prevLogIndex = Math.min(Math.max(next - 1, base.index), lastIndex())
   const first = offsetOf(prevLogIndex + 1)
-  const entries = isInSnapshot ? [] : log.slice(first, first + maxEntries)
+  const end = hasBug('new-leader-sends-whole-log') ? log.length : first + maxEntries
+  const entries = isInSnapshot ? [] : log.slice(first, end)
   const prevLogTerm = hasBug('compacted-term-unchecked') && prevLogIndex === base.index ? 0 : termAt(prevLogIndex)
   return { term, leaderId: me, prevLogIndex, prevLogTerm, entries, leaderCommit: applied }
 }

@@ -131,5 +131,5 @@ export interface Routes {
   '/members/remove': { request: MemberRequest; reply: object }
 }
 
-/** Status 409 means that the request had no effect, and 503 that it may have had one. */
-export type Respond = (status: 200 | 409 | 503, body: object) => void
+/** The statuses 409 and 413 mean that the request had no effect, and 503 that it may have had one. */
+export type Respond = (status: 200 | 409 | 413 | 503, body: object) => void

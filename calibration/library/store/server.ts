@@ -27,6 +27,7 @@ import { applied, data, restore, unknownOutcome, whenApplied } from './state-mac
 import { closeStorage, deleteState, lastIndex, recover, snapshot, term } from './storage.ts'
 import { outcomeOf, transfer } from './transfer.ts'
 
+const maxEntriesAccepted = 1000
 const readIndexTimeoutMs = 1000
 const relayAttempts = 12
 const relayEveryMs = 250
@@ -41,7 +42,10 @@ startElections(leadership)
 serve({
   '/pre-vote': (request, respond) => respond(200, onPreVote(request)),
   '/vote': (request, respond) => respond(200, onVote(request)),
-  '/append': (request, respond) => respond(200, onAppend(request)),
+  '/append': (request, respond) =>
+    request.entries.length > maxEntriesAccepted
+      ? respond(413, { error: 'too many entries' })
+      : respond(200, onAppend(request)),
   '/snapshot': (request, respond) => respond(200, onSnapshot(request)),
   '/timeout-now': (request, respond) => {
     respond(200, {})

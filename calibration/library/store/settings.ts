@@ -28,15 +28,16 @@ export const joinsByItself = process.argv.includes('joins=itself')
 export const snapshotEvery = Number(argument('snapshotEvery'))
 export const chunksPerSnapshot = Number(argument('chunks'))
 
-export const tickMs = 100
-export const electionMs = 400
-export const leaseMs = 300
+/** The shortest election timeout. The longest is twice as long. */
+export const electionMs = Number(argument('electionMs', '400'))
+export const tickMs = electionMs / 4
+export const leaseMs = electionMs - tickMs
 export const rpcMs = Number(argument('rpcMs'))
 
 export const now = (): number => performance.now()
 
-function argument(name: string): string {
-  const word = process.argv.find((each) => each.startsWith(`${name}=`))
-  if (word === undefined) throw new Error(`the argument ${name}=VALUE is missing`)
-  return word.slice(name.length + 1)
+function argument(name: string, byDefault?: string): string {
+  const value = process.argv.find((each) => each.startsWith(`${name}=`))?.slice(name.length + 1) ?? byDefault
+  if (value === undefined) throw new Error(`the argument ${name}=VALUE is missing`)
+  return value
 }

@@ -11,17 +11,22 @@ export const data = new Map<string, Value>()
 export const writers = new Map<number, { readonly term: number; readonly respond: Respond }>()
 export const unknownOutcome = { error: 'outcome unknown' }
 
+const entriesPerBatch = 8
 const sessions = new Map<string, Session>()
 const readers = new Set<{ readonly index: number; readonly resolve: () => void }>()
 
 export function commitUpTo(index: number): void {
-  while (applied < index) applyNext()
+  while (applied < index) {
+    const end = Math.min(index, applied + entriesPerBatch)
+    while (applied < end) applyNext()
+    if (hasBug('snapshot-ahead-of-apply') && writers.has(index) && isSnapshotDue(index)) takeSnapshot(index)
+  }
   for (const reader of readers) {
     if (reader.index > applied) continue
     readers.delete(reader)
     reader.resolve()
   }
-  if (applied - snapshot.index >= snapshotEvery && !isSavingSnapshot) takeSnapshot()
+  if (isSnapshotDue(applied)) takeSnapshot(applied)
 }
 
 /** `index` must be above `applied`. */
@@ -65,11 +70,15 @@ function execute(command: Command): Result | undefined {
   return result
 }
 
-function takeSnapshot(): void {
+function isSnapshotDue(index: number): boolean {
+  return index - snapshot.index >= snapshotEvery && !isSavingSnapshot
+}
+
+function takeSnapshot(index: number): void {
   const items = [...data].map((pair): Item => ['data', ...pair])
   if (!hasBug('sessions-not-in-snapshot')) for (const pair of sessions) items.push(['session', ...pair])
   const stored = configurationAt(hasBug('uncommitted-members-in-snapshot') ? lastIndex() : applied)
   const configuration = stored.index > 0 ? stored : undefined
   // A disk error rejects the promise, and the process exits.
-  void saveOwnSnapshot({ index: applied, term: termAt(applied) ?? 0, items, configuration })
+  void saveOwnSnapshot({ index, term: termAt(index) ?? 0, items, configuration })
 }
