@@ -280,7 +280,7 @@ export class Director {
     let progressMs = this.#nowMs
     for (let done = goal - count; done < goal; done = this.#writesOf(nodes)) {
       const burst = Math.min(fillBurst, goal - done)
-      this.#writeAtLeader(nodes, { count: burst })
+      this.#writeAtLeader(nodes, { count: burst, isBulk: true })
       yield* this.#writes(nodes, burst, this.#failoverMs)
       if (this.#writesOf(nodes) > done) progressMs = this.#nowMs
       else if (this.#nowMs - progressMs >= timeLimits * this.#failoverMs) return false

@@ -14,11 +14,18 @@ export interface Cues {
   /** The ordinary clients begin no op until the returned function is called, or the main phase ends. */
   silence(): () => void
   /** Sends concurrent writes, by default one. They follow no hint to the leader. */
-  write(node: NodeId, options?: { readonly count?: number; readonly timeoutMs?: number }): Cued
+  write(node: NodeId, options?: WriteOptions): Cued
   /** Reads the keys of the newest acknowledged writes, by default one. It follows no hint to the leader. */
   read(node: NodeId, options?: { readonly keys?: number; readonly timeoutMs?: number }): Cued
   /** Why `write` and `read` send nothing with this workload. */
   readonly whyNot: string | undefined
+}
+
+interface WriteOptions {
+  readonly count?: number
+  readonly timeoutMs?: number
+  /** Thousands of such writes follow. They share fewer keys, as the final reads take each key many times. */
+  readonly isBulk?: boolean
 }
 
 /** Counts the ops of one cue. The numbers change as the ops end. */
@@ -51,6 +58,7 @@ const defaultTimeoutMs = 5000
 const rememberedKeys = 8
 /** Many indeterminate writes on one key would be slow to check. */
 const usualWritesPerKey = 8
+const bulkKeys = 40
 /** The probes of the recovery use the values below this one. */
 const firstValue = 100_000
 
@@ -95,10 +103,13 @@ export class CuedClients implements Cues {
     return this.#options.silence()
   }
 
-  write(node: NodeId, { count = 1, timeoutMs = defaultTimeoutMs } = {}): Cued {
+  write(node: NodeId, { count = 1, isBulk, timeoutMs = defaultTimeoutMs }: WriteOptions = {}): Cued {
     const { writesPerKey = usualWritesPerKey } = this.#options
+    // The writes that are open together get different keys.
+    const keyOf = (number: number): string =>
+      isBulk ? `bulk${number % bulkKeys}` : `cue${Math.floor(number / writesPerKey)}`
     const writes = Array.from({ length: Math.min(count, this.#options.mostOpen) }, () => this.#writes++).flatMap(
-      (number) => this.#requests?.write(`cue${Math.floor(number / writesPerKey)}`, number) ?? [],
+      (number) => this.#requests?.write(keyOf(number), number) ?? [],
     )
     return this.#sendAll(node, writes, timeoutMs)
   }

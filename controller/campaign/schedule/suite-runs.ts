@@ -10,7 +10,7 @@ import { isUnreadable } from '../../../results/analysis/coverage/triggers.ts'
 import { type OutcomeName, outcomes } from '../../../results/store/outcome.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { seedAfter } from '../../planning/inputs/seed.ts'
-import { needsOf } from '../../planning/suite/plan.ts'
+import { declaredBy, needsOf } from '../../planning/suite/plan.ts'
 import { runsFor, type SuiteRun } from '../../planning/suite/runs.ts'
 import { type Suite, type SuiteTest, suiteOf } from '../../planning/suite/suite.ts'
 import { asWord, type PlannedRun, type RunResult, type TestRuns } from '../../run/parallel/planned-run.ts'
@@ -37,8 +37,9 @@ export class SuiteRuns implements TestRuns {
   #planned = 0
   /** The sum of the runs that have passed. */
   #tally = emptyTally
-  /** What that sum said when this round began. */
-  #isUnreadable = false
+  #hasSeenSnapshot = false
+  /** What the rounds before this one have shown the store to lack. */
+  #lacks: { readonly messages?: boolean; readonly snapshots?: boolean } = {}
 
   /** The seed of the options is the first one. Throws a `UsageError` for invalid options. */
   constructor(options: PlanOptions) {
@@ -53,10 +54,11 @@ export class SuiteRuns implements TestRuns {
     return this.#waiting.shift()
   }
 
-  learn({ run: { cause, id, tally = emptyTally } }: RunResult, outcome: OutcomeName): void {
+  learn({ run: { cause, id, situations, tally = emptyTally } }: RunResult, outcome: OutcomeName): void {
     const { tests = [] } = this.#open.get(id) ?? {}
     if (!this.#open.delete(id)) return
     if (outcome === 'valid') this.#tally = withTally(this.#tally, tally)
+    this.#hasSeenSnapshot ||= Number(situations?.['snapshot-installed']) > 0
     const played = tests.filter((test) => countIn(tally, test).tries > 0)
     for (const [test, progress] of this.#tests) {
       if (!tests.includes(test)) continue
@@ -86,15 +88,19 @@ export class SuiteRuns implements TestRuns {
     if (failedIn !== undefined) return { state: 'failed', run: failedIn }
     if (count.effects > 0) return { state: 'passed' }
     if (count.isNeedless) return { state: 'does not apply', why: 'the nodes send each other no messages' }
-    if (needsHold(test) && this.#isUnreadable)
+    if (needsHold(test) && this.#lacks.messages)
       return { state: 'does not apply', why: 'no message between the nodes could be read as Raft' }
+    if (declaredBy(test).needsSnapshots && this.#lacks.snapshots)
+      return { state: 'does not apply', why: 'the store sent no snapshot to a follower that had missed many writes' }
     return attempts < mostAttempts
       ? { state: 'not run' }
       : { state: 'not reached', why: count.why ?? 'its run did not get to it' }
   }
 
   #beginRound(): void {
-    this.#isUnreadable = isUnreadable(this.#tally)
+    // The tests that the user has named may have too few writes for a snapshot.
+    const hasTried = this.#tally.runs > 0 && this.#suite.ranges.given.scenarios === undefined
+    this.#lacks = { messages: isUnreadable(this.#tally), snapshots: hasTried && !this.#hasSeenSnapshot }
     const open = [...this.#tests].flatMap(([test, progress]) =>
       this.#stateOf(test, progress).state === 'not run' ? test : [],
     )

@@ -4,6 +4,7 @@ import { controlsOf } from '../../../cluster/interfaces/fault.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import { isExtra, nameIn } from '../../../nemesis/registry.ts'
+import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import { workloadFor } from '../inputs/parts.ts'
 import { parseSeed } from '../inputs/seed.ts'
 import { supportOf, unsupportedTargets } from '../inputs/subject.ts'
@@ -39,12 +40,14 @@ interface Load {
 }
 
 /** Few clients with a low rate suffice, because scenarios send the requests that they need. */
-const usualLoad: Load = { clients: 4, rate: 10 }
+const usualLoad: Load = { clients: 4, rate: 6 }
 const loads: Readonly<Partial<Record<TestSetup, Load>>> = {
   'long-log': { clients: 4, rate: 5, workload: 'register' },
-  crowd: { clients: 30, rate: 20, workload: 'append' },
+  crowd: { clients: 40, rate: 20, workload: 'append' },
 }
 
+/** The index of the run that checks the calm cluster in full, and spreads its requests over all nodes. */
+const thoroughRun = 2
 /** For the estimate of a run's length. */
 const msPerPlay = 3000
 /** The scenarios of a workload or a size that has no run yet. */
@@ -97,9 +100,10 @@ export function planFor(suite: Suite, tests: readonly SuiteTest[], place: Place)
     }),
   }
   const checked = withNeededFollowers(withLivenessChecks(plan, ranges, seed), ranges)
-  // The calm cluster is the same in each run, so only the second checks it in full. The others measure a failover.
+  // The calm cluster is the same in each run, so only one checks it in full. The others measure a failover.
   const opening = checked.examination?.filter(({ task }) => task === 'leader-away')
-  const brief = opening && place.at !== 1 ? { ...checked, examination: opening, hasBriefWaits: true } : checked
+  const brief =
+    opening && place.at !== thoroughRun ? { ...checked, examination: opening, hasBriefWaits: true } : checked
   return withAudit(brief, subject, given.isAudited)
 }
 
@@ -107,14 +111,21 @@ function rangesFor({ ranges, workloads }: Suite, test: SuiteTest | undefined, { 
   const { setup } = declaredBy(test)
   const load = (setup && loads[setup]) ?? usualLoad
   const inTurn = workloads.find((name) => name === load.workload) ?? workloads[at % workloads.length] ?? ''
+  const name = test?.kind === 'workload' ? test.name : inTurn
+  const { inline, kind, preset } = ranges.subject
+  // A refused request costs time and shows nothing. Other workloads may keep a client at one node on purpose.
+  const isAtLeader =
+    at !== thoroughRun &&
+    preset.prefersLeader === undefined &&
+    keyValueModelOf(workloadFor(kind, name, inline)) !== undefined
   const own = Object.entries({ rate: [load.rate], keys: [8] }).filter(([name]) => !isSet(ranges, name))
   const usual: Ranges = {
     ...ranges,
-    given: { ...ranges.given, nodes },
+    given: { ...(isAtLeader && { prefersLeader: true }), ...ranges.given, nodes },
     nodes: [nodes],
     nodesForMembership: [nodes],
     rareNodes: [],
-    workloads: [test?.kind === 'workload' ? test.name : inTurn],
+    workloads: [name],
     rareWorkloads: [],
     clients: [ranges.given.clients ?? load.clients],
     opTimeoutsMs: [Math.max(...ranges.opTimeoutsMs)],

@@ -41,6 +41,7 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
   'late-snapshot': {
     needs,
     keepsLinks: true,
+    test: { needsSnapshots: true },
     write(s) {
       s.silence()
       const node = s.choose('follower', 1)

@@ -36,8 +36,9 @@ export const loadScenarios: Readonly<Record<string, Scenario>> = {
     test: { setup: 'crowd' },
     write(s) {
       const slow = s.drawn('weather:slow', 'all')
-      for (let left = 2; left > 0; left--) {
-        s.writes(150, [], 6)
+      // A later snapshot would replace a wrong one, so there is a restart after the usual thresholds.
+      for (const count of [150, 950]) {
+        s.writes(count, [], 12)
         if (!s.has('kill:all')) continue
         s.endSoon(s.drawn('kill:all'))
         s.failover([])

@@ -16,7 +16,7 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
   /** Two to six short reigns. Former leaders often lead again. */
   rounds: {
     ...common,
-    test: { plays: 3, rank: 3 },
+    test: { plays: 2, rank: 3 },
     write(s) {
       s.silence()
       const chain = new Chain(s)

@@ -43,6 +43,8 @@ export interface Scenario {
     /** From 1 to 9. Those that most often find a bug come first, and those that wait for long come last. Default: 5. */
     readonly rank?: number
     readonly setup?: TestSetup
+    /** It does not apply to a store that sends no snapshots. */
+    readonly needsSnapshots?: true
   }
   write(script: Script): void
 }
