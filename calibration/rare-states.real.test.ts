@@ -1,11 +1,12 @@
-/** Each draw of `v5` seeds finds a bug that needs it, and the correct store passes the same plan. The seed fixes each outcome. */
+/** Each rare state shows a bug that needs it, and the correct store passes the same plan. The plan fixes each outcome. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { plansOfCommand } from '../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../controller/run/simulate/simulate.ts'
-import { faultsOf } from '../nemesis/plan/plan.ts'
+import { storedPlan } from '../controller/tests/fixtures/stored-plans.ts'
+import { faultsOf, type Plan } from '../nemesis/plan/plan.ts'
 import { failuresOf } from '../results/findings/failures.ts'
 import { writeStores } from './beginner/bugs.ts'
 
@@ -13,27 +14,27 @@ const root = mkdtempSync(join(tmpdir(), 'faultline-rare-states-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 /** The name of the run's failure without its system, or else its outcome. */
-async function resultOf(system: string, words: string): Promise<string> {
-  const [plan] = plansOfCommand(['simulate', '--system', system, ...words.split(' ')])
-  const { outcome } = await runSimulated(plan!, { repeats: 'never', isDiscarded: true })
-  return failuresOf(system, outcome)[0]?.signature.replace(/^[^/]*\//, '') ?? outcome.outcome
+async function resultOfPlan(plan: Plan): Promise<string> {
+  const { outcome } = await runSimulated(plan, { repeats: 'never', isDiscarded: true })
+  return failuresOf('store', outcome)[0]?.signature.replace(/^[^/]*\//, '') ?? outcome.outcome
+}
+
+function resultOf(system: string, words: string): Promise<string> {
+  return resultOfPlan(plansOfCommand(['simulate', '--system', system, ...words.split(' ')])[0]!)
 }
 
 test.for([
-  ['a slow sync of the log', 'pipelined', 'leader-counts-unsynced-entries', '--seed v6-206', 'illegal/missing-write'],
-  ['a slow sync of a snapshot', 'pipelined', 'truncation-lost-during-snapshot', '--seed v6-17', 'node-crash/'],
+  ['a slow sync of the log', 'leader-counts-unsynced-entries', 'illegal/missing-write'],
+  ['a slow sync of a snapshot', 'truncation-lost-during-snapshot', 'node-crash/'],
   [
     'a write that is replicated but not acknowledged',
-    'pipelined',
     'removed-entry-says-not-leader',
-    '--seed v6-1029',
     'illegal/value-of-a-failed-write',
   ],
-  ['a restart of bare majorities', 'library', 'pre-vote-drops-lower-term', '--seed v6-201', 'illegal/no-progress'],
-])('%s shows the bug', { tags: ['long'] }, async ([_draw, store, bug, words, failure]) => {
-  const system = join(import.meta.dirname, store!, 'kv.yaml')
-  expect(await resultOf(system, `${words} --set bug=${bug}`)).toContain(failure)
-  expect(await resultOf(system, words!)).toBe('valid')
+  ['a restart of bare majorities', 'pre-vote-drops-lower-term', 'illegal/no-progress'],
+])('%s shows the bug', { tags: ['long'] }, async ([_state, bug, failure]) => {
+  expect(await resultOfPlan(storedPlan(`rare/${bug}`, { bug: bug! }))).toContain(failure)
+  expect(await resultOfPlan(storedPlan(`rare/${bug}`))).toBe('valid')
 })
 
 test.for([
@@ -49,7 +50,7 @@ test.for([
     'leader.ts',
     'function advance(): void {',
     'function advance(): void {\n  if (followers.length === 0) return',
-    'v6-1',
+    'v6-2',
   ],
 ])('dwindle shows a store in which %s', { tags: ['long'] }, async ([_mistake, file, correct, wrong, seed]) => {
   const copy = mkdtempSync(join(root, 'library-'))

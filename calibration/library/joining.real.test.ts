@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
+import { storedPlan } from '../../controller/tests/fixtures/stored-plans.ts'
 
 async function simulated(words: string) {
   const system = join(import.meta.dirname, 'joining.yaml')
@@ -24,7 +25,7 @@ test.each([
 test('a predecessor that a late request has added again does not keep the new node out', {
   tags: ['long'],
 }, async () => {
-  const { events, outcome } = await simulated('--faults membership,partition,kill,pause,power --seed v6-1090')
+  const { events, outcome } = await runSimulated(storedPlan('rare/late-add'), { repeats: 'never' })
   const reasons = events.flatMap((event) => (event.type === 'member' ? event.why : []))
   expect([outcome.outcome, reasons]).toEqual(['valid', expect.arrayContaining([expect.stringContaining('a new id')])])
 })
@@ -36,9 +37,8 @@ test.each([
   'a node that joins by itself under partitions, with the bug %s, is %s',
   { tags: ['long'] },
   async (bug, expected) => {
-    const { outcome } = await simulated(
-      `--set joinedBug=${bug} --faults membership,partition --scenario newcomer --time 20 --seed v6-2`,
-    )
+    const plan = storedPlan('rare/snapshot-sets-term', { joinedBug: bug })
+    const { outcome } = await runSimulated(plan, { repeats: 'never' })
     expect(outcome.outcome).toBe(expected)
   },
 )

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
+import { storedPlan } from '../../controller/tests/fixtures/stored-plans.ts'
 
 const system = join(import.meta.dirname, 'kv.yaml')
 const flags = '--seed v6-plain-1 --clients 3 --with rate=10 --set snapshotEvery=10'
@@ -10,14 +11,13 @@ test.for([
   ['late-ack', 'read-counts-old-heartbeat', '--nodes 3 --time 4', 'illegal'],
   ['rewind', 'lease-on-wall-clock', '--nodes 3 --time 6 --set reads=lease', 'illegal'],
   ['usurper', 'lease-ignored-by-voter', '--nodes 3 --time 8 --set reads=lease', 'illegal'],
-  ['late-vote', 'vote-of-old-term-counts', '--nodes 3 --time 4', 'invariant'],
+  ['late-vote', 'vote-of-old-term-counts', '--seed v6-plain-10 --nodes 3 --time 4', 'invariant'],
   ['second-term', 'reply-of-old-term-counts', '--nodes 5 --time 6', 'invariant'],
-  ['between-votes', 'vote-and-term-apart', '--nodes 5 --time 14', 'invariant'],
   ['after-snapshot', 'chunk-without-start', '--seed v6-plain-4 --nodes 3 --time 12 --set chunks=3', 'illegal'],
   [
     'hiccup',
     'unwritten-entries-acknowledged',
-    '--seed v6-plain-2 --nodes 3 --time 8 --set snapshotEvery=100',
+    '--seed v6-plain-6 --nodes 3 --time 8 --set snapshotEvery=100',
     'illegal',
   ],
 ])('%s finds %s, and the correct store passes', { tags: ['long'] }, async ([scenario, bug, more, failure]) => {
@@ -27,6 +27,12 @@ test.for([
     return (await runSimulated(plan!, { repeats: 'never' })).outcome.outcome
   }
   expect([await outcomeWith(bug), await outcomeWith()]).toEqual([failure, 'valid'])
+})
+
+test('a death between the two writes of a vote shows vote-and-term-apart', { tags: ['long'] }, async () => {
+  const outcomeWith = async (bug: string) =>
+    (await runSimulated(storedPlan('rare/vote-and-term-apart', { bug }), { repeats: 'never' })).outcome.outcome
+  expect([await outcomeWith('vote-and-term-apart'), await outcomeWith('none')]).toEqual(['invariant', 'valid'])
 })
 
 // A candidate that has stepped down cannot win, so its second vote breaks no invariant.

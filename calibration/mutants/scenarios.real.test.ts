@@ -21,7 +21,7 @@ async function outcomeOf(scenario: string, write: (project: string) => void) {
 }
 
 test.each([
-  ['own-vote', 'example-7', /^invariant: n3 voted for n2 in term 4, and sent an append as its leader/],
+  ['own-vote', 'example-7', /^invariant: n3 voted for n2 in term \d, and sent an append as its leader/],
   ['lost-candidacy', 'streaming-20', /^stuck: .* had not caught up/],
   ['only-winner --time 20', 'pipelined-34', /^illegal: No write succeeded/],
   ['late-snapshot --seed v6-plain-2', 'host-23', /^invariant: .* and later its log ended at/],

@@ -247,7 +247,7 @@ describe('a correct store passes', () => {
     ['polls-files', { faults: ['kill'], durationMs: 8000 }, undefined, 'long'],
     [
       'fast-heartbeats',
-      { faults: ['partition:isolate-one', 'pause:n2', 'kill:n3'], nodes: 5, faultLengthMs: 3000 },
+      { faults: ['partition:isolate-one', 'pause:n2', 'kill:n3'], nodes: 5, faultLengthMs: 3000, durationMs: 12_000 },
       undefined,
       'long',
     ],

@@ -78,7 +78,10 @@ describe('Ctrl-C in the middle of a run', () => {
       expect(stdout).not.toContain('› final reads') // This phase was skipped.
       expect(stdout).toMatch(/ ops\/s · ok \d+ · fail \d+ · info \d+ · leader n\d, term \d+ · /)
       expect(run.notes).toEqual([])
-      expect(run.evidence[0]).toMatchObject({ effect: expect.any(String), endedUs: expect.any(Number) })
+      expect(run.evidence.find(({ beganUs }) => beganUs !== undefined)).toMatchObject({
+        effect: expect.any(String),
+        endedUs: expect.any(Number),
+      })
       expect(run.events.some(({ type }) => type === 'node-resumed')).toBe(true)
       expect(readFileSync(join(run.dir, 'report.html'), 'utf8')).toContain('interrupted')
     })

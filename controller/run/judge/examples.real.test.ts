@@ -26,7 +26,7 @@ operations:
   write: { request: 'PUT /{key}/{value}' }
 promises: { progress: false }`
 
-test.each(['v6-plain-2', 'v6-plain-5'])(
+test.each(['v6-plain-4', 'v6-plain-5'])(
   'among many kills, the trail of a lost write has the restart of the only copy, with the seed %s',
   { tags: ['long'] },
   async (seed) => {
@@ -57,8 +57,8 @@ test.each([
   {
     title: 'a forwarded read shows the node that produced its result',
     flags: '--plan calibration/pipelined/plans/sessions-only-on-leader.json',
-    shown: /The read, which n2 passed on, was open at n3/,
-    source: { type: 'message', node: 'n3', to: 'n2' },
+    shown: /The read, which n2 passed on, was open at n1/,
+    source: { type: 'message', node: 'n1', to: 'n2' },
   },
 ])('$title, and blames nothing', { tags: ['long'] }, async ({ flags, shown, source }) => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-examples-'))

@@ -64,7 +64,7 @@ test('if a simulation crashes, the error contains its seed, its cause and the co
   const error: unknown = await runs.catch((cause: unknown) => cause)
   expect(error).toBeInstanceOf(RunError)
   expect(error).toMatchObject({
-    message: `the simulation of seed 1 failed; to repeat it, run ${run.repeat}`,
+    message: `the simulation of seed v6-1 failed; to repeat it, run ${run.repeat}`,
     cause: { message: expect.stringContaining('no-such-workload') },
   })
   expect(seen).toEqual([])

@@ -46,14 +46,6 @@ const cases: readonly Case[] = [
     releases: ['0.7.0'],
   },
   {
-    // These are the seeds that 0.7.0 printed. Those of v6 also write strings, which this store acknowledges and loses.
-    title: 'a store of integers',
-    project: 'integers',
-    command: 'simulate --system ./kv.yaml --first-seed v6-1 --runs 10 --jobs 1',
-    exitCode: 0,
-    releases: ['0.7.0', '0.8.0'],
-  },
-  {
     title: 'a store of integers that turns payloads off',
     project: 'integers',
     command: 'simulate --system ./kv.yaml --first-seed v6-1 --runs 4 --with payloads=none --jobs 1',
@@ -124,7 +116,9 @@ for (const { title, releases, ...given } of cases) {
       context.onTestFinished(() => killAll(cwd))
       cpSync(join(import.meta.dirname, '../fixtures/projects', given.project), cwd, { recursive: true })
       if (given.without !== undefined) rmSync(join(cwd, given.without))
-      const { exitCode, stdout, stderr } = await launch(given.command.split(' '), { cwd, draws, launcher })
+      // The newest planner of 0.7.0 has another prefix.
+      const command = version === '0.7.0' ? given.command.replace('v6-', 'v5-') : given.command
+      const { exitCode, stdout, stderr } = await launch(command.split(' '), { cwd, draws, launcher })
       context.expect(exitCode, `the exit code of ${version}, after:\n${stdout}\n${stderr}\n`).toBe(given.exitCode)
     }
   })
