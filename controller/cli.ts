@@ -32,7 +32,6 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 })
 
 let hasUncaughtError = false
-let isCommandOver = false
 // A node has its own handler and exit codes.
 if (process.argv[2] !== 'node') {
   handleUncaught({
@@ -40,7 +39,6 @@ if (process.argv[2] !== 'node') {
     onMistake(what, isInRun) {
       if (!isInRun && !hasUncaughtError) failAsHarness(what)
       hasUncaughtError = true
-      if (isCommandOver) exitAfterOutput()
     },
   })
 }
@@ -99,9 +97,9 @@ try {
   process.exitCode = explain(error)
 }
 stopWatching?.()
-isCommandOver = true
-// Code that has thrown may leave timers or sockets open, which would keep the process running.
-if (hasUncaughtError) exitAfterOutput()
+// A definition or its client library may leave timers or sockets open. Only a node goes on after its command. The
+// error of a failed write is reported first.
+if (typed !== 'node') setImmediate(() => exitAfterOutput())
 
 /** Prints a failure outside of a run. It decides the exit code, unless the command finds something worse. */
 function failAsHarness(what: string): void {

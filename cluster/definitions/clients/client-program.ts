@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert'
 import { spawn } from 'node:child_process'
+import { Socket } from 'node:net'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { masked } from '../../base/secrets.ts'
 import type { Request } from '../../interfaces/operation.ts'
@@ -28,6 +29,10 @@ const killAfterMs = 10_000
  * over: some programs need longer to start than an operation may take, and would otherwise never execute one.
  */
 const spares = new Set<RunningProgram>()
+// A spare program does not keep this process running, so its timer may never kill it.
+process.once('exit', () => {
+  for (const spare of spares) spare.kill()
+})
 
 /** Runs a client program with its first operation. `directory` is its working directory. Default: the current one. */
 export function program(command: CommandLine, directory = process.cwd()): ClientProgram {
@@ -39,6 +44,7 @@ export function program(command: CommandLine, directory = process.cwd()): Client
       const spare = [...spares].find((each) => each.name === name && !each.hasEnded)
       running = spare ?? new RunningProgram(name, command.map(String), directory)
       spares.delete(running)
+      running.setHandles('ref')
     }
     noteRequest(() => JSON.stringify(request))
     noteContact(undefined)
@@ -59,6 +65,7 @@ export function program(command: CommandLine, directory = process.cwd()): Client
       if (given === undefined) return
       if (given.isStuck) return given.kill()
       spares.add(given)
+      given.setHandles('unref')
       setTimeout(() => spares.delete(given) && given.kill(), killAfterMs).unref()
     },
   }
@@ -143,6 +150,12 @@ class RunningProgram {
     })
     if (answer instanceof Error) throw answer
     return answer
+  }
+
+  /** Says whether the program keeps this process running. */
+  setHandles(how: 'ref' | 'unref'): void {
+    this.#child[how]()
+    for (const pipe of this.#child.stdio) if (pipe instanceof Socket) pipe[how]()
   }
 
   kill(): void {
