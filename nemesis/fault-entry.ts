@@ -45,6 +45,7 @@ export interface RunSoFar {
   readonly startUs: number
   readonly faults: readonly Entry[]
   readonly events: readonly SystemEvent[]
+  readonly isInMemory?: boolean | undefined
 }
 
 /** Only for a fault that has not begun, because a report must not call a fault skipped that has touched the system. */
@@ -71,7 +72,10 @@ function effectOf(
   resolved: ResolvedTarget,
   run: RunSoFar,
 ):
-  | Pick<FaultEvidence, 'effect' | 'refuted' | 'unconfirmed' | 'mistake' | 'isUnsimulated' | 'loss' | 'diskSteps'>
+  | Pick<
+      FaultEvidence,
+      'effect' | 'refuted' | 'unconfirmed' | 'mistake' | 'isUnsimulated' | 'loss' | 'hasNoData' | 'diskSteps'
+    >
   | undefined {
   const { clock, system } = run
   const { fault, planned } = entry
@@ -82,8 +86,8 @@ function effectOf(
   if (system.commands === undefined) {
     const events = eventsOfFault(entry, action, run)
     const effect = fault.effect(resolved, events, planned.target)
-    const loss = action.control === 'power' ? powerLossOf(resolved.nodes, events) : undefined
-    return effect === undefined ? undefined : { effect, ...(loss && { loss }) }
+    const loss = action.control === 'power' ? powerLossOf(resolved.nodes, events, run) : {}
+    return effect === undefined ? undefined : { effect, ...loss }
   }
   const { endedUs: untilUs = clock.monotonicUs(), brokenUs: fromUs = untilUs } = entry
   const { nodes, links } = resolved

@@ -226,8 +226,8 @@ describe('the words for power cuts', () => {
   const evidence = (fault: 'power' | 'kill', loss: Loss = {}): FaultEvidence => {
     const target = { pick: 'one', draw: 0 }
     const effect = faults[fault].effect({ nodes: ['n1'], links: [], text: '' }, [death(loss)], target) ?? ''
-    const lost = powerLossOf(['n1'], [death(loss)])
-    return { planned: { id: 'f1', fault, target, begin: { atMs: 0 }, forMs: 1 }, effect, ...(lost && { loss: lost }) }
+    const lost = powerLossOf(['n1'], [death(loss)], {})
+    return { planned: { id: 'f1', fault, target, begin: { atMs: 0 }, forMs: 1 }, effect, ...lost }
   }
   const empty = evidence('power', { lostBytes: 0 })
 

@@ -27,6 +27,8 @@ export interface ScheduleOptions extends InjectorOptions {
   readonly opening?: { readonly livenessCheck: LivenessCheck; readonly atMs: number } | undefined
   /** See `Plan`. Default: false. */
   readonly hasOpenPace?: boolean | undefined
+  /** The definition says that the nodes keep their state only in memory. Default: false. */
+  readonly isInMemory?: boolean | undefined
   /** Called when a liveness check is due. */
   readonly checkLiveness?: (livenessCheck: LivenessCheck, aftermath: Aftermath) => void
   /** The clients, for the steps of scenarios. */

@@ -290,7 +290,7 @@ describe('a run that would take hours', () => {
     const plan = planFor({ system: join(copy({ code }), 'store.yaml') })
     const stop = new AbortController()
     const seen: number[] = []
-    const onProgress = (seconds: number) => seconds > 5 && seen.push(seconds) === 2 && stop.abort()
+    const onProgress = ({ nowUs }: { nowUs: number }) => nowUs > 5e6 && seen.push(nowUs / 1e6) === 2 && stop.abort()
     const run = await runSimulated(plan, { signal: stop.signal, keepsInterrupted: true, onProgress })
     expect([run.outcome.outcome, run.outcome.counts.ok > 50]).toEqual(['vacuous', true])
     expect(run.outcome.notes.join()).toContain('n1 did not return to its event loop from hang')

@@ -32,6 +32,8 @@ export type SystemEvent = { readonly timeUs: number } & (
       readonly signal?: string
       readonly lostBytes?: number
       readonly spared?: string
+      /** A power cut hit a node that had never changed one of its files while it was ready. */
+      readonly hasNoData?: true
       /** The changes of names that a power cut has undone, such as `rename of log.new`. */
       readonly undoneNames?: readonly string[]
       /** A simulated power cut found unsynced data. It may have kept all of it. */

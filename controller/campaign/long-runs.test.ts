@@ -12,7 +12,7 @@ test.each([
   [900, false, /its history was not checked.* a shorter timeout in the store/],
 ])('a campaign without a run says why: %i s, checked: %s', (seconds, isChecked, line) => {
   const runs = new LongRuns()
-  runs.update(planned, seconds)
+  runs.update(planned, { nowUs: seconds * 1e6 })
   if (isChecked) runs.cutShort(finishedRun(planned, outcome!, { seconds }))
   expect(runs.stoppedLines({ isFirst: true })).toEqual([expect.stringMatching(line)])
   runs.end(planned.id)

@@ -1,6 +1,7 @@
-/** Tells the user how far the simulated runs of a campaign have come, if they take long. */
+/** Tells the user how far the runs of a campaign have come, and what they wait for, if they take long. */
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
 import type { PlannedRun } from '../run/parallel/planned-run.ts'
+import { type RunProgress, waitText } from '../run/progress.ts'
 
 const longMs = 5000
 /** The simulated seconds that the start, the liveness checks and the recovery of a usual store stay below. */
@@ -11,6 +12,7 @@ interface Running {
   /** The simulated seconds so far, and those that the plan has for its main phase. */
   readonly seconds: number
   readonly plannedS: number
+  readonly wait: string | undefined
   /** Present if the run was stopped, and had the time to check its history. */
   readonly checked?: FinishedRun
 }
@@ -19,9 +21,11 @@ export class LongRuns {
   /** By the id of the run, oldest first. */
   readonly #running = new Map<string, Running>()
 
-  update({ id, plan }: Pick<PlannedRun, 'id' | 'plan'>, seconds: number): void {
+  /** A real run has no simulated seconds. */
+  update({ id, mode, plan }: Pick<PlannedRun, 'id' | 'mode' | 'plan'>, progress: RunProgress): void {
+    const seconds = mode === 'real' ? 0 : progress.nowUs / 1e6
     const sinceMs = this.#running.get(id)?.sinceMs ?? performance.now()
-    this.#running.set(id, { sinceMs, seconds, plannedS: plan.durationMs / 1000 })
+    this.#running.set(id, { sinceMs, seconds, plannedS: plan.durationMs / 1000, wait: waitText(progress) })
   }
 
   end(id: string): void {
@@ -37,9 +41,10 @@ export class LongRuns {
 
   /** The end of the line of progress. Empty unless a run takes long. */
   progressText(): string {
-    const [[id, run] = []] = this.#running
-    if (!run || !isLong(run) || run.seconds === 0) return ''
-    return `; ${id} is at ${simulatedText(run.seconds)}${hasLongWaits(run) ? ', after long waits for the store' : ''}`
+    const [id, run] = [...this.#running].find(([, each]) => isLong(each) && (each.seconds > 0 || each.wait)) ?? []
+    if (run === undefined) return ''
+    const why = run.wait ?? (hasLongWaits(run) && 'after long waits for the store')
+    return `; ${id} is ${[run.seconds > 0 && `at ${simulatedText(run.seconds)}`, why].filter(Boolean).join(', ')}`
   }
 
   /** The lines for the runs that have not ended. `isFirst`: the time limit has left the campaign without a run. */

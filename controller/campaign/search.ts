@@ -135,8 +135,9 @@ export class Search {
     const failing = new Set<string>()
     const state = (): string =>
       `${plural(results.finished, 'run')}, ${count(this.#failed + failing.size)} failed${longRuns.progressText()}`
-    const progress = mode === 'sim' ? showProgress(state) : undefined
-    const print = progress?.print ?? console.log
+    // Each real run gets a line at its end, so only a long wait needs one before.
+    const progress = showProgress(() => (mode === 'sim' || longRuns.progressText() ? state() : undefined))
+    const { print } = progress
     let pending = queue.pending(budget)
     let [given, ended, broken] = [0, 0, 0]
     let isOver = false
@@ -156,7 +157,7 @@ export class Search {
           const mayBegin = !isOver && (hasTime() || (round.isFirst && given === 0 && !signal.aborted))
           given += Number(mayBegin)
           const next = mayBegin ? results.next() : undefined
-          if (next && mode === 'sim' && !this.#options.doRuns) longRuns.update(next, 0)
+          if (next && mode === 'sim' && !this.#options.doRuns) longRuns.update(next, { nowUs: 0 })
           if (round.isFirst && given === 1 && mode === 'real') firstId = next?.id
           if (next === undefined) return undefined
           const afterMs = next.id !== firstId && mayBeCut(next.plan) ? budget.faultsEndMs(pending) : undefined
@@ -168,8 +169,12 @@ export class Search {
         },
         isAnswered: () => isOver,
         isTimeOver: () => signal.aborted || (ended > 0 && !hasTime()),
-        onProgress: (run, seconds) => longRuns.update(run, seconds),
-        onCutShort: (finished) => (mode === 'real' ? this.#addOpenWait(finished) : longRuns.cutShort(finished)),
+        onProgress: (run, now) => longRuns.update(run, now),
+        onCutShort: (finished) => {
+          if (mode === 'sim') return longRuns.cutShort(finished)
+          longRuns.end(finished.run.id)
+          this.#addOpenWait(finished)
+        },
         onFinished: async (finished) => {
           longRuns.end(finished.run.id)
           // A real run that Ctrl-C or the first failure has interrupted lacks its final reads.
@@ -216,7 +221,8 @@ export class Search {
         },
       })
       const isFirst = results.finished === 0 && timeUp.signal.aborted
-      if (signal.aborted && !(isOver && stopsAtOnce)) for (const line of longRuns.stoppedLines({ isFirst })) print(line)
+      if (mode === 'sim' && signal.aborted && !(isOver && stopsAtOnce))
+        for (const line of longRuns.stoppedLines({ isFirst })) print(line)
       return !isOver && ended > 0 && !hasTime() && results.left > 0
     } catch (error) {
       // A part that never got its turn must not pass.
@@ -225,7 +231,7 @@ export class Search {
       return false
     } finally {
       clearTimeout(timer)
-      progress?.stop()
+      progress.stop()
     }
   }
 
@@ -235,9 +241,12 @@ export class Search {
    */
   #endingOf({ mode, plan }: PlannedRun, budget: Budget, { endsAtFailure }: Round): Ending {
     const { doRuns: workers, keepGoing = true, modes } = this.#options
-    if (this.#hasFoundBug) return {}
-    if (mode === 'real') return budget.cutsRuns && (endsAtFailure ?? mayBeCut)(plan) ? { atFailure: 'heal' } : {}
-    if (workers || !isIsolated(plan.system.name)) return {}
+    if (mode === 'real') {
+      const heals = !this.#hasFoundBug && budget.cutsRuns && (endsAtFailure ?? mayBeCut)(plan)
+      // A rule that is a known issue would cut every run short.
+      return { ...(heals && { atFailure: 'heal' }), endsAfterRule: !this.#host.hasKnownIssues() }
+    }
+    if (this.#hasFoundBug || workers || !isIsolated(plan.system.name)) return {}
     // A nightly campaign runs unattended, and spares its runs the monitor.
     if (modes.includes('real')) return { stallCpuMs }
     return { atFailure: keepGoing || this.#host.hasKnownIssues() ? 'note' : 'heal', stallCpuMs }

@@ -79,7 +79,7 @@ async function runChecked(options: CheckedOptions, terminal?: Terminal): Promise
     isShown: terminal?.showsProgress ?? false,
     keepRunning: terminal?.keepsRunning ?? false,
     isLibrary: terminal === undefined,
-    ending: freezingIf(failFast),
+    ending: { ...freezingIf(failFast), endsAfterRule: true },
     mayTouch: yes,
     signal: signal ?? new AbortController().signal,
   })

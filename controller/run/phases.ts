@@ -4,6 +4,7 @@ import { reportsLeaders, type SystemKind } from '../../cluster/interfaces/system
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { count } from '../../results/format/figures.ts'
 import { type ProgressLine, showProgress } from '../terminal/display.ts'
+import { type RunProgress, waitText } from './progress.ts'
 import type { Session } from './session/session.ts'
 
 type RunPhase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'liveness' | 'stop' | 'check' | 'report'
@@ -12,31 +13,39 @@ export interface Display {
   enter(phase: Exclude<RunPhase, 'main'>): void
   /** Also shows the work of the session, until the next phase begins. */
   enterMain(session: Session): void
+  update(progress: RunProgress): void
   /** Must be called when the run is over. */
   close(): void
 }
 
-/** Prints a line for each phase. */
+/** Prints a line for each phase. A long wait for the system takes the place of the clients' work. */
 export function showRun(plan: Plan, kind: SystemKind): Display {
   const titles = titlesOf(plan)
   const startMs = performance.now()
-  let main: { readonly status: () => string; readonly progress: ProgressLine } | undefined
+  let line: ProgressLine | undefined
+  /** Exists in the main phase. */
+  let work: (() => string) | undefined
+  let wait: string | undefined
+  const status = (): string | undefined => (wait || work) && `  ${wait ?? work?.()}`
   const close = (): void => {
-    main?.progress.stop()
-    if (main !== undefined) console.log(`  ${main.status()}`)
-    main = undefined
+    line?.stop()
+    if (work !== undefined) console.log(`  ${work()}`)
+    line = work = wait = undefined
   }
   const enter = (phase: RunPhase): void => {
     close()
     console.log(`${pc.cyan('›')} ${titles[phase]}`)
+    line = showProgress(status, 5_000)
   }
   return {
     close,
     enter,
     enterMain(session) {
       enter('main')
-      const status = describeWork(session, startMs, reportsLeaders(kind))
-      main = { status, progress: showProgress(() => `  ${status()}`, 5_000) }
+      work = describeWork(session, startMs, reportsLeaders(kind))
+    },
+    update(progress) {
+      wait = waitText(progress)
     },
   }
 }

@@ -20,6 +20,7 @@ import type { HistorySize } from './history-limits.ts'
 import { Nodes } from './nodes.ts'
 import { withProbedPayloads } from './payload-probe.ts'
 import { type Display, showRun } from './phases.ts'
+import type { RunProgress } from './progress.ts'
 import { realProber } from './responses/own-cluster.ts'
 import { revisionOf } from './revision.ts'
 import type { Ending } from './session/end-policy.ts'
@@ -33,6 +34,8 @@ export interface RunOptions extends DirectoryOptions {
   readonly isLibrary?: boolean
   /** Show the progress in the terminal. */
   readonly isShown?: boolean
+  /** Called about twice a second, from the start of the nodes until the last final check. */
+  readonly onProgress?: ((progress: RunProgress) => void) | undefined
   /** Keep the cluster running after the run, until `stop` of the result is called. */
   readonly keepRunning?: boolean
   /** A cluster that this has frozen is stopped in any case. */

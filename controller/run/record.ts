@@ -42,11 +42,12 @@ export interface Recording {
 const lagResolutionMs = 10
 /** An interrupted run waits this long for its open ops. GitHub kills a cancelled job after ten seconds. */
 const openOpsMs = 2000
+const progressMs = 500
 
 /** An abort of `failure` ends the run as a failure of the tester. Its reason is the cause. */
 export async function record(run: PreparedRun, options: RunOptions, failure: AbortSignal): Promise<Recording> {
   const { plan, parts, clock, display } = run
-  const { ending, signal } = options
+  const { ending, onProgress, signal } = options
   const lag = monitorEventLoopDelay({ resolution: lagResolutionMs })
   const recorder = new Recorder(run, (what) => session.fail(what))
   const logs = new LogGrowth(run.nodes.system)
@@ -91,6 +92,12 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
   signal.addEventListener('abort', interrupt)
   failure.addEventListener('abort', () => session.fail(failure.reason))
   const windDown = afterMs === undefined ? undefined : setTimeout(() => session.windDown(), afterMs)
+  const report = (): void => {
+    const progress = { nowUs: clock.monotonicUs(), wait: session.wait }
+    display?.update(progress)
+    onProgress?.(progress)
+  }
+  const reports = setInterval(report, progressMs)
   lag.enable()
   try {
     session.start()
@@ -119,6 +126,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
   } finally {
     // In a campaign the signal outlives the run. A remaining listener would keep the whole run in memory.
     signal.removeEventListener('abort', interrupt)
+    clearInterval(reports)
     clearTimeout(windDown)
     clearTimeout(abandon)
     lag.disable()

@@ -24,14 +24,15 @@ const usualPlainMs = 20_000
 /** A line that is longer than the terminal is wide must not wrap, or it could not be cleared. */
 const unwrapped = (line: string): string => `\x1b[?7l${line}\x1b[?7h`
 
-/** Without a terminal, a new line is printed after 10 s, and then each `plainMs`. */
-export function showProgress(line: () => string, plainMs = usualPlainMs): ProgressLine {
+/** Without a terminal, a new line is printed after 10 s, and then each `plainMs`. `line` may have nothing to say. */
+export function showProgress(line: () => string | undefined, plainMs = usualPlainMs): ProgressLine {
   const { isTTY } = process.stdout
   let timer: NodeJS.Timeout
   const printAfter = (ms: number): void => {
     timer = setTimeout(() => {
-      if (isTTY) process.stdout.write(`\r\x1b[K${unwrapped(line())}`)
-      else console.log(line())
+      const text = line()
+      if (text !== undefined && isTTY) process.stdout.write(`\r\x1b[K${unwrapped(text)}`)
+      else if (text !== undefined) console.log(text)
       printAfter(isTTY ? terminalMs : plainMs)
     }, ms)
   }

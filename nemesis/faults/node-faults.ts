@@ -7,7 +7,7 @@ import { knownPick, resolveAt, resolveNodes } from '../../cluster/interfaces/fau
 import type { Place, Target } from '../../cluster/interfaces/fault-target.ts'
 import type { NodeId } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
-import type { FaultEvidence, PowerCutLoss } from '../plan/plan.ts'
+import { type FaultEvidence, tookEffect } from '../plan/plan.ts'
 
 export const kill = defineFault({
   name: 'kill',
@@ -81,14 +81,26 @@ export const power = defineFault({
 
 const keptAnyway = 'kept, whether synced or not,'
 
-/** `undefined` if no death of these nodes has a count of lost bytes. */
-export function powerLossOf(nodes: readonly NodeId[], events: readonly SystemEvent[]): PowerCutLoss | undefined {
+/** Why power cuts with `hasNoData` had no effect, and what changes that. */
+export const noDataReason =
+  'the nodes wrote nothing in their directories while they served, so the power cuts tested no more than `kill`'
+export const noDataAdvice =
+  "Keep each node's data in its directory, which is its working directory and {dir} in `start`"
+export const noDataText = `${noDataReason}. ${noDataAdvice}`
+
+/** Empty if no death of these nodes has a count of lost bytes. */
+export function powerLossOf(
+  nodes: readonly NodeId[],
+  events: readonly SystemEvent[],
+  { isInMemory = false }: { readonly isInMemory?: boolean | undefined },
+): Pick<FaultEvidence, 'loss' | 'hasNoData'> {
   const cuts = deathsIn(events).filter(({ node, lostBytes }) => nodes.includes(node) && lostBytes !== undefined)
-  if (cuts.length === 0) return undefined
-  return {
+  if (cuts.length === 0) return {}
+  const loss = {
     bytes: cuts.reduce((sum, { lostBytes = 0 }) => sum + lostBytes, 0),
     hasSparedFiles: cuts.some(({ spared }) => spared !== undefined),
   }
+  return { loss, ...(!isInMemory && cuts.every(({ hasNoData }) => hasNoData) && { hasNoData: true }) }
 }
 
 /**
@@ -96,7 +108,7 @@ export function powerLossOf(nodes: readonly NodeId[], events: readonly SystemEve
  * named apart: `2 power cuts that found no unsynced data`. `wording` gives the words for the other faults.
  */
 export function effectsText(evidence: readonly FaultEvidence[], wording: (count: number) => string): string {
-  const proven = evidence.filter(({ effect }) => effect !== undefined)
+  const proven = evidence.filter(tookEffect)
   const cuts = proven.flatMap(({ loss }) => loss ?? [])
   const count = ({ length }: readonly unknown[]): string => `${length} power ${length === 1 ? 'cut' : 'cuts'}`
   const blind = cuts.filter(({ hasSparedFiles }) => hasSparedFiles)

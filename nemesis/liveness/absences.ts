@@ -185,12 +185,14 @@ function* awaitMajority(
   if (nodes.length === 0 || !majority.nodes.every((node) => health.isFit(node))) return undefined
   const changes = health.changesOf(majority.nodes)
   const hasChanged = (): boolean => health.changesOf(majority.nodes) !== changes
-  const attempt = liveness.ask(nodes)
+  const [attempt, sinceUs] = [liveness.ask(nodes), liveness.context.clock.monotonicUs()]
   const soFar = (): Absence => ({ ...majority, fromUs, toUs: liveness.nowUs, ...attempt.result() })
   const limitMs = (): number => timeLimits.majorityMs(majority, { isExempt: exemptionFor(soFar()) !== undefined })
   // The limit grows if an exemption no longer holds, for example because all nodes have stood for election by now.
-  for (let waitedMs = 0, untilMs = limitMs(); waitedMs < untilMs; waitedMs = untilMs, untilMs = limitMs())
-    if (yield* polling(() => attempt.isOver || hasChanged(), untilMs - waitedMs)) break
+  for (let waitedMs = 0, untilMs = limitMs(); waitedMs < untilMs; waitedMs = untilMs, untilMs = limitMs()) {
+    const served = polling(() => attempt.isOver || hasChanged(), untilMs - waitedMs)
+    if (yield* liveness.awaiting({ what: 'majority', nodes, sinceUs, limitMs: untilMs }, served)) break
+  }
   attempt.stop()
   const isServed = attempt.servedBy !== undefined
   if (!isServed && hasChanged()) return undefined

@@ -13,6 +13,7 @@ import {
   type LivenessResult,
   livenessCheckName,
 } from '../plan/liveness-check.ts'
+import type { RunWait } from '../run-wait.ts'
 import type { Schedule } from '../schedule.ts'
 import type { Health } from './health.ts'
 import type { Attempt, Service } from './service.ts'
@@ -58,6 +59,8 @@ export class ActiveLivenessCheck {
   isLast = false
   /** The node that has served since the last fault ended. */
   servedBy: NodeId | undefined
+  /** Present while the system keeps it waiting. */
+  wait: RunWait | undefined
   readonly fromUs: number
   readonly #id: string
   readonly #faults: Pick<DirectedFault, 'end'>[] = []
@@ -112,6 +115,14 @@ export class ActiveLivenessCheck {
     return fault
   }
 
+  /** Runs `code`, and says meanwhile what it waits for. */
+  *awaiting<Result>(wait: Omit<RunWait, 'sinceUs'> & Partial<RunWait>, code: Waiting<Result>): Waiting<Result> {
+    this.wait = { sinceUs: this.context.clock.monotonicUs(), ...wait }
+    const result = yield* code
+    this.wait = undefined
+    return result
+  }
+
   /** Lets the clients send requests meanwhile. */
   *withClients<Result>(code: Waiting<Result>): Waiting<Result> {
     this.#endSilence?.()
@@ -136,7 +147,9 @@ export class ActiveLivenessCheck {
   *serve(): Waiting<NodeId | undefined> {
     const { timeLimits, system } = this.context
     const attempt = this.ask(servingNodesOf(system))
-    yield* polling(() => attempt.isOver, timeLimits.recoveryMs())
+    const limitMs = timeLimits.recoveryMs()
+    const served = polling(() => attempt.isOver, limitMs)
+    yield* this.awaiting({ what: 'service', limitMs }, served)
     attempt.stop()
     this.servedBy = attempt.servedBy
     if (this.servedBy === undefined) this.giveUp('no node served after the faults had ended')
@@ -184,7 +197,9 @@ export class ActiveLivenessCheck {
     this.#healedUs = this.nowUs
     this.servedBy = undefined
     yield { ms: settleMs + checkDelayMs }
-    return (yield* polling(() => schedule.isCalm() || !this.canWork(), timeLimits.briefMs(0))) && this.canWork()
+    const limitMs = timeLimits.briefMs(0)
+    const calm = polling(() => schedule.isCalm() || !this.canWork(), limitMs)
+    return (yield* this.awaiting({ what: 'restart', limitMs }, calm)) && this.canWork()
   }
 
   /** Whether the members are not changing, and each of them can be expected to work. */

@@ -19,7 +19,7 @@ export function* catchUp(liveness: ActiveLivenessCheck): Waiting<boolean> {
   if (servedBy === undefined) return false
   if (targets !== undefined) {
     const limitMs = health.catchesUp ? timeLimits.catchUpMs(awayMs(liveness)) : 2 * timeLimits.failoverMs
-    const { behind } = lagFields(yield* stillBehind(system, targets, limitMs))
+    const { behind } = lagFields(yield* stillBehind(liveness, targets, limitMs))
     if (behind.length > 0 && health.catchesUp)
       return liveness.giveUp(`a node did not catch up after a write (${behind.join('; ')})`)
     health.catchesUp = behind.length === 0
@@ -42,7 +42,7 @@ export function* equalizeLogs(liveness: ActiveLivenessCheck): Waiting<boolean> {
   const { health, timeLimits, system } = liveness.context
   const quietMs = Math.min(Math.max(timeLimits.failoverMs, awayMs(liveness)), timeLimits.stallMs)
   if (!(yield* catchUp(liveness))) return false
-  if (health.catchesUp) yield* stillBehind(system, yield* highestApplied(system), timeLimits.failoverMs)
+  if (health.catchesUp) yield* stillBehind(liveness, yield* highestApplied(system), timeLimits.failoverMs)
   else yield { ms: quietMs }
   return true
 }
@@ -61,7 +61,7 @@ export function* stayIdle(liveness: ActiveLivenessCheck): Waiting<boolean> {
   }
   const isCompared = health.catchesUp && timeLimits.expectsIdleCatchUp && !health.hasLaggedIdle
   const limitMs = timeLimits.idleCatchUpMs(awayMs(liveness))
-  const behind = isCompared ? yield* stillBehind(system, yield* highestApplied(system), limitMs) : []
+  const behind = isCompared ? yield* stillBehind(liveness, yield* highestApplied(system), limitMs) : []
   health.hasLaggedIdle ||= behind.length > 0
   if (health.changesOf(system.nodes) === changes) liveness.idle = { fromUs, toUs: liveness.nowUs, ...lagFields(behind) }
   return true
@@ -88,12 +88,16 @@ export function* appliedAt(system: System, nodes: readonly NodeId[], choose: typ
 }
 
 /** Waits until each node has reached the target of its group. Returns the others after `limitMs`. */
-export function* stillBehind(
-  system: System,
+export function stillBehind(
+  liveness: ActiveLivenessCheck,
   targets: Targets,
   limitMs: number,
   nodes?: readonly NodeId[],
 ): Waiting<Lag[]> {
+  return liveness.awaiting({ what: 'catch-up', limitMs }, pollLags(liveness.context.system, targets, limitMs, nodes))
+}
+
+function* pollLags(system: System, targets: Targets, limitMs: number, nodes?: readonly NodeId[]): Waiting<Lag[]> {
   for (let waitedMs = 0; ; ) {
     const statuses = [...(yield* statusesOf(system, nodes ?? servingNodesOf(system)))]
     const behind = statuses.flatMap(([node, status]) => {

@@ -11,6 +11,7 @@ import {
   measuredFailoverUs,
   type Task,
 } from '../plan/liveness-check.ts'
+import type { RunWait } from '../run-wait.ts'
 import { needFollowers, prolong, restartMajorities, takeBeside, takeFromCalm } from './absences.ts'
 import { ActiveLivenessCheck, type Context } from './active.ts'
 import { catchUp, stayIdle, unconfirmedFollowers } from './catch-up.ts'
@@ -50,10 +51,8 @@ export class LivenessChecker {
     return !health.catchesUp && unconfirmedFollowers(votersOf(system), audit?.replication()).length > 0
   }
 
-  /** The time since the liveness check in progress began, or since its last wait for a majority ended. */
-  get waitedUs(): number | undefined {
-    const { liveness } = this.#active ?? {}
-    return liveness && liveness.nowUs - (liveness.absences.at(-1)?.toUs ?? liveness.fromUs)
+  get wait(): RunWait | undefined {
+    return this.#active?.liveness.wait
   }
 
   /** Must be called when no fault is active. Calls `done` unless the liveness check is abandoned. */

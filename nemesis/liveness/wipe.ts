@@ -33,7 +33,7 @@ export function* wipeMember(liveness: ActiveLivenessCheck, due: DueWipe): Waitin
   liveness.wiped = node
   fault.end()
   const fromUs = liveness.nowUs
-  const catchingUp = stillBehind(system, targets, timeLimits.catchUpMs(0), [node])
+  const catchingUp = stillBehind(liveness, targets, timeLimits.catchUpMs(0), [node])
   const lag = lagFields(yield* isIdle ? catchingUp : liveness.withClients(catchingUp))
   if (lag.behind.length === 0) return yield* liveness.heal()
   if (isIdle) liveness.idle = { fromUs, toUs: liveness.nowUs, ...lag, wiped: node }

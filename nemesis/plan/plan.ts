@@ -213,10 +213,15 @@ export interface FaultEvidence {
   readonly resolved?: ResolvedTarget
   /** The fault has code of a user or a definition, so the events of the system do not show it. */
   readonly isOwn?: true
-  /** The proof that the fault took effect; absent if there is no proof. */
+  /** The proof that the fault hit the system; absent if there is no proof. To count faults, use `tookEffect`. */
   readonly effect?: string
   /** What a power cut removed from the files of its nodes. Absent if the runtime does not count that. */
   readonly loss?: PowerCutLoss
+  /**
+   * The nodes of a power cut had never changed a file in their directories while they served, and the definition does not say
+   * that they keep their state in memory. The cut has tested no more than a kill, so it counts as having had no effect.
+   */
+  readonly hasNoData?: true
   /** The distinct steps of disk work that `disk-step` has seen, and those at which a node died. */
   readonly diskSteps?: { readonly seen: readonly string[]; readonly hit: readonly string[] }
   /** What shows that the fault did not happen, although its commands succeeded. */
@@ -236,9 +241,14 @@ export function isStillActive({ beganUs, endedUs }: FaultEvidence): boolean {
   return beganUs !== undefined && endedUs === undefined
 }
 
+/** Whether the fault has tested what its kind is meant to test. */
+export function tookEffect({ effect, hasNoData }: FaultEvidence): boolean {
+  return effect !== undefined && !hasNoData
+}
+
 /** The kinds of those faults that took effect, sorted. */
 export function effectiveKinds(evidence: readonly FaultEvidence[]): string[] {
-  return [...new Set(evidence.flatMap(({ effect, planned }) => (effect === undefined ? [] : planned.fault)))].sort()
+  return [...new Set(evidence.filter(tookEffect).map(({ planned }) => planned.fault))].sort()
 }
 
 export interface PowerCutLoss {
@@ -249,8 +259,10 @@ export interface PowerCutLoss {
 
 /** How the system recovered after the last heal. Times are in ms since the heal, and absent if it did not recover. */
 export interface Recovery {
-  /** When a write and a read of the recovery check had been answered `ok`. */
+  /** When a write and a read had succeeded. A read suffices if the run has never written. */
   readonly servedMs?: number
+  /** The clients sent too few writes after the heal to show whether the system accepts one, so a read had to suffice. */
+  readonly isWriteUntested?: true
   /** When every node had applied all entries that were committed at `servedMs`. */
   readonly caughtUpMs?: number
   /** The nodes that had not caught up within `boundMs`, each with its last status. */

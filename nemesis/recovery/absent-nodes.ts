@@ -17,6 +17,7 @@ export function checkFullRecovery(options: RecoveryOptions): Cancel {
   const awaitNodes: typeof done = (recovery, failures) => {
     const nodes = system.absentNodes?.() ?? []
     if (nodes.length > 0 && !isLate) {
+      options.onWait?.('restart')
       cancelStep = clock.after(pollUs, () => awaitNodes(recovery, failures))
       return
     }

@@ -27,6 +27,8 @@ export interface Baseline {
 }
 
 export interface BaselineOptions extends Omit<RecoveryOptions, 'boundMs' | 'baseline' | 'done'> {
+  /** Default of `key`: that of the recovery. */
+  probes(attempt: number, key?: string): readonly Request[]
   /** Requests that make the nodes apply something. */
   readonly changes: readonly Request[]
   /** A request that changes nothing, for workloads that read every node at the end. */
@@ -45,6 +47,8 @@ const retryUs = 100_000
 
 /** The key that the probes change and read. No workload uses it. */
 export const probeKey = 'recovery-probe'
+/** The key of the recovery must still be absent after the baseline. Otherwise its compare-and-set would write nothing. */
+const baselineKey = 'faultline-base'
 
 /** The requests that show whether a system with these operations serves a workload. `valueFor` maps their numbers. */
 export function probesOf(
@@ -57,8 +61,8 @@ export function probesOf(
   const scratch = (key: string, number: number) =>
     scratchRequests(workload, operations, { key, number: valueFor(number) })
   return {
-    probes: (attempt) =>
-      probe ? [probe] : Object.values(scratch(probeKey, attempt)).filter((each) => each !== undefined),
+    probes: (attempt, key = probeKey) =>
+      probe ? [probe] : Object.values(scratch(key, attempt)).filter((each) => each !== undefined),
     // A prime number of keys. If they belong to several shards, the `applied` of these then differs.
     changes: probe ? [] : [1, 2, 3, 4, 5, 6, 7].flatMap((number) => scratch(`${probeKey}-${number}`, 1).change ?? []),
     read: readsEveryNode === true ? probe : readsEveryNode || undefined,
@@ -66,7 +70,8 @@ export function probesOf(
   }
 }
 
-export function measureBaseline({ done, read, ...options }: BaselineOptions): Cancel {
+export function measureBaseline({ done, read, ...given }: BaselineOptions): Cancel {
+  const options = { ...given, probes: (attempt: number) => given.probes(attempt, baselineKey) }
   const { system } = options
   const settled = ({ behind, servedMs }: Recovery, failures: readonly Refusal[]): void => {
     if (servedMs === undefined)

@@ -83,6 +83,11 @@ export function unclearNodes(
   return unclear.length === 0 ? {} : { unclear }
 }
 
+/** A wait that can only lead to a note need not be generous. */
+export function hungLimitMs(suspects: readonly NodeId[], options: HungOptions): number {
+  return mayBeNormal(suspects, options) ? options.shortBoundMs : options.boundMs
+}
+
 /** Sends requests to each suspect until it works or the time is over. Calls `done` asynchronously, unless it is cancelled. */
 export function checkHungNodes(
   suspects: readonly NodeId[],
@@ -92,8 +97,7 @@ export function checkHungNodes(
   const { clock, probes, system, timeoutMs } = options
   const works = signOfLife(options, mayHaveResponded)
   const surelyWorks = signOfLife(options, hasSurelyResponded)
-  // A wait that can only lead to a note need not be generous.
-  const boundMs = mayBeNormal(suspects, options) ? options.shortBoundMs : options.boundMs
+  const boundMs = hungLimitMs(suspects, options)
   const silent = new Set(suspects)
   const working: NodeId[] = []
   const errors = new Map<NodeId, Refusal>()

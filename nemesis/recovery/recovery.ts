@@ -15,6 +15,7 @@ import {
 } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Recovery } from '../plan/plan.ts'
+import type { RunWait } from '../run-wait.ts'
 import { type Lag, lagFields } from './lag.ts'
 import { refusalsText } from './refusals.ts'
 
@@ -25,7 +26,7 @@ export interface RecoveryOptions {
   readonly boundMs: number
   /** The requests that one node must serve, one after the other. `attempt` counts from 1. */
   probes(attempt: number): readonly Request[]
-  /** Replaces `probes`: calls `served` as soon as an op of the running clients has succeeded. */
+  /** Comes before `probes`: calls `served` as soon as an op of the running clients has succeeded. */
   readonly awaitOp?: ((served: () => void) => void) | undefined
   /** Each node must reach the highest count of its group, not only the leader's. Default: false. */
   readonly isStrict?: boolean
@@ -35,6 +36,8 @@ export interface RecoveryOptions {
   readonly baseline?: { readonly hasOneLeader: boolean; readonly behind: readonly string[] } | undefined
   /** What else must be over before the system has recovered, in words. */
   readonly unsettled?: () => readonly Lag[]
+  /** Called when the check begins to wait for something else. */
+  readonly onWait?: (what: RunWait['what']) => void
   /** Called once, unless the check was cancelled. Always called asynchronously. `failures` has the last error of each node. */
   readonly done: (recovery: Recovery, failures: readonly Refusal[]) => void
 }
@@ -98,7 +101,9 @@ class Check {
     this.#options = options
     this.#startUs = options.clock.monotonicUs()
     this.#bound = setDeadline(options.clock, options.boundMs * 1000, () => this.#finish())
-    this.#retry = options.clock.after(0, () => this.#probe())
+    const { awaitOp = (served) => served() } = options
+    options.onWait?.('service')
+    this.#retry = options.clock.after(0, () => awaitOp(() => this.#isOver || this.#probe()))
   }
 
   cancel(): void {
@@ -116,9 +121,7 @@ class Check {
 
   /** Sends the probe to one node. After any answer but `ok`, tries the leader that it names or the next node. */
   #probe(): void {
-    const { awaitOp, probes } = this.#options
-    if (awaitOp !== undefined) return awaitOp(() => this.#isOver || this.#served())
-    const requests = probes(++this.#attempt)
+    const requests = this.#options.probes(++this.#attempt)
     const send = (served: number): void => {
       const request = requests[served]
       this.#mostServed = Math.max(this.#mostServed, served)
@@ -130,7 +133,8 @@ class Check {
 
   #served(): void {
     this.#servedMs = this.#elapsedMs()
-    const { baseline, system } = this.#options
+    const { baseline, onWait, system } = this.#options
+    onWait?.('catch-up')
     if (system.status === undefined || (baseline !== undefined && baseline.behind.length > 0)) {
       this.#awaitOneLeader()
       return
@@ -227,9 +231,10 @@ class Check {
     const { awaitOp, boundMs, done, probes } = this.#options
     const failures = [...this.#lastErrors.values()]
     const errors = refusalsText(failures)
-    const unserved = awaitOp
-      ? 'no client operation succeeded'
-      : `no node served the probe's ${probes(1)[this.#mostServed]?.f} (last error: ${errors || 'no response yet'})`
+    const unserved =
+      awaitOp && this.#attempt === 0
+        ? 'no client operation succeeded'
+        : `no node served the probe's ${probes(1)[this.#mostServed]?.f} (last error: ${errors || 'no response yet'})`
     const servedMs = this.#servedMs
     this.cancel()
     done(

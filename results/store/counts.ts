@@ -3,7 +3,7 @@
  * "73 operations" or "2 faults" is always an `Amounts`, and any other figure is qualified, as in "55 succeeded".
  */
 import type { Matched } from 'porcupine-ts/formats'
-import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import { type FaultEvidence, tookEffect } from '../../nemesis/plan/plan.ts'
 import { isTransaction, outcomeOf } from './operations.ts'
 
 export interface Amounts {
@@ -38,8 +38,7 @@ export interface FaultCounts {
 
 export function faultCounts(evidence: readonly FaultEvidence[]): FaultCounts {
   const begun = evidence.filter(({ beganUs }) => beganUs !== undefined)
-  const tookEffect = begun.filter(({ effect }) => effect !== undefined)
-  return { planned: evidence.length, begun: begun.length, tookEffect: tookEffect.length }
+  return { planned: evidence.length, begun: begun.length, tookEffect: begun.filter(tookEffect).length }
 }
 
 export function countsOf(operations: readonly Matched[]): Counts {

@@ -9,6 +9,8 @@ export interface PowerLoss {
   readonly lostBytes: number
   /** Names the files that were spared although they may have had unsynced data, and says why. */
   readonly spared?: string
+  /** The node has never changed a file in its directory while it was ready. */
+  readonly hasNoData?: true
 }
 
 export const noLoss: PowerLoss = { lostBytes: 0 }

@@ -189,6 +189,12 @@ export class MessageAudit implements WireListener {
     if (kind === 'append' || kind === 'snapshot') this.#followers.delivered(message, term, timeUs)
   }
 
+  /** The first rule whose violation is proven by now. */
+  brokenRule(): MessageRule | undefined {
+    if (this.#suspicions.size > 0) this.#review()
+    return [...this.#suspicions.values()].find((suspicion) => this.#isProven(suspicion))?.rule
+  }
+
   /** `startUs` becomes time 0. */
   result(startUs = 0): MessageAuditResult {
     const { assumptions, hints, members } = this.#cluster

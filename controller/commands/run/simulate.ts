@@ -17,6 +17,7 @@ import { readPlan } from '../../planning/inputs/read-plan.ts'
 import { repeatCommand, repeatPlan } from '../../planning/inputs/repeat.ts'
 import { parseSeed, plainSeed, seedAfter, seedText } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { type RunProgress, waitText } from '../../run/progress.ts'
 import { freezingIf } from '../../run/session/end-policy.ts'
 import { withCode } from '../../run/simulate/kept-code/excerpts.ts'
 import {
@@ -234,10 +235,11 @@ async function watchedRun(
 ): Promise<SimulatedRun | undefined> {
   if (!isIsolated(plan.system.name))
     return runSimulated(plan, { hashes: true, ending: freezingIf(failFast), keepsMessages: true })
-  let seconds = 0
-  const progress = showProgress(() => `at ${simulatedText(seconds)}`)
-  const onProgress = (now: number): void => {
-    seconds = now
+  let latest: RunProgress = { nowUs: 0 }
+  const at = (): string => `at ${simulatedText(latest.nowUs / 1e6)}`
+  const progress = showProgress(() => [at(), waitText(latest)].filter(Boolean).join(', '))
+  const onProgress = (now: RunProgress): void => {
+    latest = now
   }
   try {
     return await runSimulated(plan, {
@@ -250,7 +252,7 @@ async function watchedRun(
     })
   } catch (error) {
     if (!(error instanceof Interrupted)) throw error
-    progress.print(`interrupted at ${simulatedText(seconds)}, and the run could not be stored`)
+    progress.print(`interrupted ${at()}, and the run could not be stored`)
     return undefined
   } finally {
     progress.stop()

@@ -15,7 +15,7 @@ import {
   untriedReasons,
   vacuousReasons,
 } from './reasons.ts'
-import type { NodeResult, SessionResult } from './session-result.ts'
+import { mainEndUs, type NodeResult, type SessionResult } from './session-result.ts'
 import { stoppedReasons } from './stopped-operations.ts'
 
 type Check<Known = Facts> = (facts: Known) => readonly Reason[]
@@ -131,9 +131,11 @@ function untestedAvailability({ available }: Facts): Reason[] {
 
 function untestedOperations({ changes, plan, recorded, result, workload }: Facts): readonly Reason[] {
   const untried = workload.trial === undefined ? untriedReasons(recorded) : []
-  return untried.length > 0
-    ? untried
-    : stoppedReasons({ plan, recorded, changes, evidence: result.evidence, responses: result.responses })
+  if (untried.length > 0) return untried
+  // The recovery has not blamed the system for the writes that failed during its wait.
+  const endUs = result.recovery?.isWriteUntested ? mainEndUs(plan, result) : Infinity
+  const judged = changes.filter(({ invocation }) => invocation.timeUs < endUs)
+  return stoppedReasons({ plan, recorded, changes: judged, evidence: result.evidence, responses: result.responses })
 }
 
 function nothingToCheck({ decided: { isVacuous, reason }, result }: Facts): Reason[] {

@@ -1,7 +1,7 @@
 /** Decides the outcome of a run. `facts.ts` analyses the run, and `checks.ts` ranks what is wrong with it. */
 import type { AuditResult } from '../../../cluster/interfaces/system.ts'
-import { effectsText } from '../../../nemesis/faults/node-faults.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { effectsText, noDataText } from '../../../nemesis/faults/node-faults.ts'
+import { effectiveKinds, type Plan, tookEffect } from '../../../nemesis/plan/plan.ts'
 import { aimNotes, shownPlays } from '../../../results/analysis/coverage/scenario-aims.ts'
 import { originOf } from '../../../results/analysis/origin/origin.ts'
 import { moment, plural } from '../../../results/format/figures.ts'
@@ -126,6 +126,7 @@ function allNotes(facts: Facts, reasons: readonly Reason[], problems: readonly P
     ...notes,
     ...payloadNotes(plan, problems, result.payloads),
     ...progressNotes(result),
+    ...(outcome === 'valid' && lacksData(result) ? [noDataText] : []),
     // Only a valid run has warnings, but an exempt stall may be the reason why a run proves nothing.
     ...(outcome === 'vacuous' ? liveness.warnings.filter(({ kind }) => kind === 'no-progress').map(warningText) : []),
     ...shortenedNotes(result, plan),
@@ -147,6 +148,11 @@ function allNotes(facts: Facts, reasons: readonly Reason[], problems: readonly P
   ]
 }
 
+/** Whether no power cut has met data. A single one may only have come before a node's first write. */
+function lacksData({ evidence }: SessionResult): boolean {
+  return evidence.some(({ hasNoData }) => hasNoData) && !effectiveKinds(evidence).includes('power')
+}
+
 /** Faults depose leaders, so it says little that one is elected again and again. */
 function withoutFlapping({ readings = [], ...rest }: AuditResult): AuditResult {
   const kept = readings.filter(({ name }) => name !== 'flapping-leader')
@@ -156,11 +162,11 @@ function withoutFlapping({ readings = [], ...rest }: AuditResult): AuditResult {
 function validCause(plan: Plan, { counts }: Omit<Verdict, 'problem'>, result: SessionResult): string {
   const { evidence } = result
   const needless = needlessFaults(plan, result)
-  const faults = evidence.some(({ effect }) => effect !== undefined)
+  const faults = evidence.some(tookEffect)
     ? `under ${effectsText(evidence, (effects) => `${plural(effects, 'fault')} that took effect`)}`
     : needless.length > 0
       ? `under ${needless.join(' and ')}, which could not affect them`
-      : 'without any fault'
+      : `without any fault${lacksData(result) ? ' that took effect' : ''}`
   const { name, nodes } = plan.system
   const keys = counts.keys > 1 ? `${plural(counts.keys, 'key')} of ` : ''
   return `${plural(counts.ok, 'operation')} succeeded on ${keys}${name} (${plural(nodes, 'node')}), ${faults}`

@@ -20,6 +20,9 @@ import { electionsIn } from './liveness/failover.ts'
 import { hungNotes, needlessFaults } from './reasons.ts'
 import type { SessionResult } from './session-result.ts'
 
+const untestedWriteNote =
+  'only reads have shown the recovery, because the clients did not go on writing at the leader, or at every node'
+
 /** Loopback rarely splits or merges segments, so such a failure may look impossible. */
 export function segmentNotes({ world }: Plan, problems: readonly Problem[]): string[] {
   // A broken rule, a storm and a wrong result have their own evidence.
@@ -45,6 +48,7 @@ export function notesOf(plan: Plan, result: SessionResult): string[] {
     ...needlessFaults(plan, result).map(
       (kind) => `the nodes sent each other no message, so the fault ${kind} could not affect them`,
     ),
+    ...(result.recovery?.isWriteUntested ? [untestedWriteNote] : []),
     ...hungNotes(result),
     ...unclearNotes(result.recovery?.unclear ?? []),
     ...silentNotes(result),

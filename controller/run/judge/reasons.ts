@@ -4,8 +4,9 @@ import type { Matched } from 'porcupine-ts/formats'
 import { TrialError } from '../../../cluster/definitions/clients/trial.ts'
 import type { NodeId } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { noDataText } from '../../../nemesis/faults/node-faults.ts'
 import { isOfLivenessCheck, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
-import type { FaultEvidence, HungNodes, Plan } from '../../../nemesis/plan/plan.ts'
+import { type FaultEvidence, type HungNodes, type Plan, tookEffect } from '../../../nemesis/plan/plan.ts'
 import { refusalsText } from '../../../nemesis/recovery/refusals.ts'
 import { linkFaults } from '../../../nemesis/registry.ts'
 import { ofNode, spansAt, timelineOf } from '../../../results/analysis/timeline/timeline.ts'
@@ -281,7 +282,10 @@ export function vacuousReasons(
     const detail = `no fault began${others && ' outside of liveness checks'}`
     return [{ ...reasonFor('vacuous', text, detail), isOfIdleFault: true }]
   }
-  const effects = evidence.filter(({ effect }) => effect !== undefined).length
+  // A power cut that met no data is still a kill, which is enough unless the user has asked for power cuts.
+  const isEnough = (fault: FaultEvidence): boolean =>
+    plan.hasDrawnFaults ? fault.effect !== undefined : tookEffect(fault)
+  const effects = evidence.filter(isEnough).length
   if (plan.hasDrawnFaults && effects >= enoughEffects) return []
   const needless = needlessFaults(plan, result)
   // Slow syncs only accompany other faults, and a store may never sync.
@@ -289,7 +293,7 @@ export function vacuousReasons(
   const kinds = [...new Set(required.map(({ planned }) => planned.fault))].filter((kind) => !needless.includes(kind))
   return kinds.flatMap((kind) => {
     const ofKind = required.filter(({ planned }) => planned.fault === kind)
-    if (ofKind.some(({ effect }) => effect !== undefined)) return []
+    if (ofKind.some(isEnough)) return []
     if (effects > 0 && ofKind.some(({ isUnsimulated }) => isUnsimulated)) return []
     if (effects > 0 && ofKind.length < tellingTries && plan.scenarios && kind !== 'membership') return []
     const unconfirmed = ofKind.find((each) => each.unconfirmed !== undefined)?.unconfirmed
@@ -298,8 +302,9 @@ export function vacuousReasons(
         reasonFor('vacuous', `the fault ${kind} is unconfirmed: ${unconfirmed}`, `the fault ${kind} is unconfirmed`),
       ]
     const why =
-      ofKind.map(({ skipped }) => skipped).find((reason) => reason !== undefined) ??
-      'there is no evidence that it took effect'
+      ofKind
+        .map(({ hasNoData, skipped }) => (hasNoData ? noDataText : skipped))
+        .find((reason) => reason !== undefined) ?? 'there is no evidence that it took effect'
     const idle = `the fault ${kind} had no effect`
     return [{ ...reasonFor('vacuous', `${idle}: ${why}`, idle), isOfIdleFault: true }]
   })

@@ -28,9 +28,7 @@ export interface RunsOptions extends RealOptions {
   readonly isParallel?: boolean | undefined
   /** May return a promise, for which the next run waits. */
   readonly onFinished: (finished: FinishedRun) => unknown
-  /** Gets the simulated seconds of the user's programs during a run. */
-  readonly onProgress?: (planned: PlannedRun, seconds: number) => void
-  /** Gets the first failure of such a run when it occurs. */
+  /** Gets the first failure of a simulation of the user's programs when it occurs. */
   readonly onFailure?: (planned: PlannedRun, text: string) => void
   /** If present, a run of the user's programs that the signal ends counts if it has failed by then. This gets the others, and the real runs that were cut short. */
   readonly onCutShort?: (finished: FinishedRun) => void
@@ -126,7 +124,7 @@ async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate
       ? simulate(planned, {
           signal,
           keepsInterrupted: onCutShort !== undefined,
-          onProgress: (seconds) => onProgress?.(planned, seconds),
+          onProgress: (progress) => onProgress?.(planned, progress),
           onFailure: onFailure && planned.ending?.atFailure && ((text) => onFailure(planned, text)),
         })
       : threads.simulate(at, planned)

@@ -1,7 +1,7 @@
 /** A process that does one real run at a time for `real-runs.ts`. */
 import module from 'node:module'
 import { exitAfterOutput } from '../../terminal/streams.ts'
-import type { FromChild, ToChild } from './real-runs.ts'
+import type { FromChild, ProgressOfChild, ToChild } from './real-runs.ts'
 
 // The parent passes Ctrl-C on. If it dies, the nodes die with this process.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
@@ -29,9 +29,14 @@ process.on('message', async (message: ToChild) => {
   interrupt = new AbortController()
   const { planned, options } = message
   const warnings: string[] = []
-  const send = (response: FromChild): unknown => process.send?.(response)
+  const send = (response: FromChild | ProgressOfChild): unknown => process.send?.(response)
   try {
-    const run = (): ReturnType<typeof doRealHere> => doRealHere(planned, { ...options, signal: interrupt.signal })
+    const run = (): ReturnType<typeof doRealHere> =>
+      doRealHere(planned, {
+        ...options,
+        signal: interrupt.signal,
+        onProgress: (_planned, progress) => send({ progress }),
+      })
     send({ finished: await collectingWarnings(warnings, run), warnings })
   } catch (error) {
     if (error instanceof UsageError) send({ usage: error.facts, warnings })

@@ -16,6 +16,7 @@ import { systemNamed } from '../../planning/inputs/parts.ts'
 import { childOutput } from '../../terminal/streams.ts'
 import { mayLackOnlyTime } from '../judge/reasons.ts'
 import type { RunOptions } from '../prepare.ts'
+import type { RunProgress } from '../progress.ts'
 import { WaitInterrupted } from '../project-turn.ts'
 import { runReal } from '../run.ts'
 import { type FinishedRun, finishedRun, refusalIn, storedCounts, withFaults } from './finished-run.ts'
@@ -36,6 +37,8 @@ export interface RealOptions {
   readonly consent?: Pick<RunOptions, 'isLibrary' | 'mayTouch'>
   /** Default: all cores for simulated runs, and one real run at a time, in this process. */
   readonly jobs?: Jobs | undefined
+  /** Called about twice a second during a real run, or a simulation of the user's programs. */
+  readonly onProgress?: ((planned: PlannedRun, progress: RunProgress) => void) | undefined
 }
 
 export type ToChild = { readonly planned: PlannedRun; readonly options: Omit<RealOptions, 'signal'> } | 'abort'
@@ -46,6 +49,11 @@ export type FromChild = { readonly warnings: readonly string[] } & (
   | { readonly path: string; readonly cause: unknown; readonly isDiskFull: boolean }
   | { readonly crash: unknown }
 )
+
+/** Precedes the response. */
+export interface ProgressOfChild {
+  readonly progress: RunProgress
+}
 
 const load = new Load()
 /** A new process needs a second to load its code, so it stays for the next run. It exits with this one. */
@@ -91,6 +99,7 @@ async function finishReal(planned: PlannedRun, options: RealOptions): Promise<Fi
   const ended = await runReal(planned.plan, {
     ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),
     ending: planned.ending,
+    onProgress: (progress) => options.onProgress?.(planned, progress),
     root,
     signal,
     ...consent,
@@ -123,7 +132,8 @@ async function inChild(planned: PlannedRun, options: RealOptions): Promise<Finis
   // Each cluster adds a listener, and Node.js 20 would warn of a leak from the eleventh on.
   setMaxListeners(0, signal)
   signal.addEventListener('abort', abort)
-  const response = await responseOf(child).finally(() => signal.removeEventListener('abort', abort))
+  const onProgress = (progress: RunProgress): void => options.onProgress?.(planned, progress)
+  const response = await responseOf(child, onProgress).finally(() => signal.removeEventListener('abort', abort))
   if (response === undefined) {
     if (signal.aborted) return undefined // Ctrl-C has reached it before it could ignore that.
     throw new UsageError({
@@ -153,15 +163,17 @@ function startChild(): ChildProcess {
 }
 
 /** `undefined` if the child exits first. Only this wait keeps the present process running. */
-function responseOf(child: ChildProcess): Promise<FromChild | undefined> {
+function responseOf(child: ChildProcess, onProgress: (progress: RunProgress) => void): Promise<FromChild | undefined> {
   child.ref()
   return new Promise<FromChild | undefined>((resolve, reject) => {
     const end = (response?: FromChild): void => {
-      child.off('message', end).off('exit', onExit).off('error', reject).unref()
+      child.off('message', onMessage).off('exit', onExit).off('error', reject).unref()
       child.channel?.unref()
       resolve(response)
     }
     const onExit = (): void => end()
-    child.on('message', end).on('exit', onExit).on('error', reject)
+    const onMessage = (message: FromChild | ProgressOfChild): void =>
+      'progress' in message ? onProgress(message.progress) : end(message)
+    child.on('message', onMessage).on('exit', onExit).on('error', reject)
   })
 }

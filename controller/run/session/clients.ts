@@ -41,6 +41,14 @@ export interface Work {
   readonly needsMoreTime?: () => boolean
 }
 
+export interface AwaitedOp {
+  /** Whether the success of this op ends the wait. */
+  readonly counts: (event: HistoryEvent) => boolean
+  /** Ops get at least this time meanwhile, because a healthy system may not meet the timeout of the plan. */
+  readonly timeoutMs: number
+  readonly served: () => void
+}
+
 /** The limit on open ops on cue. A real connection may be a process. */
 const mostCued = { simulated: 128, real: 32 }
 
@@ -61,7 +69,7 @@ export class Clients {
   /** Called when the present work has ended. */
   #atEnd: (() => void)[] = []
   /** Waits for a successful op of one of the clients that have begun an op since. */
-  #awaited: { readonly served: () => void; readonly begun: Set<number | undefined> } | undefined
+  #awaited: (AwaitedOp & { readonly begun: Set<number | undefined> }) | undefined
 
   constructor(options: ClientsOptions) {
     this.#options = options
@@ -149,11 +157,11 @@ export class Clients {
   }
 
   /** Calls `served` when an op succeeds that begins from now on, or when the clients have no ops left. */
-  awaitOp(served: () => void): void {
-    if (this.#interpreter === undefined) return served()
-    const awaited = { served, begun: new Set<number | undefined>() }
+  awaitOp(op: AwaitedOp): void {
+    if (this.#interpreter === undefined) return op.served()
+    const awaited = { ...op, begun: new Set<number | undefined>() }
     this.#awaited = awaited
-    this.#atEnd.push(() => this.#awaited === awaited && served())
+    this.#atEnd.push(() => this.#awaited === awaited && op.served())
   }
 
   /** Whether `awaitOp` still waits, and no client has begun an op since. */
@@ -170,7 +178,7 @@ export class Clients {
     }
     const awaited = this.#awaited
     if (type === 'invoke') awaited?.begun.add(client)
-    if (type !== 'ok' || !awaited?.begun.has(client)) return
+    if (type !== 'ok' || !awaited?.begun.has(client) || !awaited.counts(event)) return
     this.#awaited = undefined
     // Not synchronously, because a client is recording this event.
     this.#options.clock.after(0, awaited.served)
@@ -189,6 +197,7 @@ export class Clients {
 
   #timeLimitsOf(client: number, { f }: Request): number | undefined {
     const { plan, workload } = this.#options
+    if (this.#awaited) return Math.max(plan.opTimeoutMs, this.#awaited.timeoutMs)
     return this.#isMain && client % 3 === 2 && !workload.operations[f]?.readOnly ? plan.patienceMs : undefined
   }
 

@@ -8,10 +8,12 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 /** What the caller of a run adds to its plan. Plain data, so that it can be sent to another process. */
 export interface Ending extends Waits {
   /**
-   * `freeze` is `--fail-fast`. `heal` ends the main phase at a crash or an anomaly, and shortens the recovery. `note` only
+   * `freeze` is `--fail-fast`. `heal` ends the main phase at the first failure, and shortens the recovery. `note` only
    * looks for a failure during the run. Default: as the plan says.
    */
   readonly atFailure?: 'note' | 'heal' | 'freeze' | undefined
+  /** A real run ends soon after a broken rule. Default: with `heal`. */
+  readonly endsAfterRule?: boolean | undefined
   /** The main phase and the sweep end this long after the start, so that the run fits into its campaign. Default: as planned. */
   readonly afterMs?: number | undefined
   /** A failed simulation of the user's programs stops when a stall has taken this much processor time. Default: never. */
@@ -48,6 +50,8 @@ export function endPolicyOf(plan: Plan, { atFailure, ...limits }: Ending = {}): 
   const atRule = endsAtBrokenRule ? 'heal' : endsSoonAfter === 'any-failure' ? 'heal soon' : otherwise
   return {
     ...limits,
+    // The share of successes in a few seconds says nothing about the availability.
+    endsAfterRule: (limits.endsAfterRule ?? atFailure === 'heal') && plan.availability === undefined,
     at: {
       anomaly: freezes ? 'freeze' : atViolation,
       crash: atViolation,

@@ -6,6 +6,7 @@ import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
 import type { LivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
 import type { Recovery } from '../../../nemesis/plan/plan.ts'
 import type { HungResult } from '../../../nemesis/recovery/hung-nodes.ts'
+import { finalMs } from './final-reads.ts'
 import type { SessionParts } from './parts.ts'
 import { hasRecovered } from './recovery-check.ts'
 import type { Phase, SessionOptions, SessionState } from './state.ts'
@@ -55,11 +56,11 @@ export class FinalChecks {
 
   /** Waits until the system has recovered or its time is up, and then for a moment without ops. */
   recover(next: () => void): void {
-    const { clients, clock, fail, skipRest, state } = this.#options
+    const { clients, clock, fail, recoveryCheck, skipRest, state } = this.#options
     if (state.isInterrupted) return skipRest()
-    this.#awaitRecovery((recovery) => {
+    this.#awaitRecovery({ isHistoryOver: false }, (recovery) => {
       if (state.isInterrupted) return
-      if (clients.isIdle) return fail(untestedRecovery)
+      if (clients.isIdle && !recoveryCheck.hasProbes) return fail(untestedRecovery)
       this.#recovery = recovery
       clients.finish(() => {
         if (!state.isInterrupted) state.cancelWait = clock.after(quietMs * 1000, next)
@@ -75,6 +76,7 @@ export class FinalChecks {
     if (isDecided && this.#recovery?.servedMs === undefined) return skipRest()
     enter('final')
     this.#readsBeganUs = clock.monotonicUs()
+    state.wait = { what: 'reads', sinceUs: this.#readsBeganUs, limitMs: Math.max(boundMs, finalMs) }
     finalReads.run({ baseline, boundMs }, next)
   }
 
@@ -139,16 +141,16 @@ export class FinalChecks {
   /** After the sweep all nodes run again, so the system must recover in the same way as after the heal. */
   #recoverOnceMore(next: () => void): void {
     const { skipRest, state } = this.#options
-    this.#awaitRecovery((recovery) => {
+    this.#awaitRecovery({ isHistoryOver: true }, (recovery) => {
       if (hasRecovered(recovery)) return next()
       if (!state.isInterrupted) this.#recovery = recovery
       skipRest()
     })
   }
 
-  #awaitRecovery(done: (recovery: Recovery) => void): void {
+  #awaitRecovery(when: { readonly isHistoryOver: boolean }, done: (recovery: Recovery) => void): void {
     const { enter, recoveryCheck, state } = this.#options
     if (state.phase !== 'recover') enter('recover')
-    state.cancelWait = recoveryCheck.begin(done)
+    state.cancelWait = recoveryCheck.begin(when, done)
   }
 }

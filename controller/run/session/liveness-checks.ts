@@ -29,9 +29,10 @@ import {
 } from '../../../nemesis/plan/liveness-check.ts'
 import { tasksOf } from '../../../nemesis/plan/plan.ts'
 import type { Baseline } from '../../../nemesis/recovery/baseline.ts'
+import type { RunWait } from '../../../nemesis/run-wait.ts'
 import type { Schedule } from '../../../nemesis/schedule.ts'
 import { reignsOf } from '../../../results/analysis/timeline/reigns.ts'
-import { isTransaction, matchedOperations } from '../../../results/store/operations.ts'
+import { matchedOperations } from '../../../results/store/operations.ts'
 import { exemptionFor, whyUnpromised } from '../judge/liveness/exemptions.ts'
 import { failoverOf } from '../judge/liveness/failover.ts'
 import { isSharded, periodsOfRun, type RunPeriods } from '../judge/liveness/periods.ts'
@@ -39,6 +40,7 @@ import { knowsVoters } from '../judge/liveness/settled-voters.ts'
 import { stallsIn } from '../judge/liveness/stalls.ts'
 import type { Clients } from './clients.ts'
 import type { FinalReadsOptions } from './final-reads.ts'
+import { isWrite } from './writes.ts'
 
 export interface LivenessChecksOptions extends FinalReadsOptions {
   /** Time 0 of the history, on `clock`. */
@@ -99,9 +101,8 @@ export class LivenessChecks {
     return this.#livenessChecker.isBusy
   }
 
-  /** See `LivenessChecker`. */
-  get waitedUs(): number | undefined {
-    return this.#livenessChecker.waitedUs
+  get wait(): RunWait | undefined {
+    return this.#livenessChecker.wait
   }
 
   /** Performs a liveness check of the plan. */
@@ -117,9 +118,9 @@ export class LivenessChecks {
 
   /** Must be called with each event of the history. */
   observe(event: HistoryEvent): void {
-    const isChange = !this.#options.parts.workload.operations[event.f]?.readOnly
-    if (isChange && event.type === 'ok') this.#servedUs = event.timeUs
-    if (isChange && this.#livenessChecker.isBusy && !onlyReads(event)) this.#service.observe?.(event)
+    const { workload } = this.#options.parts
+    if (event.type === 'ok' && !workload.operations[event.f]?.readOnly) this.#servedUs = event.timeUs
+    if (this.#livenessChecker.isBusy && isWrite(workload, event)) this.#service.observe?.(event)
     if (event.timeUs >= this.#nextWatchUs) this.#watch(event.timeUs)
   }
 
@@ -251,9 +252,4 @@ export class LivenessChecks {
   get #nowUs(): number {
     return this.#options.clock.monotonicUs() - this.#options.startUs
   }
-}
-
-/** A replica may serve a transaction that writes nothing. */
-function onlyReads(event: HistoryEvent): boolean {
-  return isTransaction(event) && Array.isArray(event.value) && event.value.every((part) => part?.[0] === 'r')
 }

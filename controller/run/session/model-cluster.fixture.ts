@@ -11,6 +11,7 @@ import { planOf } from '../../planning/planner/planner.ts'
 import { judge } from '../judge/judge.ts'
 import type { Promising } from '../judge/liveness/exemptions.ts'
 import type { SessionResult } from '../judge/session-result.ts'
+import type { RunProgress } from '../progress.ts'
 import { Session } from './session.ts'
 import type { SessionOptions } from './state.ts'
 
@@ -45,6 +46,8 @@ export interface ModelRun extends Pick<SessionOptions, 'ending' | 'isSimulated' 
   readonly kind?: Promising
   readonly interruptAtUs?: number
   readonly windDownAtUs?: number
+  /** Called twice a second. */
+  onProgress?(progress: RunProgress): void
   /** Called once the session has started. */
   onStart?(system: ScriptedSystem, clock: Scheduler): void
 }
@@ -82,6 +85,11 @@ export function runModel({ interruptAtUs, kind = { protocol: 'raft' }, model = {
   })
   session.start()
   given.onStart?.(system, clock)
+  const report = (): void => {
+    given.onProgress?.({ nowUs: clock.monotonicUs(), wait: session.wait })
+    clock.after(500_000, report)
+  }
+  if (given.onProgress) report()
   if (interruptAtUs) clock.after(interruptAtUs, () => session.interrupt())
   if (given.windDownAtUs) clock.after(given.windDownAtUs, () => session.windDown())
   while (result === undefined && clock.monotonicUs() < 3600e6 && clock.step());

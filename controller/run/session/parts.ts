@@ -40,7 +40,7 @@ export interface Startup {
 export interface PartsOptions extends SessionOptions, Startup {
   readonly policy: EndPolicy
   readonly random: Random
-  readonly state: Readonly<SessionState>
+  readonly state: SessionState
   readonly leaders: LeaderTracker
   /** The events of the system so far, on the history's clock. */
   readonly events: readonly SystemEvent[]
@@ -70,6 +70,7 @@ export function createParts(options: PartsOptions): SessionParts {
     scenarios: plan.scenarios && { ...plan.scenarios, durationMs: plan.durationMs },
     opening: openingOf(plan),
     hasOpenPace: plan.hasOpenPace,
+    isInMemory: kind.audit && kind.audit.durable === false,
     rotation: plan.rotation,
     checkLiveness: (livenessCheck, aftermath) => livenessChecks.checkLiveness(livenessCheck, aftermath),
     system,

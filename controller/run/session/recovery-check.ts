@@ -1,21 +1,33 @@
-/** Checks that a system recovers from the faults of a run: it serves again, its nodes catch up, and no node hangs. */
+/** Checks that a system recovers from its faults: it serves a write and a read, its nodes catch up, and no node hangs. */
 
-import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { Cancel, Clock } from '../../../cluster/base/clock.ts'
+import { type HistoryEvent, matched } from 'porcupine-ts/formats'
+import type { Cancel } from '../../../cluster/base/clock.ts'
+import type { Request } from '../../../cluster/interfaces/operation.ts'
 import { type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { probeValue, scratchRequests } from '../../../cluster/interfaces/workload-spec.ts'
 import type { TimeLimits } from '../../../nemesis/liveness/time-limits.ts'
-import type { Plan, Recovery } from '../../../nemesis/plan/plan.ts'
+import type { Recovery } from '../../../nemesis/plan/plan.ts'
 import { checkFullRecovery } from '../../../nemesis/recovery/absent-nodes.ts'
-import type { Baseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
-import { checkHungNodes, type HungResult, suspectsOf, unclearNodes } from '../../../nemesis/recovery/hung-nodes.ts'
+import { type Baseline, probeKey, type probesOf } from '../../../nemesis/recovery/baseline.ts'
+import {
+  checkHungNodes,
+  type HungResult,
+  hungLimitMs,
+  suspectsOf,
+  unclearNodes,
+} from '../../../nemesis/recovery/hung-nodes.ts'
+import type { RecoveryOptions } from '../../../nemesis/recovery/recovery.ts'
+import { refusalsText } from '../../../nemesis/recovery/refusals.ts'
 import type { Schedule } from '../../../nemesis/schedule.ts'
+import { isAcknowledgedWrite } from '../../../nemesis/triggers.ts'
 import type { Clients } from './clients.ts'
+import type { FinalReadsOptions } from './final-reads.ts'
+import type { SessionState } from './state.ts'
+import { isWrite, refusalsOf } from './writes.ts'
 
-export interface RecoveryCheckOptions extends ReturnType<typeof probesOf> {
-  readonly plan: Plan
-  readonly system: System
-  readonly clock: Clock
+export interface RecoveryCheckOptions extends FinalReadsOptions, ReturnType<typeof probesOf> {
+  readonly state: SessionState
   /** Time 0 of the history, on `clock`. */
   readonly startUs: number
   readonly clients: Clients
@@ -30,21 +42,31 @@ export const pollMs = 100
 
 export class RecoveryCheck {
   readonly #options: RecoveryCheckOptions
+  /** If `scratch` names a write, only that operation counts as one. A log may commit offsets although it takes no entry. */
+  readonly #mainWrite: string | undefined
   /** When the last check began, on the history's clock. */
   #healedUs = 0
 
   constructor(options: RecoveryCheckOptions) {
     this.#options = options
+    this.#mainWrite = this.#scratchWrite(1)?.f
   }
 
-  /** Without probes, only the ops of the workload can show that the system serves requests again. */
   get hasProbes(): boolean {
     return this.#options.probes(1).length > 0
   }
 
-  /** Waits until all faults have ended, and then until the system has recovered or its time is up. */
-  begin(done: (recovery: Recovery) => void): Cancel {
-    const { baseline, clients, clock, timeLimits, probes, schedule, startUs, system, timeoutMs } = this.#options
+  /** Whether the clients must run on after the faults, because only their ops can show the recovery. */
+  get needsClients(): boolean {
+    return !this.hasProbes || this.#lacksWrite
+  }
+
+  /**
+   * Waits until all faults have ended, and then until the system has recovered or its time is up. `isHistoryOver`: no
+   * further op will be recorded.
+   */
+  begin({ isHistoryOver }: { readonly isHistoryOver: boolean }, done: (recovery: Recovery) => void): Cancel {
+    const { clock, timeLimits, probes, schedule, startUs, system } = this.#options
     let cancel: Cancel
     const end = (recovery: Recovery): void => {
       const hasFailed = !hasRecovered(recovery) || recovery.absent !== undefined
@@ -52,22 +74,14 @@ export class RecoveryCheck {
       timeLimits.sawRecovery({ hasFailed })
       done({ ...recovery, boundMs })
     }
+    const withWrite = (attempt: number): Request[] => [this.#scratchWrite(attempt) ?? [], probes(attempt)].flat()
     const check = (): void => {
       this.#healedUs = clock.monotonicUs() - startUs
-      cancel =
-        system.hasOpenFaults?.() || schedule.hasOpenFaults()
-          ? clock.after(pollMs * 1000, check)
-          : checkFullRecovery({
-              system,
-              clock,
-              boundMs: timeLimits.recoveryMs(),
-              probes,
-              awaitOp: this.hasProbes ? undefined : clients.awaitOp.bind(clients),
-              timeoutMs,
-              baseline,
-              unsettled: () => schedule.unsettled(),
-              done: end,
-            })
+      if (system.hasOpenFaults?.() || schedule.hasOpenFaults()) cancel = clock.after(pollMs * 1000, check)
+      else if (!this.#lacksWrite) cancel = this.#check({ done: end })
+      // A system may have a single object, so an unrecorded write is safe only after the last read.
+      else if (isHistoryOver && this.hasProbes) cancel = this.#check({ done: end, probes: withWrite })
+      else cancel = this.#checkWithClientWrite(end)
     }
     check()
     return () => cancel()
@@ -96,13 +110,83 @@ export class RecoveryCheck {
       shortBoundMs: timeLimits.briefMs(0),
     }
     const suspects = suspectsOf(options)
-    return suspects.length === 0 ? unclearNodes(options) : checkHungNodes(suspects, options, done)
+    if (suspects.length === 0) return unclearNodes(options)
+    const limitMs = hungLimitMs(suspects, options)
+    this.#options.state.wait = { what: 'response', nodes: suspects, sinceUs: clock.monotonicUs(), limitMs }
+    return checkHungNodes(suspects, options, done)
   }
 
   /** Adds what the rest of the history shows about a recovery. */
   completed(recovery: Recovery): Recovery {
     const { clients, system } = this.#options
     return withLaterService(recovery, { history: clients.history.events, healedUs: this.#healedUs, system })
+  }
+
+  /** Whether the probes only read, although the system has accepted writes. A run that has failed needs no such proof. */
+  get #lacksWrite(): boolean {
+    const { clients, parts, probes, state } = this.#options
+    if (state.hasViolation || probes(1).some((request) => isWrite(parts.workload, request))) return false
+    return clients.history.events.some((event) => isAcknowledgedWrite(event) && this.#isMainWrite(event))
+  }
+
+  #isMainWrite(event: HistoryEvent): boolean {
+    return isWrite(this.#options.parts.workload, event) && event.f === (this.#mainWrite ?? event.f)
+  }
+
+  #scratchWrite(attempt: number): Request | undefined {
+    const { kind, parts } = this.#options
+    return scratchRequests(parts.workload, kind.operations, { key: probeKey, number: probeValue(attempt) }).change
+  }
+
+  /** A write of the clients must succeed before the probes begin. */
+  #checkWithClientWrite(done: (recovery: Recovery) => void): Cancel {
+    const { clients, system } = this.#options
+    let hasWritten = false
+    const awaitOp = (served: () => void): void =>
+      this.#awaitOp(
+        (event) => isAcknowledgedWrite(event) && this.#isMainWrite(event),
+        () => {
+          hasWritten = true
+          served()
+        },
+      )
+    const end = (recovery: Recovery): void => {
+      if (hasWritten) return done(recovery)
+      const writes = matched(clients.history.events).filter(
+        ({ invocation }) => invocation.timeUs >= this.#healedUs && this.#isMainWrite(invocation),
+      )
+      const refusals = refusalsOf(writes, this.#healedUs + (1000 * recovery.boundMs) / 2, system)
+      if (refusals) done({ ...recovery, behind: [`no write succeeded (last error: ${refusalsText(refusals)})`] })
+      else cancel = this.#check({ done: (ofReads) => done({ ...ofReads, isWriteUntested: true }) })
+    }
+    let cancel = this.#check({ awaitOp, done: end })
+    return () => cancel()
+  }
+
+  #awaitOp(counts: (event: HistoryEvent) => boolean, served: () => void): void {
+    const { clients, timeoutMs } = this.#options
+    clients.awaitOp({ counts, timeoutMs, served })
+  }
+
+  #check(given: Pick<RecoveryOptions, 'done'> & Partial<RecoveryOptions>): Cancel {
+    const { baseline, clients, clock, probes, schedule, state, system, timeLimits, timeoutMs } = this.#options
+    const [sinceUs, boundMs] = [clock.monotonicUs(), timeLimits.recoveryMs()]
+    return checkFullRecovery({
+      system,
+      clock,
+      boundMs,
+      probes,
+      timeoutMs,
+      baseline,
+      unsettled: () => schedule.unsettled(),
+      awaitOp: this.hasProbes ? undefined : (served) => this.#awaitOp(() => true, served),
+      onWait: (what) => {
+        state.wait = { what, sinceUs, limitMs: boundMs }
+        // Further writes could cure a node that is behind.
+        if (what !== 'service' && this.hasProbes) clients.stop()
+      },
+      ...given,
+    })
   }
 }
 

@@ -3,6 +3,7 @@
  * and in simulation, as it uses only the given clock and system, and callbacks instead of promises.
  */
 
+import type { Cancel } from '../../../cluster/base/clock.ts'
 import { type Random, seededRandom } from '../../../cluster/base/random.ts'
 import { CrashAtStart } from '../../../cluster/interfaces/crashes.ts'
 import { LeaderTracker } from '../../../cluster/interfaces/events.ts'
@@ -10,6 +11,7 @@ import type { MessageCounts, NodeStatus } from '../../../cluster/interfaces/syst
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { type Baseline, measureBaseline } from '../../../nemesis/recovery/baseline.ts'
+import type { RunWait } from '../../../nemesis/run-wait.ts'
 import type { Traffic } from '../../../results/store/outcome.ts'
 import type { History } from '../../../workloads/clients/history.ts'
 import { withGuardedClients } from '../../../workloads/definition/guard.ts'
@@ -39,13 +41,13 @@ export class Session {
   #parts: SessionParts | undefined
   #checks: FinalChecks | undefined
   #failFast: FailFast | undefined
+  #stopWatchingRules: Cancel | undefined
   #messagesBefore: MessageCounts | undefined
   /** Heals the faults, and goes on to the final checks. */
   #leaveMain: () => void = () => undefined
   /** For the result. */
   #traffic: Traffic | undefined
   #shortened: SessionResult['shortened']
-  #phaseBeganUs = 0
   #openWaitMs: number | undefined
   #startError: Error | undefined
   #harness: string[] = []
@@ -78,6 +80,7 @@ export class Session {
       timeLimits: () => this.#parts?.timeLimits,
       endMain: (reason) => this.shorten(reason, { isPlanned: true }),
       freeze: (alarm) => this.#freeze(alarm),
+      interrupt: () => this.interrupt(),
     })
     this.#unsubscribe = system.subscribe((event) => this.#onSystemEvent(event))
   }
@@ -176,13 +179,15 @@ export class Session {
     if (this.phase !== 'over') this.#parts?.clients.abandon()
   }
 
-  /** For how long the run has been waiting for the system, in a liveness check or after its faults. */
+  /** What the run is waiting for. It stays the same object until the wait changes. */
+  get wait(): RunWait | undefined {
+    return this.#parts?.livenessChecks.wait ?? this.#state.wait
+  }
+
+  /** For how long the system has kept the run waiting, after its start. */
   get waitedUs(): number {
-    const isAfterFaults = this.phase === 'recover' || this.phase === 'final'
-    return (
-      this.#parts?.livenessChecks.waitedUs ??
-      (isAfterFaults ? this.#options.clock.monotonicUs() - this.#phaseBeganUs : 0)
-    )
+    const { wait } = this
+    return wait === undefined || wait.what === 'start' ? 0 : this.#options.clock.monotonicUs() - wait.sinceUs
   }
 
   get firstFailure(): FirstFailure | undefined {
@@ -254,7 +259,8 @@ export class Session {
     this.#messagesBefore = system.messageCounts?.()
     this.#log.begin(state.startUs)
     this.#failFast = this.#violations.watchHistory()
-    const { checks, clients, schedule } = this.#connect(startup, random)
+    const { checks, clients, schedule, timeLimits } = this.#connect(startup, random)
+    this.#stopWatchingRules = this.#violations.watchRules(timeLimits)
     this.#leaveMain = () => {
       state.cancelWait()
       this.#heal()
@@ -306,11 +312,10 @@ export class Session {
     this.#state.cancelWait = this.#options.clock.after(pollMs * 1000, () => this.#endMainWithin(leftMs - pollMs))
   }
 
-  /** Without probes, the clients run on, because only their ops can show the recovery. */
   #endMain(): void {
     this.#heal()
     this.#parts?.clients.endMain()
-    if (!this.#parts?.recoveryCheck.hasProbes) this.#leaveMain()
+    if (this.#parts === undefined || this.#parts.recoveryCheck.needsClients) this.#leaveMain()
     else if (this.policy.abandonsOps && this.#state.hasViolation) this.#parts.clients.abandon()
     else this.#parts.clients.stop()
   }
@@ -335,6 +340,7 @@ export class Session {
     if (this.phase === 'start') this.#log.begin(this.#state.startUs)
     this.#enter('over')
     this.#failFast?.stop()
+    this.#stopWatchingRules?.()
     this.#parts?.schedule.stop()
     this.#parts?.livenessChecks.stop()
     this.#unsubscribe()
@@ -373,7 +379,7 @@ export class Session {
     if (this.phase === 'main')
       this.#traffic = trafficSince(this.#messagesBefore, this.#options.system, this.history?.events ?? [])
     this.#state.phase = phase
-    this.#phaseBeganUs = this.#options.clock.monotonicUs()
+    this.#state.wait = phase === 'start' ? { what: 'start', sinceUs: this.#state.startUs } : undefined
     this.#options.onPhase(phase)
   }
 }

@@ -5,6 +5,7 @@ import type { Random } from '../../../cluster/base/random.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import type { Participants } from '../../../cluster/messages/raft/participants.ts'
+import type { RunWait } from '../../../nemesis/run-wait.ts'
 import type { SessionResult } from '../judge/session-result.ts'
 import type { Ending } from './end-policy.ts'
 import type { FinalReadsOptions } from './final-reads.ts'
@@ -37,6 +38,8 @@ export interface SessionState {
   hasViolation: boolean
   /** That violation has shortened the waits, so a missed recovery proves nothing. */
   hasBriefRecovery?: true
+  /** What the present phase waits for, outside of liveness checks. */
+  wait?: RunWait | undefined
   /** Cancels the timer or check for which the present phase waits. */
   cancelWait: Cancel
 }

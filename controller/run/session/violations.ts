@@ -1,11 +1,13 @@
 /** Notices an illegal history, a crash or a broken rule during a run, and reacts as its `EndPolicy` says. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
+import type { Cancel } from '../../../cluster/base/clock.ts'
 import type { Death } from '../../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { TimeLimits } from '../../../nemesis/liveness/time-limits.ts'
 import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import { checkRules, mayBreakRule } from '../judge/rules/rules.ts'
 import type { Alarm } from '../judge/session-result.ts'
+import { harmFailovers, watchRules } from './broken-rules.ts'
 import type { EndPolicy, Reaction } from './end-policy.ts'
 import { FailFast } from './fail-fast.ts'
 import type { SessionOptions, SessionState } from './state.ts'
@@ -20,6 +22,7 @@ export interface ViolationsOptions extends SessionOptions {
   readonly timeLimits: () => TimeLimits | undefined
   readonly endMain: (reason: string) => void
   readonly freeze: (alarm: Alarm) => void
+  readonly interrupt: () => void
 }
 
 export interface FirstFailure {
@@ -30,9 +33,6 @@ export interface FirstFailure {
   /** The key of an anomaly. */
   readonly key?: string | undefined
 }
-
-/** The delay of `heal soon`. */
-const harmFailovers = 2
 
 export class Violations {
   /** Absent until a failure has been noticed. */
@@ -60,6 +60,20 @@ export class Violations {
     // The events of a timer would make a watched simulation differ from its repetition.
     const hasTimer = !isSimulated
     return watcher && new FailFast({ watcher, system, clock, startUs: state.startUs, hasTimer, onAlarm })
+  }
+
+  /** Must be called when the main phase begins. Returns `undefined` if the policy or the runtime rules that out. */
+  watchRules(timeLimits: TimeLimits): Cancel | undefined {
+    const { audit, clock, events, interrupt, isSimulated, kind, policy } = this.#options
+    if (!policy.endsAfterRule || isSimulated) return undefined
+    let [checked, reported]: [number, string | undefined] = [0, undefined]
+    const brokenRule = (): string | undefined => {
+      if (events.slice(checked).some(mayBreakRule)) reported = checkRules(events, kind.protocol).broken[0]?.name
+      checked = events.length
+      return audit?.brokenRule() ?? reported
+    }
+    const endMain = (rule: string): void => this.#endMain(`the rule ${rule} had been broken`)
+    return watchRules({ brokenRule, clock, endMain, interrupt, timeLimits })
   }
 
   /** Must be called with each event of the system, after it was added to `events`. */

@@ -86,6 +86,7 @@ async function simulate({ plan, announcesFailure, isObserved, knownLoops, ...opt
   const run = await simulateHere(plan, {
     ...options,
     hashes: true,
+    onWait: (wait) => send({ wait }),
     ...(announcesFailure && { onFailure: (failure) => send({ failure }) }),
     ...(isObserved && {
       onTrace: (...trace) => observed.push({ trace }),

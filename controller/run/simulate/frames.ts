@@ -4,13 +4,14 @@ import type { UsageFacts } from '../../../cluster/base/usage.ts'
 import type { Cutoff, EndlessLoop, Inspection, Refusal } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { RunWait } from '../../../nemesis/run-wait.ts'
 import type { Experiment, ExperimentResult } from '../responses/own-cluster.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 
 export interface Job {
   readonly plan: Plan
   readonly ending: SimulateOptions['ending']
-  /** Whether a `Notice` may precede the response. */
+  /** Whether a `Notice` of a failure may precede the response. */
   readonly announcesFailure?: boolean
   readonly isDiscarded: boolean | undefined
   readonly keepsMessages: boolean | undefined
@@ -46,10 +47,8 @@ export type Response =
   | { readonly refusal: string; readonly facts?: Omit<Refusal, 'why'> }
   | { readonly usage: UsageFacts }
 
-/** Describes the first failure of a run that is still in progress. */
-export interface Notice {
-  readonly failure: string
-}
+/** Describes the first failure of a run that is still in progress, or says what it waits for from now on. */
+export type Notice = { readonly failure: string } | { readonly wait: RunWait | undefined }
 
 /** Whether the process exits after this response. */
 export function isLast(response: Response): boolean {

@@ -10,6 +10,7 @@ import type { Act, Callback, Stacks } from '../../../cluster/interfaces/stacks.t
 import type { NodeMessage } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { RunWait } from '../../../nemesis/run-wait.ts'
 import { setupOf } from '../../../nemesis/setup.ts'
 import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
 import { partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
@@ -20,6 +21,7 @@ import { withResponders } from '../judge/responses.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 import type { SessionResult } from '../judge/session-result.ts'
 import { lostStateWarnings } from '../lost-state.ts'
+import type { RunProgress } from '../progress.ts'
 import type { Ending } from '../session/end-policy.ts'
 import { Session } from '../session/session.ts'
 import { requireWatcher } from '../session/watcher.ts'
@@ -93,8 +95,8 @@ export interface SimulateOptions extends Observers {
   readonly signal?: AbortSignal | undefined
   /** After the signal, return what the run has seen so far. Default: reject with `Interrupted`. */
   readonly keepsInterrupted?: boolean | undefined
-  /** Gets the simulated seconds of a run of the user's programs, about twice a second. */
-  readonly onProgress?: ((seconds: number) => void) | undefined
+  /** Called about twice a second during a run of the user's programs. */
+  readonly onProgress?: ((progress: RunProgress) => void) | undefined
   /** That of an earlier run of the same plan, which this one repeats exactly. */
   readonly cutoff?: Cutoff | undefined
   /** Simulate only until `startUs` is known, or until an action on the history's clock, which needs `takesStacks`. */
@@ -102,6 +104,8 @@ export interface SimulateOptions extends Observers {
 }
 
 interface HereOptions extends SimulateOptions {
+  /** Called when a wait of the run begins or ends. */
+  readonly onWait?: (wait: RunWait | undefined) => void
   /** Gets the run instead of the caller if it has ended within an endless loop, or has a cutoff. It must end this process. */
   readonly onAbandoned?: (run: SimulatedRun, loop: EndlessLoop | undefined) => void
 }
@@ -119,6 +123,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     onProgress,
     cutoff: knownCutoff,
     onAbandoned,
+    onWait,
     isDiscarded,
     keepsMessagesAt,
     keepsMessages,
@@ -190,8 +195,13 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   const act = locates === 'start' ? undefined : locates
   let isLocating = locates !== undefined
   let isAnnounced = false
+  let wait: RunWait | undefined
   const isOver = (): boolean => {
     session.poll()
+    if (onWait && session.wait !== wait) {
+      wait = session.wait
+      onWait(wait)
+    }
     if (!isAnnounced && session.firstFailure && session.history) {
       isAnnounced = true
       onFailure?.(earlyFailureText(session.firstFailure, workload, session.history.events, session.payloads))

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { scratchVariables } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { type EndlessLoop, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
+import type { RunWait } from '../../../nemesis/run-wait.ts'
 import type { Experiment, ExperimentResult } from '../responses/own-cluster.ts'
 import {
   channelFd,
@@ -72,6 +73,7 @@ export class Simulator {
   readonly #channel: Socket
   readonly #watchdog: Socket
   #watching: Watching = {}
+  #wait: RunWait | undefined
   #errors = ''
   #showsErrors = false
   #respond: (response: Response) => void = () => undefined
@@ -88,11 +90,15 @@ export class Simulator {
     if (!errors || !channel || !watchdog) throw new Error('the simulating process has no pipes')
     this.#channel = channel
     this.#watchdog = watchdog
-    watchdog.on('data', (lines) => this.#watching.onProgress?.(Number(String(lines).trim().split('\n').at(-1))))
+    watchdog.on('data', (lines) => {
+      const seconds = Number(String(lines).trim().split('\n').at(-1))
+      this.#watching.onProgress?.({ nowUs: seconds * 1e6, wait: this.#wait })
+    })
     const read = frameReader<Response | Notice>()
     channel.on('data', (chunk: Buffer) => {
       for (const message of read(chunk)) {
         if ('failure' in message) this.#watching.onFailure?.(message.failure)
+        else if ('wait' in message) this.#wait = message.wait
         else this.#respond(message)
       }
     })
@@ -139,6 +145,7 @@ export class Simulator {
       timer = setTimeout(() => this.close(), stopMs)
     }
     this.#watching = watching
+    this.#wait = undefined
     signal?.addEventListener('abort', interrupt)
     for (const handle of [this.#channel, this.#child]) handle.ref()
     const response = await new Promise<Response>((resolve) => {

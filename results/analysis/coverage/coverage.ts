@@ -38,6 +38,8 @@ export interface CoverageRow extends Omit<CoverageItem, 'picks' | 'leftOut'> {
   readonly isInExaminations?: true
   /** No run has tried it, and failures may have ended the runs too early for it. */
   readonly isCutOff?: true
+  /** It never did, and a power cut has met no data. */
+  readonly hasNoData?: true
   /** Why it never did, and what would help. Backticks enclose code. */
   readonly advice?: string
 }
@@ -149,6 +151,7 @@ function rowOf(item: CoverageItem, count: Count): CoverageRow {
     ...(count.unconfirmed && { unconfirmed: count.unconfirmed }),
     ...(isRequired && !count.isNeedless && { isRequired }),
     ...(item.leftOut !== undefined && count.tries === 0 && { isLeftOut: true }),
+    ...(count.effects === 0 && count.hasNoData && { hasNoData: true }),
     ...(count.effects === 0 && { advice: adviceFor(item, count), ...(unavailable && { unavailable }) }),
   }
 }

@@ -2,9 +2,10 @@
 
 import { messageRules } from '../../../cluster/interfaces/audit-settings.ts'
 import { isHold } from '../../../nemesis/faults/hold-fault.ts'
+import { noDataText } from '../../../nemesis/faults/node-faults.ts'
 import { parseFaultId, scenarioOf } from '../../../nemesis/plan/fault-id.ts'
 import { isOfLivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
-import { effectiveKinds, type FaultEvidence, type Plan } from '../../../nemesis/plan/plan.ts'
+import { effectiveKinds, type FaultEvidence, type Plan, tookEffect } from '../../../nemesis/plan/plan.ts'
 import type { BeginStep, PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import { linkFaults, nameIn, usesControl } from '../../../nemesis/registry.ts'
 import { type Amounts, amountsOf, faultCounts } from '../../store/counts.ts'
@@ -49,6 +50,8 @@ export interface Count {
   readonly why?: string
   /** A fault of links met nodes that sent no messages. The run shows that they work without links. */
   readonly isNeedless?: true
+  /** A power cut has met no data. */
+  readonly hasNoData?: true
   /** The effects of a scenario whose situation could not be looked for in the messages. Absent if there were none. */
   readonly unconfirmed?: number
 }
@@ -73,7 +76,7 @@ export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
   const hasTested = !['vacuous', 'harness', 'unknown'].includes(outcome)
   // The faults of liveness checks are no substitute for those that the campaign was meant to test.
   const planned = run.evidence.filter((each) => !isOfLivenessCheck(each))
-  const ofChecks = run.evidence.filter((each) => isOfLivenessCheck(each) && each.effect !== undefined)
+  const ofChecks = run.evidence.filter((each) => isOfLivenessCheck(each) && tookEffect(each))
   const hasFailure = outcomes[outcome].exitCode === outcomes.illegal.exitCode
   // A failure may end a run early. A fault or play that was cut off by it is no attempt.
   const tried = planned.filter(({ effect, endedUs }) => !hasFailure || effect !== undefined || endedUs !== undefined)
@@ -137,6 +140,7 @@ export function sumOf(counts: readonly Count[]): Count {
     effects: counts.reduce((sum, { effects }) => sum + effects, 0),
     ...(why !== undefined && { why }),
     ...(counts.some(({ isNeedless }) => isNeedless) && { isNeedless: true }),
+    ...(counts.some(({ hasNoData }) => hasNoData) && { hasNoData: true }),
     ...(unconfirmed > 0 && { unconfirmed }),
   }
 }
@@ -173,9 +177,10 @@ function oneTry(hasEffect: boolean, why: string | undefined): Count {
 }
 
 function faultCount(evidence: FaultEvidence, run: CountedRun): Named {
-  const { effect, planned, refuted, skipped, unconfirmed } = evidence
+  const { effect, hasNoData, planned, refuted, skipped, unconfirmed } = evidence
   const name = `${planned.fault}:${planned.target.pick}`
   if (effect === undefined && isNeedless(evidence, run)) return [name, { tries: 1, effects: 0, isNeedless: true }]
+  if (hasNoData) return [name, { ...oneTry(false, noDataText), hasNoData }]
   return [name, oneTry(effect !== undefined, refuted ?? unconfirmed ?? skipped)]
 }
 
@@ -214,7 +219,7 @@ function whyIneffective(
   if (faults.every(({ effect }) => effect === undefined)) return 'its faults had no effect'
   const idle = begins.flatMap((step, at) => {
     const evidence = faults[at]
-    return evidence === undefined || evidence.effect !== undefined ? [] : { step, evidence }
+    return evidence === undefined || tookEffect(evidence) ? [] : { step, evidence }
   })
   const awaited = scenario.steps.flatMap((step) => (step.step === 'held' ? step.fault : []))
   if (idle.some(({ step }) => awaited.includes(step.as))) return 'the message that it waits for was not sent'
@@ -222,6 +227,7 @@ function whyIneffective(
   const missed = idle.find(
     ({ step, evidence }) => own.includes(step) && !mayBeIdle(step, evidence) && !isNeedless(evidence, run),
   )
+  if (missed?.evidence.hasNoData) return noDataText
   return missed && `its fault ${missed.step.fault} had no effect`
 }
 

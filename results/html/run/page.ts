@@ -4,7 +4,7 @@
  */
 
 import { systems } from '../../../cluster/systems/index.ts'
-import { effectsText } from '../../../nemesis/faults/node-faults.ts'
+import { effectsText, noDataText } from '../../../nemesis/faults/node-faults.ts'
 import { type FaultEvidence, faultsOf } from '../../../nemesis/plan/plan.ts'
 import { workloads } from '../../../workloads/index.ts'
 import { count, duration, moment, plural, shortened } from '../../format/figures.ts'
@@ -222,12 +222,13 @@ ${[...kinds].map(([kind, own]) => {
 }
 
 function faultRow(
-  { planned, beganUs, endedUs, resolved, effect, skipped, refuted, unconfirmed }: FaultEvidence,
+  { planned, beganUs, endedUs, resolved, effect, hasNoData, skipped, refuted, unconfirmed }: FaultEvidence,
   recovery?: FaultRecovery,
 ): Html {
   const unobserved = endedUs === undefined ? '? still active at the end' : '✕ no effect observed'
   const caveat = unconfirmed === undefined ? unobserved : `? unconfirmed: ${unconfirmed}`
   const noEffect = refuted === undefined ? caveat : `✕ refuted: ${refuted}`
+  const hit = hasNoData ? `✕ no effect: ${noDataText}` : `✓ yes: ${effect}`
   const took =
     skipped !== undefined
       ? `– skipped: ${skipped}`
@@ -235,7 +236,7 @@ function faultRow(
         ? '– never began'
         : effect === undefined
           ? noEffect
-          : `✓ yes: ${effect}`
+          : hit
   const next = recovery?.nextOkUs === undefined ? 'never' : duration(recovery.nextOkUs - recovery.endedUs)
   const cells = [
     resolved?.text ?? planned.target.pick,

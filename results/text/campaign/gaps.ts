@@ -2,6 +2,7 @@
 
 import { messageRules } from '../../../cluster/interfaces/audit-settings.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
+import { noDataAdvice, noDataReason } from '../../../nemesis/faults/node-faults.ts'
 import { nameIn, traitsOf } from '../../../nemesis/registry.ts'
 import { type CoveragePointName, isOfRaft } from '../../analysis/coverage/count.ts'
 import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
@@ -116,7 +117,9 @@ function missedFaults(summary: CampaignSummary, isMeant: (row: CoverageRow) => b
   const rows = neverEffective(summary).filter(isMeant)
   if (rows.length === 0 || noFaults(summary)) return undefined
   const command = runLine(summary, `--faults ${rows.map(({ name }) => name).join(',')} --for 10m`)
-  return { text: `No ${titlesOf(rows)} took effect${scopeOf(rows, summary)}.`, fix: fixOr(summary, command) }
+  const text = `No ${titlesOf(rows)} took effect${scopeOf(rows, summary)}`
+  if (rows.some(({ hasNoData }) => hasNoData)) return { text: `${text}: ${noDataReason}.`, fix: noDataAdvice }
+  return { text: `${text}.`, fix: fixOr(summary, command) }
 }
 
 /** The list of faults beside the gaps also counts those of liveness checks. */

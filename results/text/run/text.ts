@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { lostAppends } from 'porcupine-ts'
 import { effectsText } from '../../../nemesis/faults/node-faults.ts'
 import type { Recovery } from '../../../nemesis/plan/plan.ts'
-import { isStillActive } from '../../../nemesis/plan/plan.ts'
+import { isStillActive, tookEffect } from '../../../nemesis/plan/plan.ts'
 import { upgradeOf } from '../../analysis/timeline/versions.ts'
 import { count, duration, moment, plural, share, shortened } from '../../format/figures.ts'
 import { escapeWorkflowCommands, visible } from '../../format/html.ts'
@@ -258,11 +258,12 @@ function durationsText({ name, count: all, medianMs, p99Ms, maxMs }: Durations):
 function faultLine({ evidence }: LoadedRun, faults: { planned: number; begun: number; tookEffect: number }): string {
   if (faults.planned === 0) return 'none planned'
   if (evidence.length === 0) return `${count(faults.planned)} planned; it is not known which of them took effect`
-  const ineffective = evidence.filter(({ effect, skipped }) => effect === undefined && skipped === undefined)
+  const ineffective = evidence.filter((fault) => !tookEffect(fault) && fault.skipped === undefined)
   const skipped = evidence.flatMap(({ planned, skipped: why }) => (why === undefined ? [] : [`${planned.id} (${why})`]))
   const groups = Map.groupBy(ineffective, (fault) => {
     if (fault.refuted) return 'refuted'
     if (fault.unconfirmed) return 'unconfirmed'
+    if (fault.hasNoData) return 'had no effect, as the nodes had written nothing'
     return isStillActive(fault) ? 'still active at the end, with an unknown effect' : 'had no effect'
   })
   const withoutEffect = [...groups]

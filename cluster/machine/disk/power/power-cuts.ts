@@ -12,12 +12,13 @@
  *
  * In a run that also has disk faults or crash points, the lines come from their `strace`: see `../tracer/traced-disk.ts`.
  */
-import { realpathSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { readFileSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import { damageFile, noLoss, type PowerLoss, type VulnerableFiles } from '../damage.ts'
-import { filesIn } from '../node-files.ts'
+import { entriesIn, filesIn, withFile } from '../node-files.ts'
 import type { SyncWatcher, Trace } from '../tracer/traced-disk.ts'
 import { unseenSyncs } from './open-files.ts'
 import { calls, type FileEvent, TraceReader } from './strace.ts'
@@ -29,6 +30,8 @@ export { tracer, whyNoPower } from './strace.ts'
 const newestCount = 5
 /** How long a power cut waits for the last lines of the tracers. */
 const lastLinesUs = 5_000_000
+/** A directory of this size is taken to hold data, which saves reading it. */
+const comparedBytes = 2 ** 20
 
 export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   readonly calls = calls
@@ -44,6 +47,13 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   /** Whether the node has not been ready since it was wiped. */
   #isBootstrapping = false
   #undo = (): void => undefined
+  /**
+   * Whether the node has ever changed its directory while it was ready. A lock file or a configuration is written earlier.
+   * `undefined` until the node has exited.
+   */
+  #hasData: boolean | undefined
+  /** The hash of the directory when the running node became ready. */
+  #hashWhenReady: string | undefined
 
   /** `directory` contains the files of the node. */
   constructor(directory: string, clock: Clock, random: Random) {
@@ -72,6 +82,14 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   nodeReady(): void {
     if (this.#isBootstrapping) this.#worker?.record({ type: 'synced' })
     this.#isBootstrapping = false
+    if (this.#hasData) return
+    this.#hashWhenReady = hashOf(this.#directory)
+    if (this.#hashWhenReady === undefined) this.#hasData = true
+  }
+
+  nodeExited(): void {
+    if (this.#hashWhenReady !== undefined) this.#hasData = hashOf(this.#directory) !== this.#hashWhenReady
+    this.#hashWhenReady = undefined
   }
 
   /** Must be called for each `strace` that follows processes of the node. */
@@ -112,7 +130,7 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
     if (this.#worker === undefined || this.#begun === undefined) return noLoss
     if (!(await this.#tracesEnd())) this.#worker.record(linesMissing)
     if (this.#isBootstrapping) this.#worker.record({ type: 'synced' })
-    return await this.#worker.run('lose-power')
+    return { ...(await this.#worker.run('lose-power')), ...(this.#hasData === false && { hasNoData: true }) }
   }
 
   /** Damages one of the files that the program changed last. */
@@ -158,6 +176,16 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
 }
 
 const linesMissing: FileEvent = { type: 'untraceable', why: 'the last lines of strace did not arrive' }
+
+/** Covers the contents, because a write through `mmap` need not change a file's time. `undefined` for a large directory. */
+function hashOf(directory: string): string | undefined {
+  const files = entriesIn(directory).filter(({ stats }) => stats.isFile())
+  if (files.reduce((sum, { stats }) => sum + stats.size, 0) >= comparedBytes) return undefined
+  const hash = createHash('sha256')
+  for (const file of files)
+    hash.update(`${file.name} ${file.stats.mtimeMs} `).update(withFile(directory, file, 'read', readFileSync) ?? '')
+  return hash.digest('hex')
+}
 
 /** Many programs reserve space at the end of their files. */
 function endOfData(content: Buffer): number {
