@@ -130,11 +130,10 @@ export class Search {
     const { mode } = part.planned
     const signal = AbortSignal.any([this.#options.signal, this.#answered.signal])
     const hasTime = (): boolean => !signal.aborted && part.budget.hasTimeForRun(part.pending)
-    const isShown = mode === 'sim' || isEditLoop
-    const progress = isShown
-      ? showProgress(() => this.#progressText(part))
-      : undefined
-    part.print = progress?.print ?? console.log
+    // Outside the edit loop, each real run gets a line at its end, so only a long wait needs one before.
+    const isShown = (): boolean => mode === 'sim' || isEditLoop || part.longRuns.progressText() !== ''
+    const progress = showProgress(() => (isShown() ? this.#progressText(part) : undefined))
+    part.print = progress.print
     const endedBefore = part.ended
     try {
       await doRuns({
@@ -148,7 +147,7 @@ export class Search {
         next: () => (!this.isOver && (hasTime() || part.given === 0) ? this.#next(part) : undefined),
         isAnswered: () => this.#isOver,
         isTimeOver: () => signal.aborted || (part.ended > 0 && !hasTime()),
-        onProgress: (run, seconds) => part.longRuns.update(run, seconds),
+        onProgress: (run, now) => part.longRuns.update(run, now),
         onFailure: (run, text) => this.#announce(run, text, part),
         onCutShort: ({ run }) => part.longRuns.end(run.id),
         onFinished: (finished) => this.#take(finished, part),
@@ -161,7 +160,7 @@ export class Search {
       this.#isOver = true
       return false
     } finally {
-      progress?.stop()
+      progress.stop()
     }
   }
 
@@ -187,7 +186,7 @@ export class Search {
   #next(part: Part): PlannedRun | undefined {
     const next = this.#host.results.next()
     if (next === undefined) return undefined
-    if (next.mode === 'sim' && !this.#options.doRuns) part.longRuns.update(next, 0)
+    if (next.mode === 'sim' && !this.#options.doRuns) part.longRuns.update(next, { nowUs: 0 })
     const afterMs = part.given++ > 0 && mayBeCut(next.plan) ? part.budget.faultsEndMs(part.pending) : undefined
     return part.waits.limited({ ...next, ending: { ...this.#endingOf(next, part), ...next.ending, afterMs } })
   }
@@ -198,15 +197,15 @@ export class Search {
    */
   #endingOf({ mode, plan }: PlannedRun, { budget }: Part): Ending {
     const { doRuns: workers, isEditLoop, keepGoing = true, modes } = this.#options
-    if (this.#hasFoundBug) return {}
-    const stopsCampaign = !keepGoing && !this.#host.hasKnownIssues()
+    const hasKnownIssues = this.#host.hasKnownIssues()
+    const stopsCampaign = !keepGoing && !hasKnownIssues
     if (mode === 'real') {
       const endsEarly = isEditLoop
         ? stopsCampaign && plan.availability === undefined
         : budget.cutsRuns && mayBeCut(plan)
-      return endsEarly ? { atFailure: 'heal' } : {}
+      return { ...(endsEarly && !this.#hasFoundBug && { atFailure: 'heal' }), endsAfterRule: !hasKnownIssues }
     }
-    if (workers || !isIsolated(plan.system.name)) return {}
+    if (this.#hasFoundBug || workers || !isIsolated(plan.system.name)) return {}
     // A nightly campaign runs unattended, and spares its runs the monitor.
     return modes.includes('real') ? { stallCpuMs } : { atFailure: stopsCampaign ? 'heal' : 'note', stallCpuMs }
   }

@@ -5,13 +5,16 @@
  */
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
 import { membersOf, type NodeId, votersOf } from '../../../cluster/interfaces/system.ts'
+import type { RunWait } from '../../../nemesis/run-wait.ts'
 import { triggerEventOf } from '../../../nemesis/triggers.ts'
 import { type FinalReads, type FinalReadsOptions, finalMs } from './final-reads.ts'
+import type { SessionState } from './state.ts'
 
 /** `abandoned`: the sweep is impossible, or was interrupted. `frozen`: `--fail-fast` ended it while a node was down. */
 export type SweepEnd = 'complete' | 'abandoned' | 'frozen'
 
 export interface SweepOptions extends Pick<FinalReadsOptions, 'system' | 'clock' | 'kind'> {
+  readonly state: Pick<SessionState, 'wait'>
   readonly leaders: LeaderTracker
   readonly reads: FinalReads
   readonly isInterrupted: () => boolean
@@ -52,10 +55,15 @@ export function sweep(options: SweepOptions, { down, led, rounds }: Progress = {
   const away = [...new Set([...down, ...victims])]
   for (const node of victims) crash.kill(node)
   for (const node of away.splice(0, away.length - ((voters.length - 1) >> 1))) crash.restart(node)
+  const waitFor = (what: RunWait['what']): void => {
+    options.state.wait = { what, sinceUs: options.clock.monotonicUs(), limitMs: finalMs }
+  }
+  waitFor('election')
   // Before the election, the reads would use up their attempts.
   awaitElection(options, (isElected) => {
     // The remaining nodes may be unable to lead, as a witness is.
     if (!isElected) return end('complete', away)
+    waitFor('reads')
     reads.readAgain(`sweep ${rounds + 1}`, () =>
       options.isFrozen() ? done('frozen') : sweep(options, { rounds: rounds + 1, led: victims, down: away }),
     )
