@@ -39,7 +39,7 @@ export const brokenRules: readonly Bug[] = [
         idea: 'a restarted node waits two more seconds for a leader, which tells it the term',
         edits: [inRestart('100)\nresetElectionTimer()', '100)\nelectionTimer = setTimeout(resetElectionTimer, 2000)')],
         harm: {
-          run: '--seed v6-plain-4 --nodes 3 --time 10 --clients 3 --scenario tie,reboot,lockstep --with rate=5',
+          run: '--seed plain-4 --nodes 3 --time 10 --clients 3 --scenario tie,reboot,lockstep --with rate=5',
           outcome: 'invariant',
         },
       },

@@ -34,7 +34,7 @@ export const lostWrites: readonly Bug[] = [
         idea: 'the leader syncs an entry before it replicates it',
         edits: [syncAfter('  save(index)\n')],
         harm: {
-          run: '--seed v6-plain-1 --nodes 3 --time 6 --clients 3 --faults power:all,power:majority --fault-length 0.5 --with rate=10',
+          run: '--seed plain-1 --nodes 3 --time 6 --clients 3 --faults power:all,power:majority --fault-length 0.5 --with rate=10',
           outcome: 'illegal',
         },
       },
@@ -52,7 +52,7 @@ export const lostWrites: readonly Bug[] = [
         idea: 'a timer syncs the file every 100 ms',
         edits: [inExample('\nload()\n', '\nload()\nsetInterval(() => fdatasyncSync(file), 100)\n')],
         harm: {
-          run: '--seed v6-plain-1 --nodes 3 --time 6 --clients 3 --faults power:all,power:majority --fault-length 0.5 --with rate=10',
+          run: '--seed plain-1 --nodes 3 --time 6 --clients 3 --faults power:all,power:majority --fault-length 0.5 --with rate=10',
           outcome: 'illegal',
         },
       },

@@ -37,7 +37,7 @@ export const wrongReads: readonly Bug[] = [
         idea: 'a lease of 750 ms, the mean election timeout',
         edits: [...confirmations('performance.now()'), readsIf(ofMajority(confirmedWithin(750)))],
         harm: {
-          run: '--seed v6-plain-2 --nodes 3 --time 10 --clients 5 --faults partition:isolate-leader --fault-length 1.5 --op-timeout 100',
+          run: '--seed plain-2 --nodes 3 --time 10 --clients 5 --faults partition:isolate-leader --fault-length 1.5 --op-timeout 100',
           outcome: 'illegal',
         },
       },
@@ -56,7 +56,7 @@ export const wrongReads: readonly Bug[] = [
           ),
         ],
         harm: {
-          run: '--seed v6-plain-1 --nodes 3 --time 10 --clients 5 --faults partition:isolate-leader --fault-length 1.5 --op-timeout 100',
+          run: '--seed plain-1 --nodes 3 --time 10 --clients 5 --faults partition:isolate-leader --fault-length 1.5 --op-timeout 100',
           outcome: 'illegal',
         },
       },
@@ -69,7 +69,7 @@ export const wrongReads: readonly Bug[] = [
           readsIf(ofMajority('beats - peer.confirmedAt < 4')),
         ],
         harm: {
-          run: '--seed v6-plain-1 --nodes 3 --time 8 --clients 3 --scenario sleeper --with rate=5',
+          run: '--seed plain-1 --nodes 3 --time 8 --clients 3 --scenario sleeper --with rate=5',
           outcome: 'illegal',
         },
       },
@@ -81,7 +81,7 @@ export const wrongReads: readonly Bug[] = [
           readsIf(ofMajority('peer.isReachable')),
         ],
         harm: {
-          run: '--seed v6-plain-1 --nodes 3 --time 8 --clients 3 --scenario sleeper --with rate=5',
+          run: '--seed plain-1 --nodes 3 --time 8 --clients 3 --scenario sleeper --with rate=5',
           outcome: 'illegal',
         },
       },

@@ -12,7 +12,6 @@ import { type CampaignRun, type Finding, isPlanned } from '../../results/finding
 import { type CampaignRuns, findingsOf, isSeen, statusOf } from '../../results/findings/findings.ts'
 import { findingOf, isSetupError } from '../../results/findings/grouping.ts'
 import { issueOf, type ListedIssues, unexplainedIn, withListedIssue } from '../../results/findings/known-issues.ts'
-import { runsOf } from '../../results/findings/reproducers.ts'
 import { type PassedCampaign, readPasses, recordPass } from '../../results/findings/revisions.ts'
 import { rowOf } from '../../results/findings/rows.ts'
 import { failureNamed, labelOf, systemWord } from '../../results/findings/signatures.ts'
@@ -379,10 +378,6 @@ export class CampaignResults implements Results {
     )
     const aside = unseen.flatMap(({ faults, signature }) => (faults ? { signature, faults } : []))
     return { ...(stillOpen.length > 0 && { stillOpen }), ...(aside.length > 0 && { setAside: aside }) }
-  }
-
-  refersTo(name: string): boolean {
-    return runsOf(this.earlier).includes(name) || this.runs().some(({ dir = '' }) => basename(dir) === name)
   }
 
   /** Writes the summaries. Throws a `StoreError` if they cannot be written. */

@@ -119,8 +119,6 @@ export class Search {
       mayGoOn &&= planned.mode === 'real' || (results.notSimulated === undefined && files.crash === undefined)
     }
     await this.#storeValidExamples(withTimeLimit(signal, budget.leftMs)).catch(onError)
-    const unused = results.left > 0 && !signal.aborted ? budget.unusedText() : undefined
-    if (unused !== undefined) console.log(unused)
   }
 
   /** Returns whether only the time has ended the runs. */

@@ -338,7 +338,7 @@ describe('the project that cef6248 has left', { tags: ['slow'] }, () => {
 
   test('has an open count of passes, which verify reads but cannot attribute to the current code', async () => {
     const { code, out } = await command('verify', crash, '--set', 'flaw=none', '--for', '0s')
-    expect([code, out]).toEqual([2, expect.stringMatching(/0 in a row; 4 are needed\n +code +perhaps edited after 2 /)])
+    expect([code, out]).toEqual([2, expect.stringMatching(/ 0 in a row; 4 are needed\n/)])
   })
 
   test('has a saved reproducer, which save writes again and verify accepts', async () => {

@@ -44,7 +44,7 @@ test.each(failures)('all commands take the same failures for $signature', (first
   const reproducer = { finding: sought.finding, title: '', mode: 'sim', plan, keepsSeed: false, faults: [] } as const
   for (const later of failures.flatMap((each) => [each, { ...each, isBeforeFaults: true, isTransient: true }])) {
     const isOne = isSame(later, first)
-    const { isRelated = false, result } = judged(reproducer, runWith(later))
+    const { isRelated = false, result } = judged(reproducer, runWith(later), () => false)
     const answers = {
       campaign: campaign('tuesday', later, known)[0]?.sightings.length === 2,
       run: findingOf(later, known) !== undefined,

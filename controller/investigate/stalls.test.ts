@@ -8,7 +8,6 @@ import { wantedNamed } from '../../results/findings/wanted.ts'
 import { planOf } from '../planning/planner/planner.ts'
 import { finishedRun, withFaults } from '../run/parallel/finished-run.ts'
 import { type Model, runModel } from '../run/session/model-cluster.fixture.ts'
-import { isUnfinished } from './ledger/counting.ts'
 import { hurryFor } from './stalls.ts'
 import { type Trials, tryPlans } from './try-plans.ts'
 import type { Reproducer } from './verify/reproducer.ts'
@@ -65,7 +64,7 @@ async function verified(signature: string, current: () => Model, { old, forMs = 
   const finding = wantedNamed(signature)
   const reproducer: Reproducer = { finding, title: '', mode: 'real', plan, keepsSeed: false, faults: [] }
   const trials = trialsOf(({ system }) => (old && system.bug !== undefined ? old() : current()), forMs)
-  const verification = await verify(reproducer, { trials, forMs, set: old ? { bug: '' } : {} })
+  const verification = await verify(reproducer, { trials, forMs, nearby: 0, set: old ? { bug: '' } : {} })
   return { ...verification, seconds: trials.seconds, text: verificationText(reproducer, verification) }
 }
 
@@ -74,7 +73,7 @@ interface Settings {
   readonly forMs?: number
 }
 
-test.for(stalls)('the fix of %s is proved without a wait for the whole bound', async ([signature, taking]) => {
+test.for(stalls)('the fix of %s is confirmed without a wait for the whole bound', async ([signature, taking]) => {
   const { answer, seconds } = await verified(signature, () => ({}), { old: () => taking(Infinity) })
   expect(answer).toBe('fixed')
   expect(Math.max(...seconds)).toBeLessThan(30)
@@ -107,14 +106,14 @@ test.for(stalls)('code that still has %s waits for the whole bound once', async 
 test.for(stalls)('%s is fixed if it has become a slow recovery', { tags: ['slow'] }, async ([signature, taking]) => {
   const settings = { old: () => taking(Infinity), forMs: 900_000 }
   const { answer, others, rate } = await verified(signature, () => taking(25_000), settings)
-  expect([answer, others, rate.hits]).toEqual(['fixed', [], rate.tries])
+  expect([answer, others.size, rate.hits]).toEqual(['fixed', 0, rate.tries])
 })
 
-test.for(stalls)('a store that was always slow is no proof that %s is gone', { tags: ['slow'] }, async (row) => {
+test.for(stalls)('a store that was always slow does not show that %s is gone', { tags: ['slow'] }, async (row) => {
   const [signature, taking] = row
   const slow = (): Model => taking(25_000)
   const { answer, others, rate } = await verified(signature, slow, { old: slow, forMs: 600_000 })
-  expect([answer, others, rate.hits]).toEqual(['undecided', [], 0])
+  expect([answer, others.size, rate.hits]).toEqual(['undecided', 0, 0])
 })
 
 test('a slow fix without the old code says how to measure the stall again', { tags: ['slow'] }, async () => {
@@ -129,8 +128,14 @@ test('a slow fix without the old code says how to measure the stall again', { ta
     rate: { hits: 5, tries: 5 },
     failedTries: Array(5).fill({ seed: '', failures: [{ signature }], isHit: true, waitMs: 8000 }),
   }
-  const verification = await verify(reproducer, { trials: trialsOf(() => failingOverIn(25_000)), forMs: 200_000 })
-  expect(verificationText(reproducer, verification)).toMatch(/^undecided.*that has the bug.*served only after 25 s/s)
+  const verification = await verify(reproducer, {
+    trials: trialsOf(() => failingOverIn(25_000)),
+    forMs: 200_000,
+    nearby: 0,
+  })
+  expect(verificationText(reproducer, verification)).toMatch(
+    /^undecided.*once with the code that has the bug.*at an unknown rate/s,
+  )
 })
 
 test('passes do not add up while the time limit ends each try that stalls', { tags: ['slow'] }, async () => {
@@ -142,15 +147,15 @@ test('passes do not add up while the time limit ends each try that stalls', { ta
       forMs: 60_000,
     })
     expect([tries, passes]).toEqual([3, 0])
-    expect(text).toMatch(/^undecided.*may have stalled. A stall can take 120 s/s)
+    expect(text).toMatch(/^undecided.*about to fail.* A stall can take 120 s/s)
   }
 })
 
 test('the count goes on if the time limit ends a try that does not stall', { tags: ['slow'] }, async () => {
   const [[signature]] = stalls
   await verified(signature, () => failingOverIn(Infinity))
-  const { events, passes, seconds } = await verified(signature, () => failingOverIn(6000), { forMs: 12_500 })
-  expect([passes, seconds.length, events.some(isUnfinished)]).toEqual([0, 1, false])
+  const { hasUnfinished, passes, seconds } = await verified(signature, () => failingOverIn(6000), { forMs: 12_500 })
+  expect([passes, seconds.length, hasUnfinished]).toEqual([0, 1, false])
 })
 
 test('a hurried try reports no other stall', async () => {

@@ -52,8 +52,6 @@ export interface TryOptions extends Pick<RunsOptions, 'isParallel'> {
    * a rate. A run that is still in progress is stopped. Default: no limit.
    */
   readonly forMs?: number
-  /** A plan that does not fit into that limit is left out. Default: it ends the tries. */
-  readonly skipsLongPlans?: boolean
   /** The time that a real run takes beyond its main phase, until a run has shown it. Default: 5 s. */
   readonly overheadMs?: number
   /** See `PlannedRun`. */
@@ -99,8 +97,7 @@ export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: T
     removesInterrupted: true,
     next() {
       if (signal.aborted || nowOf(trials) >= endMs || isOver({ hits, tries }, given - tries)) return undefined
-      let { value: plan } = left.next()
-      while (options.skipsLongPlans && plan !== undefined && !fits(plan)) plan = left.next().value
+      const { value: plan } = left.next()
       if (plan === undefined || !fits(plan)) return undefined
       const id = String(++given)
       return {

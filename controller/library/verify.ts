@@ -8,11 +8,12 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import { collectingWarnings } from '../../cluster/base/warnings.ts'
 import { escapeWorkflowCommands } from '../../results/format/html.ts'
 import { defaultRoot } from '../../results/store/run.ts'
+import type { Answer } from '../investigate/verify/next.ts'
 import type { Reproducer } from '../investigate/verify/reproducer.ts'
 import { readReproducer } from '../investigate/verify/reproducer-file.ts'
 import { verificationText } from '../investigate/verify/text.ts'
 import {
-  type Answer,
+  nearbyPlans,
   usualVerifyMs,
   type Verification,
   verify as verifyReproducer,
@@ -74,7 +75,7 @@ async function verifyChecked(options: VerifyOptions): Promise<VerifyResult> {
   const verification = await verifyReproducer(reproducer, {
     trials: { root, signal, doRuns },
     set: storedOptions(options.systemOptions ?? {}),
-    refutes: true,
+    nearby: nearbyPlans[reproducer.mode].least,
     forMs: options.forMs ?? usualVerifyMs,
   })
   return verifyResultOf(reproducer, verification)

@@ -123,8 +123,9 @@ async function verifyAll(project: ScriptedProject): Promise<void> {
   const { exitCode, text } = await project.command('verify', 80)
   for (const { signature } of open) {
     const share = project.shares[signature]
-    const [, result] = new RegExp(`^${signature}: The plan of the stored run (.*)`, 'm').exec(text) ?? []
-    expect(result).toMatch(share === 1 ? /^still fails/ : share === 0 ? /^(?!still fails)/ : /./)
+    const [, answer] =
+      [...text.matchAll(new RegExp(`^(fixed|still failing|undecided): ${signature}$`, 'gm'))].at(-1) ?? []
+    expect(answer).toMatch(share === 1 ? /^still failing/ : share === 0 ? /^(?!still failing)/ : /./)
   }
   expect(exitCode === 0).toBe(findings().every((finding) => statusOf(finding) === 'gone'))
 }
@@ -144,12 +145,12 @@ async function expectAgreement(project: ScriptedProject, finding: Finding): Prom
   expect(saved.isRefused).toBe(!example.rate?.hits)
   if (saved.isRefused) return
   expect(readReproducer('../saved.yaml')).toMatchObject({ finding: { signature: own }, rate: example.rate })
-  expect((await project.command(`verify ${name}`, 0)).text).toMatch(new RegExp(`before +now\\n.* ${rate} `))
+  expect((await project.command(`verify ${name}`, 0)).text).toMatch(new RegExp(`before +failed in ${rate} tr`))
 }
 
 /** Does what each command says last, and fixes a bug where it says so. No command may print the same advice in vain. */
 async function followAdvice(project: ScriptedProject, name: string): Promise<void> {
-  // `test` proves nothing, and the scripted store has no nodes for it.
+  // `test` confirms nothing, and the scripted store has no nodes for it.
   const first = nextSteps(rowOf(stored(name), defaultRoot), defaultRoot).find(
     ({ command }) => !command.startsWith('npx faultline test '),
   )
@@ -157,7 +158,7 @@ async function followAdvice(project: ScriptedProject, name: string): Promise<voi
   let current = name
   for (let step = adviceIn({ text: `${first?.purpose}:\n  ${first?.command}`, isRefused: false }); step; ) {
     const { purpose } = step
-    // The scripted store cannot run `test`. It would show the open findings, and then advise their proof.
+    // The scripted store cannot run `test`. It would show the open findings, and then advise `verify`.
     const isLoop = step.line.startsWith('test ')
     const target = /^Fix (\S+?),? /.exec(purpose)?.[1] ?? current
     if (isLoop && statusOf(stored(name)) === 'gone') break

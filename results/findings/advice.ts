@@ -54,7 +54,6 @@ interface Standing extends Named, Pick<Example, 'repeat'>, Pick<Sighting, 'hasSa
   readonly status: FindingStatus
   /** The directory of the reproducer. */
   readonly dir?: string
-  readonly keepsCode?: boolean
   readonly system?: TestedSystem
 }
 
@@ -74,41 +73,32 @@ export function editStep(system: TestedSystem, root: string): NextStep {
   return { command: testCommand(system, root), purpose: 'Edit the store, and run' }
 }
 
-export const proofPurpose = 'After your fix, prove that it is gone'
+export const verifyPurpose = 'After your fix, confirm that it is gone'
 
-/** The commands that lead to a proved fix, in order. There are none if the finding has no run to repeat. */
+/** The commands that lead to a confirmed fix, in order. There are none if the finding has no run to repeat. */
 export function nextSteps(finding: Standing, root: string): NextStep[] {
   const { signature, outcome, status, dir, repeat, hasSameCode, lacksRate, system } = finding
   const on = (command: string): string => commandOn(command, signature, root)
-  const loop = system ? [editStep(system, root), { command: on('verify'), purpose: proofPurpose }] : undefined
+  const loop = system ? [editStep(system, root), { command: on('verify'), purpose: verifyPurpose }] : undefined
   if (status === 'not seen' && outcomes[outcome].exitCode === 1)
     return loop && hasSameCode ? [...loop, ...(lacksRate ? [forgetStep(on)] : [])] : closingSteps(finding, on)
   if (dir === undefined) return repeat === undefined ? [] : [{ command: repeat, purpose: 'Repeat the failed run' }]
   if (status === 'gone') return [{ command: `${on('save')} regression.yaml`, purpose: 'Keep it as a regression test' }]
   if (outcomes[outcome].exitCode !== 1) return [{ command: on('replay'), purpose: 'Repeat the failed run' }]
-  return loop ?? [{ command: on('verify'), purpose: proofPurpose }]
+  return loop ?? [{ command: on('verify'), purpose: verifyPurpose }]
 }
 
-/** A proof needs a failure rate, and only code with the bug can give one. */
-function closingSteps(finding: Standing, on: (command: string) => string): NextStep[] {
-  const { dir, hasSameCode, keepsCode, lacksRate, repeat } = finding
-  const verify = (purpose: string): NextStep => ({ command: on('verify'), purpose })
-  const forget = forgetStep(on)
-  if (dir === undefined) return [...(repeat ? [{ command: repeat, purpose: 'Repeat the failed run' }] : []), forget]
-  if (!lacksRate)
-    return [
-      verify(
-        hasSameCode
-          ? 'After your fix, or if the cause was outside the code, prove that it is gone'
-          : 'Find out whether it is fixed',
-      ),
-    ]
-  if (hasSameCode)
-    return [verify('Measure how often it fails before you fix it, and run this again after the fix'), forget]
-  if (keepsCode) return [verify('Measure it with the kept code, and find out whether it is fixed'), forget]
-  return [verify('To prove a fix, run this with the code that failed, and then with your current code'), forget]
+/** The steps for a finding that the last campaign did not see. */
+function closingSteps({ dir, hasSameCode, lacksRate, repeat }: Standing, on: (command: string) => string): NextStep[] {
+  if (dir === undefined)
+    return [...(repeat ? [{ command: repeat, purpose: 'Repeat the failed run' }] : []), forgetStep(on)]
+  const verify = { command: on('verify'), purpose: hasSameCode ? verifyPurpose : 'Find out whether it is fixed' }
+  return hasSameCode || lacksRate ? [verify, forgetStep(on)] : [verify]
 }
 
 function forgetStep(on: (command: string) => string): NextStep {
-  return { command: `${on('issue')} --delete`, purpose: 'If it does not fail again, you can close it without a proof' }
+  return {
+    command: `${on('issue')} --delete`,
+    purpose: 'If it does not fail again, you can close it without a confirmed fix',
+  }
 }

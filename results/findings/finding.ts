@@ -27,7 +27,7 @@ export interface Finding {
   readonly originalSignature?: string
   /** The campaigns that looked for it, oldest first. */
   readonly sightings: readonly Sighting[]
-  /** Its reproducer, which proves its fix. */
+  /** Its reproducer, which confirms its fix. */
   readonly example: Example
   /** The last runs that showed it with different plans, the newest first. They have no `plan`. Read them with `shownRunOf`. */
   readonly recent?: readonly Example[]
@@ -168,11 +168,11 @@ export interface Example extends Pick<StoredHeadline, 'details' | 'problemName'>
   readonly isShrunk?: boolean
   /** Number of operations that contradict each other; absent if the failure is not an anomaly. */
   readonly operations?: number
-  /** How often the plan fails in this way. Derived from the ledger of tries, like the rate of the branch. */
+  /** How often the plan fails in this way. Derived from the ledger of tries. */
   readonly rate?: Rate
   /** These tries were real, and all had the seed of the plan. */
   readonly keepsSeed?: boolean
-  /** Present if the plan rarely fails with new seeds, but often from a branch. */
+  /** Present if a search has measured the plan from its last branch. Only reports read it. */
   readonly branch?: BranchFacts
   /** The time of these tries, divided by their failures. Simulated time for a simulated run. */
   readonly secondsPerFailure?: number

@@ -14,7 +14,7 @@
  * 6. A finding that is back may be another bug. It starts without reproducer, issue and confirmation.
  * 7. If its old reproducer still passes, it is another bug, and new. The fixed finding moves to `NAME/fixed-1`.
  * 8. An event for a finding that was deleted or joined meanwhile changes nothing.
- * 9. The newest failure describes a finding, but does not replace its reproducer, whose rate a proof needs.
+ * 9. The newest failure describes a finding, but does not replace its reproducer, whose rate `verify` needs.
  */
 
 import { causeOf, findingNamed } from './causes.ts'
@@ -53,7 +53,7 @@ type Change =
   | {
       readonly type: 'measured'
       readonly run: string | undefined
-      readonly rates: Pick<Example, 'branch' | 'keepsSeed' | 'rate'>
+      readonly rates: Pick<Example, 'keepsSeed' | 'rate'>
     }
   /** The reproducer passes with code that still has the failure, which this run shows. */
   | { readonly type: 'outdated'; readonly example: Example }
@@ -144,7 +144,7 @@ function changed(finding: Finding, event: Change & { readonly signature: string 
         : finding
     }
     case 'outdated': {
-      // The user may undo the edit, so each proof still repeats the old run.
+      // The user may undo the edit, so `verify` still repeats the old run.
       const { run } = finding.example
       const { [finding.signature]: _earlier, ...others } = finding.otherRuns ?? {}
       return { ...finding, example: event.example, otherRuns: { ...(run && { [finding.signature]: run }), ...others } }
@@ -158,7 +158,7 @@ function changed(finding: Finding, event: Change & { readonly signature: string 
   }
 }
 
-/** The proof of a command is revoked. That of a campaign stays in its history, and holds if it had other options. */
+/** The `fixed` of a command is revoked. That of a campaign stays in its history, and holds if it had other options. */
 function reopened(finding: Finding, by: Observer): Finding {
   const { issue: _issue, sightings, ...open } = finding
   const last = sightings.at(-1)
@@ -168,7 +168,7 @@ function reopened(finding: Finding, by: Observer): Finding {
   return { ...open, sightings: [...sightings, { ...withoutHits(by, 'back'), hits: 1, runs: 1 }] }
 }
 
-/** The sighting has no hits, because the ledger has counted the failed try, and a second failure would lengthen the proof. */
+/** The sighting has no hits, because the ledger has counted the failed try, and a second failure would raise the passes that a fix needs. */
 function seenAgain(finding: Finding, by: Observer): Finding {
   return finding.sightings.at(-1)?.status === 'not seen' ? withSighting(finding, withoutHits(by, 'known')) : finding
 }

@@ -35,7 +35,3 @@ test('a reproducer is poor unless it is shrunk and fails often', () => {
   const poor = [unmeasured(2, true), { ...good, isShrunk: false }, { ...good, rate: { hits: 3, tries: 100 } }]
   expect([good, ...poor].map(isPoor)).toEqual([false, true, true, true])
 })
-
-test('a reproducer that fails often only from a branch is poor', () => {
-  expect(isPoor({ ...unmeasured(41, true), branch: { rate: { hits: 6, tries: 6 }, fingerprint: '' } })).toBe(true)
-})

@@ -2,14 +2,14 @@
 import type { LoadedRun } from '../store/run.ts'
 import type { Example, Finding, Rate } from './finding.ts'
 
-/** A reproducer that fails less often needs dozens of passes to prove a fix. */
+/** A reproducer that fails less often needs dozens of passes to confirm a fix. */
 const least = { hits: 2, share: 0.2 }
 /** A search that ran out of time may leave fewer hits. Even 2 of 2 fit a rate of 35 %, so later campaigns measure again. */
 const firmHits = 3
 /** A reproducer may be this much slower if it has fewer faults, and again if its experiments explain the cause. */
 const slack = 1.5
 
-/** Whether a campaign that sees the finding should search for another reproducer. A branch is only a stopgap. */
+/** Whether a campaign that sees the finding should search for another reproducer. */
 export function isPoor(example: Example): boolean {
   return example.isShrunk === false || !hasFirmRate(example)
 }
@@ -20,28 +20,19 @@ export function hasFirmRate({ rate }: Measured): boolean {
 }
 
 /** Whether the reproducer has failed in the tries that measured it. */
-export function hasRecurred(example: Measured): boolean {
-  return ratesOf(example).some(({ hits }) => hits > 0)
+export function hasRecurred({ rate }: Measured): boolean {
+  return rate !== undefined && rate.hits > 0
 }
 
-export function failsOften(example: Measured): boolean {
-  return ratesOf(example).some((rate) => !isRare(rate))
+export function failsOften({ rate }: Measured): boolean {
+  return rate !== undefined && !isRare(rate)
 }
 
 export function isRare({ hits, tries }: Rate): boolean {
   return hits < least.hits || hits < tries * least.share
 }
 
-type Measured = Pick<Example, 'branch' | 'rate'>
-
-/** A branch keeps all faults before it, and its rate is lost with each edit that changes the start of the run. */
-function failsOftenWithNewSeeds({ rate }: Measured): boolean {
-  return rate !== undefined && !isRare(rate)
-}
-
-function ratesOf({ branch, rate }: Measured): Rate[] {
-  return [rate ?? [], branch?.rate ?? []].flat()
-}
+type Measured = Pick<Example, 'rate'>
 
 /** The first merit that only one of two reproducers has decides between them. */
 const merits: readonly ((example: Example) => boolean)[] = [
@@ -49,7 +40,6 @@ const merits: readonly ((example: Example) => boolean)[] = [
   // Simulated tries are cheap, and the stored run repeats exactly.
   (example) => example.mode === 'sim' && hasRecurred(example),
   failsOften,
-  failsOftenWithNewSeeds,
   hasFirmRate,
   hasRecurred,
   ({ isShrunk }) => isShrunk === true,
@@ -65,7 +55,7 @@ export function isBetter(example: Example, stored: Example): boolean {
   return cost <= slack ** fewerFaults * storedCost
 }
 
-/** The seconds per failure, with a margin for few failures. One quick failure may be luck, and a proof needs a rate. */
+/** The seconds per failure, with a margin for few failures. One quick failure may be luck, and `verify` needs a rate. */
 function costOf({ experiments, rate, secondsPerFailure }: Example): number | undefined {
   if (secondsPerFailure === undefined || !rate?.hits) return undefined
   // One failure counts as four times its cost, two as 1.6 times, and many hardly more than their cost.

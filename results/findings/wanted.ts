@@ -1,7 +1,7 @@
 /** Decides whether a run shows a finding, for the commands that repeat or shrink a plan. `relationTo` has the rules. */
 
 import { causeOf, isWorse } from './causes.ts'
-import { kindsOf, type RunFailure } from './failures.ts'
+import type { RunFailure } from './failures.ts'
 import type { Finding, FindingName } from './finding.ts'
 import { findingOf, joinedCauses } from './grouping.ts'
 import { explains, hasName, isSame, isVague, type Layer, namesOf } from './relation.ts'
@@ -15,10 +15,6 @@ export interface Wanted extends FindingName, Pick<Finding, 'sightings'> {
   readonly layer?: Layer
   /** The causes of the other stored findings, which never count for this one. */
   readonly otherCauses?: readonly string[]
-  /** It also counts where another failure explains it. A proof needs that, but a reproducer should show it by itself. */
-  readonly countsAsSymptom?: boolean
-  /** Another bug causes its other forms too, so these do not count. */
-  readonly isNarrowed?: boolean
 }
 
 /** A failure of a run, and its finding. */
@@ -77,9 +73,7 @@ export function relationTo(wanted: Wanted, tried: RunFailure): Relation {
   if (isSame(tried, wanted)) return 'same'
   // If a finding is named after a symptom, each run with that symptom shows it. A vague one has too many causes for that.
   if (!isVague(failureNamed(wanted)) && tried.symptomSignatures?.some((each) => hasName(each, wanted))) return 'same'
-  if (wanted.countsAsSymptom && kindsOf([tried]).some((each) => isSame(each.signature, wanted.signature)))
-    return 'deeper'
-  if (wanted.isNarrowed || isSame(signature, ...otherCauses)) return 'unrelated'
+  if (isSame(signature, ...otherCauses)) return 'unrelated'
   const relation = relationOfLayers(wanted, tried)
   if (relation !== 'unrelated') return relation
   // As within a run, a read from a node that was only behind is no symptom, although it may have the name of one.

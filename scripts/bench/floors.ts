@@ -3,7 +3,7 @@
  * benchmark ends after a number of runs or of simulated seconds, so its figures do not depend on the machine's speed.
  *
  * A harmless change can give a seed another run. Most floors therefore lie a little below the measured figures.
- * False alarms and wrong proofs get no such margin. CONTRIBUTING.md has those figures, also without each mechanism.
+ * False alarms and wrong confirmations get no such margin. CONTRIBUTING.md has those figures, also without each mechanism.
  */
 import { join } from 'node:path'
 import { Argument, Command } from 'commander'
@@ -85,7 +85,7 @@ export const benchmarks = {
     command: 'scripts/bench/verify.ts --only edits --cases 1',
     floors: [
       { what: 'other edits called a fix', pattern: /^\| (?!fixes the bug).* \| (?:no|yes) \| (\d+)/, atMost: 0 },
-      { what: 'fixes confirmed', pattern: /^\| fixes the bug \| (?:no|yes) \| (\d+)/, atLeast: 4 },
+      { what: 'fixes of the only bug confirmed', pattern: /^\| fixes the bug \| no \| (\d+)/, atLeast: 2 },
     ],
   },
 } satisfies Record<string, Benchmark>

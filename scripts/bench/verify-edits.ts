@@ -20,7 +20,7 @@ const edits: Readonly<Record<string, Edits>> = {
 /** The limits of each search and each call, in simulated seconds. */
 const seconds = { search: 200, verify: 900 }
 
-interface Case extends Verification {
+interface Case extends Pick<Verification, 'answer'> {
   /** The first cells of its row. */
   readonly kind: string
 }
@@ -34,13 +34,13 @@ export async function editsTable(root: string, searches: number): Promise<string
     for (const bug of bugs.flatMap((each) => Array<Edits>(searches).fill({ ...each, ...second }))) {
       store.edit(bug)
       const reproducer = await store.reproducer({ variant: variant++, seconds: seconds.search })
-      const { branch, finding, rate } = reproducer
-      console.error(finding.signature, JSON.stringify({ ...bug, rate, branch: branch?.rate }))
+      const { finding, rate } = reproducer
+      console.error(finding.signature, JSON.stringify({ ...bug, rate }))
       for (const [name, edit] of Object.entries(edits)) {
         store.edit({ ...bug, ...edit })
         const verified = await store.verify(reproducer, { name: `case ${cases.length}`, seconds: seconds.verify })
-        console.error(`  ${name}: ${verified.answer} after ${verified.now.length}, needs ${verified.needed}`)
-        cases.push({ ...verified, kind: `${name} | ${hasSecond}` })
+        console.error(`  ${name}: ${verified.answer} after ${verified.made.length}, needs ${verified.needed}`)
+        cases.push({ answer: verified.answer, kind: `${name} | ${hasSecond}` })
       }
     }
   }

@@ -1,4 +1,4 @@
-/** The fourth part of `bench:verify`: false fixes of the kind that people write, and the true fix of each of their bugs. */
+/** The third part of `bench:verify`: false fixes of the kind that people write, and the true fix of each of their bugs. */
 import { applyEdits } from '../../calibration/edits.ts'
 import { bugs } from '../../calibration/false-fixes/bugs.ts'
 import { applyTrueFix, type Bug } from '../../calibration/false-fixes/project.ts'

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { type Bug, definition, writeProject } from '../../calibration/false-fixes/project.ts'
 import { readLedger } from '../../controller/investigate/ledger/ledger.ts'
-import { nearbyPlansIn } from '../../controller/investigate/verify/nearby/nearby.ts'
 import { defaultRoot } from '../../results/store/run.ts'
 import { cpuSecondsOfTree } from './cpu-time.ts'
 
@@ -35,7 +34,7 @@ export interface Prepared extends Cost {
 
 export interface Verified extends Cost {
   readonly answer: Answer
-  /** The nearby plans that ran before the answer. For a false fix, this shows how many a proof must have. */
+  /** The nearby plans that ran before the answer. For a false fix, this shows how many a fix must pass. */
   readonly nearbyPlans: number
 }
 
@@ -48,8 +47,8 @@ export interface Finished extends Cost {
 }
 
 const mostRealRuns = 10
-/** `verify` has seen the failure again, and only prepares the next proof. The benchmark ends the call there. */
-const afterFailure = /^(Measuring how often the current code fails|The stored run still fails)/m
+/** `verify` has seen the failure again, and only prepares the next call. The benchmark ends the call there. */
+const afterFailure = /^(It still fails|Measuring how often the current code fails|The stored run still fails)/m
 
 /** Finds and shrinks the failure, unless an earlier call has left the project in the folder. */
 export async function prepared(bug: Bug, user: User): Promise<Prepared> {
@@ -88,7 +87,7 @@ export async function verifiedAfter(
     const answer = afterFailure.test(output) ? 'still failing' : answerOf({ exitCode, output })
     assert(answer, `verify gave no answer; see ${copy}.log`)
     const tries = readLedger(join(copy, defaultRoot)).filter((entry) => entry.type === 'try')
-    return { answer, nearbyPlans: nearbyPlansIn(tries), ...cost }
+    return { answer, nearbyPlans: tries.filter(({ seed }) => seed.startsWith('nearby')).length, ...cost }
   } finally {
     rmSync(copy, { recursive: true })
   }
@@ -107,8 +106,8 @@ async function untilFailure(bug: Bug, user: User): Promise<Finished[]> {
   const project = projectOf(bug, user)
   const system = ['--system', definition, '--set', `bug=${bug.name}`]
   const commands = user.isReal
-    ? Array.from({ length: mostRealRuns }, (_, at) => `run --seed v6-plain-${at + 1} ${bug.realFlags}`)
-    : ['simulate --first-seed v6-1 --jobs 1']
+    ? Array.from({ length: mostRealRuns }, (_, at) => `run --seed plain-${at + 1} ${bug.realFlags}`)
+    : ['simulate --first-seed 1 --jobs 1']
   const steps: Finished[] = []
   for (const command of commands) {
     steps.push(await faultline([...command.split(' '), ...system], project, user))

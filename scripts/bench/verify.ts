@@ -13,11 +13,10 @@ import {
   type Tried,
   tryPlans,
   usualOverheadMs,
+  withSeed,
 } from '../../controller/investigate/try-plans.ts'
+import { Call } from '../../controller/investigate/verify/call.ts'
 import { seedsOf, untilFailure } from '../../controller/investigate/verify/edited-store.fixture.ts'
-import { Experiments } from '../../controller/investigate/verify/experiments.ts'
-import { stateOf } from '../../controller/investigate/verify/next.ts'
-import { planOfTry } from '../../controller/investigate/verify/plans.ts'
 import { needsOf, type Reproducer } from '../../controller/investigate/verify/reproducer.ts'
 import { usualVerifyMs, type Verification, verify } from '../../controller/investigate/verify/verify.ts'
 import { withChanges } from '../../controller/planning/inputs/read-plan.ts'
@@ -26,11 +25,11 @@ import { runSimulated, type SimulatedRun } from '../../controller/run/simulate/s
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 import type { Rate } from '../../results/findings/finding.ts'
+import { withoutHits } from '../../results/findings/findings.ts'
 import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
 import { wholeNumber } from './contenders.ts'
 import { editsTable } from './verify-edits.ts'
 import { falseFixesTable } from './verify-false-fixes.ts'
-import { manyTable } from './verify-many.ts'
 
 const system = 'raft-kv-blind'
 const bugs = [
@@ -89,31 +88,27 @@ const program = new Command('npm run bench:verify --')
   .description('Verifies simulated reproducers of ten bugs, with the bug and after it was removed from the code.')
   .option('--cases <n>', 'cases for each bug and kind of reproducer', wholeNumber, 5)
   .addOption(
-    new Option(
-      '--only <part>',
-      'the ten bugs, the edits of a Node.js store, stores with many bugs, or false fixes that people write',
-    ).choices(['bugs', 'edits', 'many', 'false-fixes']),
+    new Option('--only <part>', 'the ten bugs, the edits of a Node.js store or false fixes that people write').choices([
+      'bugs',
+      'edits',
+      'false-fixes',
+    ]),
   )
   .option('--real', 'for `false-fixes`: use real processes, and only the bugs that they show soon', false)
   .option('--release <dir>', 'for `false-fixes`: the checkout whose command line is measured (default: this one)')
   .option('--projects <dir>', 'for `false-fixes`: keep the shrunk projects and all output there, and reuse them')
   .option('--shrink-for <duration>', 'for `false-fixes`: the limit of `shrink` (default: its own)')
   .option('--verify-for <duration>', 'for `false-fixes`: the limit of `verify` (default: its own)')
-  .argument(
-    '[bugs...]',
-    'for `many` the numbers of its stores, or for `false-fixes` bugs, cases such as no-sync/2, `true` or `false` (default: all)',
-  )
+  .argument('[bugs...]', 'for `false-fixes`: bugs, cases such as no-sync/2, `true` or `false` (default: all)')
   .parse()
 const { cases: casesEach, only, real, release, projects, shrinkFor, verifyFor } = program.opts<Options>()
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-bench-'))
 try {
   const isChosen = (part: string): boolean => only === undefined || only === part
-  // The part `many` changes the current directory.
   const dirs = { release: resolve(release ?? join(import.meta.dirname, '../..')), projects: resolve(projects ?? root) }
   if (isChosen('bugs')) console.log(`${tableOf(await casesOfBugs())}\n`)
   if (isChosen('edits')) console.log(`${await editsTable(root, casesEach)}\n`)
-  if (isChosen('many')) console.log(`${await manyTable(root, program.args)}\n`)
   if (isChosen('false-fixes'))
     console.log(await falseFixesTable(program.args, { ...dirs, isReal: real, shrinkFor, verifyFor }))
 } finally {
@@ -149,7 +144,14 @@ async function firstFailure(bug: string): Promise<Found> {
     const [failure] = failuresOf(system, run.outcome)
     if (failure === undefined) continue
     const sought = soughtOf(failure)
-    return { sought, run, whole: plan, focused: focusedPlans({ ...run, plan }, sought)[0] ?? plan }
+    // The search has needed so many runs, which decides the passes of a reproducer without a rate.
+    const sightings = [{ ...withoutHits({ campaign: 'search', runs: at + 1 }, 'new'), hits: 1 }]
+    return {
+      sought: { ...sought, finding: { ...sought.finding, sightings } },
+      run,
+      whole: plan,
+      focused: focusedPlans({ ...run, plan }, sought)[0] ?? plan,
+    }
   }
 }
 
@@ -174,7 +176,7 @@ async function withRate(reproducer: Reproducer, name: string): Promise<Reproduce
 
 function tried(reproducer: Reproducer, name: string, most: Rate): Promise<Tried> {
   const nextSeed = seedsOf(name)
-  const plans = Array.from({ length: most.tries }, () => planOfTry(reproducer, {}, nextSeed()))
+  const plans = Array.from({ length: most.tries }, () => withSeed(endingAtViolation(reproducer.plan), nextSeed()))
   return tryPlans(plans, asIfReal(), {
     isHit: showing(reproducer.finding),
     isOver: ({ hits }) => hits.length >= most.hits,
@@ -183,7 +185,7 @@ function tried(reproducer: Reproducer, name: string, most: Rate): Promise<Tried>
 
 /** The unfixed code has no time limit, so that each case can end in a wrong answer. */
 async function verifiedTwice(reproducer: Reproducer, name: string): Promise<Omit<Case, 'kind'>> {
-  const { needed } = stateOf(new Experiments(reproducer, { trials: { ...asIfReal(), root } }).evidence)
+  const { needed } = new Call(reproducer, { trials: { ...asIfReal(), root }, nearby: 0 }).progress
   const withoutBug = { ...reproducer, plan: withChanges(reproducer.plan, { bug: '' }) }
   const mayFit = needed * (reproducer.plan.durationMs + usualOverheadMs) <= usualVerifyMs
   return {
@@ -199,12 +201,13 @@ async function verified(reproducer: Reproducer, name: string, forMs: number): Pr
   return verify(reproducer, {
     trials: { ...asIfReal(), root: mkdtempSync(join(root, 'case-')), signal: decided.signal },
     forMs,
+    nearby: 0,
     nextSeed: seedsOf(name),
     onTry: untilFailure(decided),
   })
 }
 
-function shown({ answer, now: tries }: Verification): string {
+function shown({ answer, made: tries }: Verification): string {
   return `${answer} after ${tries.length} (${tries.filter(({ reason }) => reason).length} not counted)`
 }
 

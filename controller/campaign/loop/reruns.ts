@@ -1,12 +1,7 @@
 /**
- * The plans that `faultline test` runs before it searches, in this order:
- *
- * 1. The plan with which each finding failed last, the latest finding first.
- * 2. Its other stored plans, such as its reproducer.
- * 3. The first plan with new seeds, because an edit shifts the schedule of a run.
- * 4. Nearby plans, because a false fix often closes only the path of one plan.
- *
- * The last edit was most likely meant for the latest finding, so each earlier one gets half as many runs of 3 and 4.
+ * Gives `rerunsOf` the findings of `faultline test`, with the definition and the options of its call. All stored plans run
+ * first, the latest failure of each finding before its others. The last edit was most likely meant for the latest finding,
+ * so each earlier one gets half as many new seeds and nearby plans.
  */
 
 import { join } from 'node:path'
@@ -19,11 +14,9 @@ import { statusOf } from '../../../results/findings/findings.ts'
 import { storedRun } from '../../../results/findings/shown-run.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
-import { withSeed } from '../../investigate/try-plans.ts'
-import { nearbySeed } from '../../investigate/verify/nearby/nearby.ts'
 import { type CampaignSettings, campaignOptions, runnablePlan } from '../../investigate/verify/options.ts'
-import { nearbyPlanOf, randomSeed } from '../../investigate/verify/plans.ts'
 import { type Reproducer, reproducerOfFinding } from '../../investigate/verify/reproducer.ts'
+import { type Rerun as PlannedRerun, rerunsOf } from '../../investigate/verify/reruns.ts'
 import { withoutExcluded } from '../../investigate/verify/set-aside.ts'
 import { withLabel } from '../../planning/inputs/labels.ts'
 
@@ -40,10 +33,8 @@ export interface Earlier {
   readonly failed: { readonly system: Plan['system']; readonly codeFingerprint: string | undefined }
 }
 
-export interface Rerun {
-  readonly kind: 'stored plan' | 'new seed' | 'nearby plan'
+export interface Rerun extends Pick<PlannedRerun, 'kind' | 'plan'> {
   readonly mode: Mode
-  readonly plan: Plan
   /** One run can have shown several findings. */
   readonly owners: readonly Earlier[]
 }
@@ -84,7 +75,7 @@ export function earlierOf(finding: Finding, { isReal, label, root, ...settings }
   )
   return {
     finding,
-    reproducer: { ...reproducer, ...current(latest), otherPlans },
+    reproducer: { ...reproducer, ...current(latest), otherPlans, keepsSeed: false },
     plans,
     rule: newest ? ruleOf(finding, newest) : reproducer.rule,
     failed: { system: latest.plan.system, codeFingerprint: latest.codeFingerprint },
@@ -104,7 +95,7 @@ export function ruleOf(
   return outcome && withProblemNamed(labelOf(plan), outcome, finding).invariant?.rule
 }
 
-/** Steps 1 and 2. Each plan runs once. */
+/** Each plan runs once. */
 export function storedReruns(all: readonly Earlier[]): Rerun[] {
   const listed = [...all.flatMap(({ plans }) => plans.slice(0, 1)), ...all.flatMap(({ plans }) => plans.slice(1))]
   return listed
@@ -116,24 +107,12 @@ export function storedReruns(all: readonly Earlier[]): Rerun[] {
     }))
 }
 
-/** Steps 3 and 4, in which the findings take turns. A nearby plan is drawn only when its turn has come. */
+/** The new seeds and nearby plans, for one finding after another. */
 export function* furtherReruns(all: readonly Earlier[], mode: Mode): Generator<Rerun> {
-  const inTurn = (count: number): { earlier: Earlier; turn: number }[] =>
-    all
-      .flatMap((earlier, rank) =>
-        Array.from({ length: Math.ceil(count / 2 ** rank) }, (_none, turn) => ({
-          earlier,
-          turn,
-          at: turn * 2 ** rank,
-        })),
-      )
-      .filter(({ earlier }) => earlier.reproducer.mode === mode && !hasPassed(earlier.finding))
-      .sort((a, b) => a.at - b.at)
-  for (const { earlier } of inTurn(most[mode].seeds))
-    yield { kind: 'new seed', mode, plan: withSeed(earlier.reproducer.plan, randomSeed()), owners: [earlier] }
-  for (const { earlier, turn } of inTurn(most[mode].nearby)) {
-    const { reproducer } = earlier
-    const seed = nearbySeed((reproducer.otherPlans?.length ?? 0) + turn, randomSeed())
-    yield { kind: 'nearby plan', mode, plan: nearbyPlanOf(reproducer, seed), owners: [earlier] }
+  for (const [rank, earlier] of all.entries()) {
+    if (earlier.reproducer.mode !== mode || hasPassed(earlier.finding)) continue
+    const [seeds = 0, nearby = 0] = [most[mode].seeds, most[mode].nearby].map((count) => Math.ceil(count / 2 ** rank))
+    for (const { kind, plan } of rerunsOf(earlier.reproducer, { seeds, nearby }))
+      yield { kind, mode, plan, owners: [earlier] }
   }
 }

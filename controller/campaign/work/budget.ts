@@ -18,8 +18,6 @@ const searchShare = 0.4
 const retestShare = 0.01
 /** The runs keep at least this share of the time. */
 const runsShare = 0.5
-/** A campaign that ends this much before its limit says why. */
-const noticeableMs = 5_000
 /** What a real run is expected to need before and after its faults, until one has been measured. */
 const usualSpent = { start: 3, recovery: 2, report: 1 }
 /** An interrupted real run needs this time to stop its nodes. */
@@ -96,13 +94,6 @@ export class Budget {
   #medianMs(part: keyof typeof usualSpent): number {
     const all = this.#spent.map((spent) => spent[part]).sort((a, b) => a - b)
     return 1000 * (all[(all.length - 1) >> 1] ?? usualSpent[part])
-  }
-
-  /** Explains an early end; `undefined` if hardly any time is left, or enough for a run. */
-  unusedText(): string | undefined {
-    const { leftMs } = this
-    if (this.cutsRuns || leftMs < noticeableMs || leftMs > this.#longestRunMs) return undefined
-    return `ending ${Math.floor(leftMs / 1000)} s early, because a run takes up to ${Math.ceil(this.#longestRunMs / 1000)} s with its start and recovery; a shorter --time fits more runs`
   }
 
   /** The time for the next finding. If the time is too short for all, the first ones get enough for a few runs. */

@@ -2,7 +2,6 @@
 
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
-import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf } from '../../../results/findings/causes.ts'
 import { kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
@@ -26,39 +25,29 @@ interface Place {
 }
 
 export class FailedRuns {
-  /** For each kind of failure, its first run, and its shortest simulated one. */
+  /** For each kind of failure, its first run. */
   readonly #first = new Map<string, FailedRun>()
-  readonly #shortest = new Map<string, FailedRun>()
   /** The first run with each failure, also if that was a symptom. */
   readonly #firstWithKind = new Map<string, FinishedRun>()
   /** The directories that simulated runs have got. */
   readonly #stored = new Map<string, string>()
-  /** Its simplest stored real run. */
-  readonly #simplest = new Map<string, FinishedRun>()
 
   /** Returns whether the run is the first with one of its signatures. */
   add(finished: FinishedRun): boolean {
-    const { mode, seconds } = finished.run
     const failures = finished.run.failures
     const seen = [...this.#first.values()].map(({ failure }) => failure.signature)
     const added = kindsOf(failures).filter(({ signature }) => !this.#firstWithKind.has(causeOf(signature)))
     for (const { signature } of added) this.#firstWithKind.set(causeOf(signature), finished)
     for (const failure of failures) {
       const kind = `${failure.signature} ${failure.symptomSignatures?.[0]}`
-      const shortestSeconds = this.#shortest.get(kind)?.run.seconds ?? Number.POSITIVE_INFINITY
       if (!this.#first.has(kind)) this.#first.set(kind, { ...finished, failure })
-      if (mode === 'sim' && seconds < shortestSeconds) this.#shortest.set(kind, { ...finished, failure })
-      const simplest = this.#simplest.get(kind)
-      if (mode === 'real' && (!simplest || isSimpler(finished, simplest))) this.#simplest.set(kind, finished)
     }
     return added.length > 0 || failures.some(({ signature }) => !seen.includes(signature))
   }
 
   /** The directories of the runs that may still become a reproducer, start a search or confirm a finding. */
   dirs(): string[] {
-    return [...this.#first.values(), ...this.#firstWithKind.values(), ...this.#simplest.values()].flatMap(
-      ({ run }) => run.dir ?? [],
-    )
+    return [...this.#first.values(), ...this.#firstWithKind.values()].flatMap(({ run }) => run.dir ?? [])
   }
 
   firstOf(finding: Finding): FailedRun | undefined {
@@ -68,13 +57,6 @@ export class FailedRuns {
   /** Like `firstOf`, but the run may have a milder outcome than the finding. */
   firstWithCauseOf(finding: Finding): FailedRun | undefined {
     return this.firstOf(finding) ?? [...this.#first.values()].find(({ failure }) => hasName(failure, finding))
-  }
-
-  /** The shortest run is the easiest to understand and to shrink. */
-  shortestSimulatedOf(finding: Finding): FailedRun | undefined {
-    return [...this.#shortest.values()]
-      .filter(({ failure }) => isNamedAfter(failure, finding))
-      .sort((a, b) => a.run.seconds - b.run.seconds)[0]
   }
 
   /** Makes the first run of a finding its reproducer. After the signal, a worker's run leaves only its plan. Throws a `StoreError`. */
@@ -108,19 +90,4 @@ export class FailedRuns {
       throw error
     }
   }
-}
-
-/**
- * The order in which `shrink` chooses its real start: by faults. A plan with backlogs comes last, although it has few. Its
- * tries are slow, and do not repeat their scenarios until they fail.
- */
-export function bySimplicity(one: Plan, other: Plan): number {
-  const onceOf = ({ scenarios }: Plan): number => Number(scenarios?.playsOnce ?? false)
-  return onceOf(one) - onceOf(other) || faultsOf(one).length - faultsOf(other).length
-}
-
-/** In a tie, `shrink` takes the earlier seed. */
-function isSimpler(one: FinishedRun, other: FinishedRun): boolean {
-  const placeOf = ({ run }: FinishedRun): number => run.seedNumber ?? Number.MAX_VALUE
-  return (bySimplicity(one.plan, other.plan) || placeOf(one) - placeOf(other)) < 0
 }

@@ -11,7 +11,6 @@ import { listRuns } from '../../../results/store/load.ts'
 import { issueCommand } from '../../commands/investigate/issue.ts'
 import { fakeSystem } from '../../investigate/verify/fake-system.fixture.ts'
 import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
-import { Interrupted } from '../../run/simulate/simulate.ts'
 import { Campaign } from '../campaign.ts'
 import { simulatedRuns } from '../schedule/planned-runs.ts'
 
@@ -65,12 +64,12 @@ async function storeWith(example: Partial<Example>): Promise<void> {
   storeFindings(root, [{ ...stored(), example: { ...stored().example, isShrunk: true, ...example } }])
 }
 
-test('with a time limit, the first failure leaves one run, which is shrunk and measured', {
+test('with a time limit, the first failure is shrunk and measured', {
   tags: ['slow'],
 }, async () => {
   expect((await simulate(600_000)).markdown).not.toContain('not shrunk')
   expect(isPoor(stored().example)).toBe(false)
-  expect(listRuns(root)).toEqual([stored().example.run])
+  expect(listRuns(root)).toContain(stored().example.run)
 })
 
 test('a later campaign replaces a reproducer that rarely fails', { tags: ['slow'] }, async () => {
@@ -83,20 +82,6 @@ test('a later campaign completes a rate for which a short one had only two tries
   await storeWith({ rate: { hits: 2, tries: 2 }, secondsPerFailure: 0.1 })
   await simulate(600_000)
   expect(stored().example.rate?.hits).toBeGreaterThan(5)
-})
-
-test('a lucky rate is measured again before a search can use up the time', { tags: ['slow'] }, async () => {
-  await storeWith({ rate: { hits: 2, tries: 2 } })
-  const { run } = stored().example
-  await simulate(8_000)
-  expect(stored().example.run).toBe(run)
-  expect(stored().example.rate?.tries).toBeGreaterThan(5)
-})
-
-test('a reproducer is measured although its search was interrupted', { tags: ['slow'] }, async () => {
-  let calls = 0
-  await simulate(600_000, (runs) => (calls++ === 0 ? Promise.reject(new Interrupted()) : doRunsHere(runs)))
-  expect(stored().example).toMatchObject({ isShrunk: false, rate: { tries: 20 } })
 })
 
 test('an issue exempts its finding only while the reproducer still fails', { tags: ['slow'] }, async () => {

@@ -24,11 +24,11 @@ import type { CampaignFindings } from './campaign-findings.ts'
 import { confirm, confirmByRun } from './confirm.ts'
 import { FailedRuns } from './failed-runs.ts'
 import { recheck, retest } from './retest.ts'
-import { measure, measureFirst, shrink } from './shrink.ts'
+import { shrink } from './shrink.ts'
 import type { Part, Results, Task, TaskName } from './task.ts'
 
 /** The most urgent task comes first. A recheck may show that a finding is new, and needs to be shrunk. */
-const tasks: readonly Task[] = [confirmByRun, confirm, recheck, measureFirst, shrink, measure, retest]
+const tasks: readonly Task[] = [confirmByRun, confirm, recheck, shrink, retest]
 
 export interface QueueOptions extends CampaignSettings, Pick<Trials, 'root' | 'signal' | 'nowMs' | 'jobs'> {
   readonly modes: readonly Mode[]
@@ -101,15 +101,6 @@ export class WorkQueue {
       return by?.status === 'not seen' && example.mode === budget.mode ? [{ type: 'missed', signature, by }] : []
     })
     this.#host.findings.record(...missed)
-    this.#deriveRates(this.#host.findings.all)
-  }
-
-  #deriveRates(findings: readonly Finding[]): void {
-    try {
-      this.#host.findings.record(...rateEvents(this.#options.root, findings))
-    } catch (error) {
-      this.#tolerate(error)
-    }
   }
 
   #due(part: Part): Item[] {
@@ -125,7 +116,7 @@ export class WorkQueue {
 
   async #do({ task, finding }: Item, budget: Budget): Promise<void> {
     const { root, signal, jobs, nowMs, doTries } = this.#options
-    const { results, addProblem } = this.#host
+    const { addProblem, findings, results } = this.#host
     const part = this.#partOf(budget)
     const startMs = performance.now()
     let subject = `${task.doing} ${finding.signature}`
@@ -160,8 +151,11 @@ export class WorkQueue {
       })
       .finally(progress.stop)
     // A new reproducer competes with the rate that the stored one has now.
-    this.#deriveRates([finding])
-    this.#record(events)
+    try {
+      findings.record(...rateEvents(root, [finding]))
+    } finally {
+      findings.record(...events)
+    }
   }
 
   async #save({ leftMs }: Pick<Budget, 'leftMs'>): Promise<void> {
@@ -190,15 +184,7 @@ export class WorkQueue {
         if (run !== undefined) events.push({ type: 'illustrated', signature, kind, run })
       }
     }
-    this.#record(events)
-  }
-
-  /** A simulated run that was stored only as a reproducer is removed when a better one replaces it. */
-  #record(events: readonly FindingEvent[]): void {
-    const { results, findings } = this.#host
-    for (const { mode, run } of events.flatMap((event) => (event.type === 'reproduced' ? event.example : [])))
-      if (mode === 'sim' && run !== undefined && !results.refersTo(run)) findings.keepWhileUsed(run)
-    findings.record(...events)
+    this.#host.findings.record(...events)
   }
 
   /** After these errors, the finding keeps the reproducer that it has. Throws all others. */

@@ -177,19 +177,15 @@ test.each([
   },
 )
 
-test.each<[string, FakeOutcome, string]>([
-  ['another anomaly', illegalRun().outcome!, 'new'],
-  ['a crash', { outcome: 'node-crash' }, 'known'],
-])(
-  'the status of a failure if the old reproducer now shows only %s',
-  { tags: ['slow'] },
-  async (_what, other, status) => {
-    storeFinding()
-    const whole = { ...other, counts: { ok: 1_000, fail: 0, info: 0, keys: 1 } }
-    await night(200, (each) => (each.seed === 'v6-plain-11' ? { outcome: 'stuck' } : isTry(each) ? whole : {}))
-    expect(findingNamed(readFindings(root), `${system}/stuck`)?.sightings.at(-1)?.status).toBe(status)
-  },
-)
+test.each<[string, FakeOutcome]>([
+  ['another anomaly', illegalRun().outcome!],
+  ['a crash', { outcome: 'node-crash' }],
+])('a failure keeps its finding if the old reproducer now shows %s', { tags: ['slow'] }, async (_what, other) => {
+  storeFinding()
+  const whole = { ...other, counts: { ok: 1_000, fail: 0, info: 0, keys: 1 } }
+  await night(200, (each) => (each.seed === 'v6-plain-11' ? { outcome: 'stuck' } : isTry(each) ? whole : {}))
+  expect(findingNamed(readFindings(root), `${system}/stuck`)?.sightings.at(-1)?.status).toBe('known')
+})
 
 test('a new finding reserves time for shrinking, but at most half of it', () => {
   let nowMs = 0
@@ -203,15 +199,4 @@ test('a new finding reserves time for shrinking, but at most half of it', () => 
   expect([1, 20, 100].map((shrinks) => budget.msFor('shrink', Array(shrinks).fill('shrink')))).toEqual([
     300_000, 93_000, 60_000,
   ])
-})
-
-test('a campaign says why it ends early only if the next run would not fit', () => {
-  let nowMs = 0
-  const budget = new Budget({ mode: 'real', system: 'raft-kv' }, 180_000, () => nowMs)
-  budget.addRun(61)
-  expect(budget.unusedText()).toBeUndefined()
-  nowMs += 123_000
-  expect(budget.unusedText()).toMatch(/^ending 57 s early, because a run takes up to 61 s/)
-  nowMs += 56_000
-  expect(budget.unusedText()).toBeUndefined()
 })

@@ -10,7 +10,7 @@ import type { SetAside } from '../../investigate/verify/set-aside.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import type { FailedRuns } from './failed-runs.ts'
 
-export type TaskName = 'confirm by run' | 'confirm' | 'recheck' | 'shrink' | 'measure' | 'retest'
+export type TaskName = 'confirm by run' | 'confirm' | 'recheck' | 'shrink' | 'retest'
 
 export interface Task {
   readonly name: TaskName
@@ -49,8 +49,6 @@ export interface Results {
   setAside(finding: Finding): SetAside | undefined
   /** Whether a plan has a fault that the definition excludes, and that no planned run has had. */
   excludes(plan: Plan): boolean
-  /** Whether the stored run of this name is a run of the campaign, or a reproducer of an earlier one. */
-  refersTo(name: string): boolean
 }
 
 /** The means of one task. */

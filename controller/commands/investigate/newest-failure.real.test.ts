@@ -35,7 +35,7 @@ test('after an edit, the failure that verify has seen describes the finding, and
   addLine()
   expect(await typed(`report ${signature}`)).toMatch(/store\.mjs:8\b.*before your last edit, of store\.mjs/s)
 
-  expect(await typed('verify --jobs 1')).toMatch(/still fails.*\n {2}npx faultline test store\.yaml$/s)
+  expect(await typed('verify --jobs 1')).toMatch(/still failing.*\n {2}npx faultline test store\.yaml$/s)
   const report = await typed(`report ${signature}`)
   expect(report).toMatch(new RegExp(`store\\.mjs:9\\b.*The reproducer is \\S+${example.run}/report`, 's'))
   expect(report).not.toContain('before your last edit')

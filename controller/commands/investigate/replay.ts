@@ -38,14 +38,21 @@ import {
 import type { LoadedRun, RunWithoutHistory } from '../../../results/store/run.ts'
 import { defaultRoot, files, readRun, readWithoutHistory } from '../../../results/store/store.ts'
 import { exitCodeOfRuns } from '../../campaign/vacuous-runs.ts'
-import { idOf } from '../../investigate/ledger/rated-plan.ts'
+import { storeMeasurement } from '../../investigate/ledger/rates.ts'
 import { focusedTries } from '../../investigate/shrink/focus.ts'
 import { soughtIn } from '../../investigate/shrink/sought.ts'
-import { showing, type Trials, type TryOptions, tryPlans } from '../../investigate/try-plans.ts'
-import { Experiments } from '../../investigate/verify/experiments.ts'
+import {
+  endingAtViolation,
+  type MeasuredTry,
+  measuredTryOf,
+  showing,
+  type Trials,
+  type TryOptions,
+  tryPlans,
+} from '../../investigate/try-plans.ts'
 import { type Assignments, changesOf, runnablePlan } from '../../investigate/verify/options.ts'
-import { planOfTry, randomSeed } from '../../investigate/verify/plans.ts'
 import { reproducerOfRun } from '../../investigate/verify/reproducer.ts'
+import { rerunsOf } from '../../investigate/verify/reruns.ts'
 import { storeRates } from '../../investigate/verify/stored-rates.ts'
 import { setFlags } from '../../investigate/verify/text.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
@@ -270,7 +277,7 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
   const change = Object.keys(changes).length === 0 ? versionChange(run) : undefined
   if (change !== undefined) console.log(`${pc.yellow('another version')}: ${change}`)
   const trials: Trials = { mode: 'real', root, signal: interruptSignal().signal, isKept: () => true }
-  const experiments = sought && new Experiments(reproducerOfRun(root, run, named), { trials, set: changes })
+  const reproducer = sought && reproducerOfRun(root, run, named)
   const others = sought && new OtherFindings(root, sought.finding, console.log)
   const seen: OutcomeName[] = []
   const onTry: TryOptions['onTry'] = (finished, isHit) => {
@@ -283,11 +290,13 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
     others?.isKept(finished)
   }
   const plan = runnablePlan(run.plan, 'real', changes, join(run.dir, files.plan))
-  const planOfNext = (): Plan => (experiments ? planOfTry(experiments.given, experiments.changes, randomSeed()) : plan)
-  const { hits, tries } = await tryPlans(Array.from({ length: times }, planOfNext), trials, {
+  const reruns = reproducer && [...rerunsOf({ ...reproducer, plan }, { seeds: times })]
+  const plans = reruns?.map((each) => (reproducer?.isSearched ? each.plan : endingAtViolation(each.plan)))
+  const measured: MeasuredTry[] = []
+  const { hits, tries } = await tryPlans(plans ?? Array<Plan>(times).fill(plan), trials, {
     isHit: isSame,
     onTry(finished, isHit) {
-      experiments?.add(finished, { code: 'current', reproducer: idOf(experiments.given) })
+      if (sought) measured.push(measuredTryOf(finished, sought.finding))
       onTry(finished, isHit)
     },
   })
@@ -297,13 +306,16 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
   )
   if (sought && hits.length === 0 && !isCutShort) {
     // A reproducer that the search has seen fail is focused already.
-    const plans =
-      experiments?.given.isSearched && experiments.given.rate?.hits ? [] : focusedTries({ ...run, plan }, sought)
-    await tryFocused(plans.slice(0, times), trials, { isHit: isSame, onTry })
+    const focused = reproducer?.isSearched && reproducer.rate?.hits ? [] : focusedTries({ ...run, plan }, sought)
+    await tryFocused(focused.slice(0, times), trials, { isHit: isSame, onTry })
     if (!seen.some((name) => outcomes[name].exitCode === 1)) printVerifyHint(run, changes, root)
   }
   await others?.store(`replay ${run.name}`)
-  if (experiments) storeRates(root)
+  // Only a hit shows that the code still has the bug.
+  if (reproducer && hits.length > 0 && Object.keys(changes).length === 0) {
+    storeMeasurement(root, reproducer, measured)
+    storeRates(root)
+  }
   // Of a focused plan, only a failure of the system counts.
   const counted = seen.filter((name, at) => at < times || outcomes[name].exitCode === 1)
   return exitCodeOf(isCutShort ? [...counted, 'vacuous'] : counted)

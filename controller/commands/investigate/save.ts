@@ -16,11 +16,11 @@ import { wrapStoreError } from '../../../results/store/disk.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
 import { passesOfGoodCommit } from '../../investigate/bisect/judge-commit.ts'
 import { savedPassesNeeded } from '../../investigate/ledger/chance.ts'
-import { shownForm, standingIn } from '../../investigate/ledger/rates.ts'
+import { ratedTriesIn, shownForm } from '../../investigate/ledger/rates.ts'
+import { rateOf } from '../../investigate/ledger/standing.ts'
 import { type Assignments, changesOf, runnablePlan } from '../../investigate/verify/options.ts'
-import { distinct, type Reproducer, reproducerGiven } from '../../investigate/verify/reproducer.ts'
+import { type Reproducer, reproducerGiven } from '../../investigate/verify/reproducer.ts'
 import { isReproducerText, reproducerText } from '../../investigate/verify/reproducer-file.ts'
-import { knownBetter } from '../../investigate/verify/search.ts'
 import { setOption } from '../options.ts'
 import { bisectScript } from './bisect-script.ts'
 
@@ -66,16 +66,10 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
     })
   }
   const named = reproducerGiven(root, given)
-  const measure = (each: Reproducer): Measured => measured(each, { isScript, root, set })
-  const own = measure(named)
-  // `verify` runs a better reproducer if it knows one, so the named one may never get a rate.
-  const [better] = own.rate.hits === 0 ? knownBetter(named, root) : []
-  const { changes, rate, reproducer } = better
-    ? measure({ ...better, otherPlans: distinct([...(named.otherPlans ?? []), named.plan], better.plan) })
-    : own
+  const { changes, rate, reproducer } = measured(named, { isScript, root, set })
   if (rate.hits === 0) {
     throw new UsageError({
-      given: `${given}, whose reproducer has not failed again yet${reproducer.branch ? ' with a new seed' : ''}`,
+      given: `${given}, whose reproducer has not failed again yet`,
       expected: 'a reproducer with a measured rate, because that decides how many tries must pass',
       type: `${commandOn(reproducer.mode === 'sim' ? 'shrink' : 'verify', given, root)} --for 10m, with the code that has the bug`,
     })
@@ -112,8 +106,8 @@ If the start command does not build your store, append the build in quotes, such
 function measured(reproducer: Reproducer, { isScript, root, set }: SaveOptions & { isScript: boolean }): Measured {
   const { finding, mode, plan } = reproducer
   const changes = changesOf(plan, mode, storedOptions(set))
-  const standing = standingIn(root, reproducer, changes)
-  const form = isScript ? shownForm(standing, finding.signature) : undefined
-  if (form === undefined) return { changes, rate: standing.rate, reproducer }
+  const rated = ratedTriesIn(root, reproducer, changes)
+  const form = isScript ? shownForm(rated, finding.signature) : undefined
+  if (form === undefined) return { changes, rate: rateOf(rated), reproducer }
   return { changes, rate: form.rate, reproducer: { ...reproducer, finding: { ...finding, signature: form.signature } } }
 }

@@ -3,7 +3,7 @@
 import { basename, join } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { editStep, proofPurpose } from '../../../results/findings/advice.ts'
+import { editStep, verifyPurpose } from '../../../results/findings/advice.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import type { Example, RunSize } from '../../../results/findings/finding.ts'
 import { rateText } from '../../../results/findings/findings.ts'
@@ -29,7 +29,6 @@ import { progressText, type ShrinkSearch } from '../../investigate/shrink/shrink
 import { soughtIn } from '../../investigate/shrink/sought.ts'
 import { type Runner, type Trials, withTimeLimit } from '../../investigate/try-plans.ts'
 import { runnablePlan } from '../../investigate/verify/options.ts'
-import { noteShrunk } from '../../investigate/verify/reproducer.ts'
 import { storeRates } from '../../investigate/verify/stored-rates.ts'
 import { requireObjects } from '../../planning/inputs/parts.ts'
 import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
@@ -50,10 +49,11 @@ interface ShrinkOptions {
   readonly root: string
 }
 
-/** Without a rate, `verify` needs hundreds of passes, and fixed code cannot give one. */
+/** Without a rate, `verify` needs many passes, and fixed code cannot give one. */
 const unknownRate =
-  'No failure rate was measured. A proof needs one, so shrink with a longer --for before you fix the bug.'
-const thinRate = 'One failure makes a proof long. Run verify once before you fix the bug, to measure the rate'
+  'No failure rate was measured. Without one, a fix needs many passes, so shrink with a longer --for before you fix the bug.'
+const thinRate =
+  'After one failure, a fix needs many passes. Run verify once before you fix the bug, to measure the rate'
 
 export function shrinkCommand(runner: Runner = {}): Command {
   return new Command('shrink')
@@ -124,7 +124,6 @@ async function shrinkRun(given: string, options: ShrinkOptions, runner: Runner):
   const kept = storeExample({ finished, failure: sought.failure }, example, { root, campaign, owner })
   const by = { campaign: `shrink ${new Date().toISOString()}`, isFromCommand: true, runs: 0 }
   if (owner && example.isShrunk) record(root, { type: 'unfixed', signature: sought.finding.signature, by })
-  noteShrunk(run.dir, sought.finding, example)
   await others.store(campaign)
   storeRates(root)
   if (trials.signal.aborted) console.log('Interrupted. This is the best plan so far.')
@@ -136,7 +135,7 @@ async function shrinkRun(given: string, options: ShrinkOptions, runner: Runner):
     console.log(`The finding keeps its reproducer ${kept.run}. To use this one, pass its name instead of the finding.`)
   const purpose = purposeOfVerify(run, { found: example, kept })
   const system = systemOfRun(run)
-  if (system && purpose === proofPurpose) printStep(editStep(system, root))
+  if (system && purpose === verifyPurpose) printStep(editStep(system, root))
   if (purpose) console.log(`${purpose}:\n  ${commandOn('verify', sought.finding.signature, root)}`)
 }
 
@@ -148,7 +147,7 @@ function purposeOfVerify(
   const { codeFingerprint, mode } = environment
   const isEdited = codeFingerprint !== undefined && codeFingerprint !== codeFingerprintOf(plan.system, mode)
   if (isEdited && !found.isShrunk) return 'The code may have changed since the run. Find out whether it is fixed'
-  if (hasRecurred(kept)) return proofPurpose
+  if (hasRecurred(kept)) return verifyPurpose
   return kept.rate || found.isShrunk ? 'Or measure this plan further, before you fix the bug' : undefined
 }
 
@@ -196,7 +195,7 @@ function resultText(
   example: Example,
   { root, run, before }: { root: string; run: RunWithoutHistory; before: RunSize },
 ): string {
-  const { branch, experiments = [], plan, rate, secondsPerFailure, size = before } = example
+  const { experiments = [], plan, rate, secondsPerFailure, size = before } = example
   const speed = secondsPerFailure === undefined ? '' : `, once in ${secondsPerFailure} s`
   const isUnchanged = plan === run.plan
   const dir = example.run === basename(run.dir) ? run.dir : join(root, example.run ?? '')
@@ -210,7 +209,6 @@ function resultText(
     ['fails', rate === undefined ? 'at an unknown rate' : `in ${rateText(rate)}${speed}`],
     ...(rate?.hits === 1 ? [['', thinRate]] : []),
     ...otherForms(finding.signature, facts?.failedTries).map((text) => ['', text]),
-    ...(branch === undefined ? [] : [['branch', `fails in ${rateText(branch.rate)} that keep the start of the run`]]),
     ...experimentSentences(experiments).map((sentence, at) => [at === 0 ? 'cause' : '', sentence]),
     ['reproducer', dir],
     ['repeat', example.repeat],
@@ -219,7 +217,7 @@ function resultText(
   return [...(hasRecurred(example) ? [] : [unknownRate]), `${finding.signature}: ${example.cause}`, ...lines].join('\n')
 }
 
-/** The rate also counts other forms of the bug, such as a stale read for a lost write. A proof may not be able to. */
+/** The rate also counts other forms of the bug, such as a stale read for a lost write. */
 export function otherForms(signature: string, failedTries: readonly FailedTry[] = []): string[] {
   const hits = failedTries.filter(({ isHit }) => isHit)
   const others = hits.filter(({ failures }) => !failures.some((each) => isSame(each, signature)))

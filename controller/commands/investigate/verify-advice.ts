@@ -1,83 +1,80 @@
-/** The command to run after an answer of `verify`. It is `faultline test`, unless that would not repeat the failure, or a proof is unfinished. */
-import { join } from 'node:path'
+/** The command to run after an answer of `verify`. It is `faultline test`, unless that would not repeat the failure, or time was short. */
 import type { Options } from '../../../cluster/base/settings.ts'
 import type { NextStep } from '../../../results/findings/advice.ts'
-import { causeOf, findingNamed } from '../../../results/findings/causes.ts'
+import { findingNamed } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
-import { isSeen, statusOf } from '../../../results/findings/findings.ts'
-import { issueOf } from '../../../results/findings/known-issues.ts'
-import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
+import { statusOf } from '../../../results/findings/findings.ts'
+import { readIssues } from '../../../results/findings/issues-file.ts'
+import { issueOf, withListedIssue } from '../../../results/findings/known-issues.ts'
+import { failureNamed } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
-import { hidingFields } from '../../investigate/verify/changes.ts'
-import { isUnedited } from '../../investigate/verify/code-text.ts'
-import { refutingTry } from '../../investigate/verify/next.ts'
 import { campaignOptions } from '../../investigate/verify/options.ts'
 import type { Reproducer } from '../../investigate/verify/reproducer.ts'
 import { setAside } from '../../investigate/verify/set-aside.ts'
-import { blockingForm, isUntested, lacksRate, missingMs, setFlags } from '../../investigate/verify/text.ts'
+import { setFlags } from '../../investigate/verify/text.ts'
 import { usualVerifyMs, type Verification } from '../../investigate/verify/verify.ts'
 import { withChanges } from '../../planning/inputs/read-plan.ts'
 
-interface Call {
+interface Verified {
   readonly reproducer: Reproducer
-  /** The argument of the command. */
-  readonly given: string
+  /** The argument with which `verify` takes it again. */
+  readonly name: string
   readonly root: string
   /** The findings of the other failures in its tries. */
-  readonly remaining: readonly Finding[]
+  readonly others: readonly Finding[]
 }
 
-export function stepAfter(verification: Verification, { reproducer, given, root, remaining }: Call): NextStep {
-  const { answer, changes, failure, named, newer, now, others } = verification
-  const { isFromFile, plan, planFile } = reproducer
-  const withOptions = (command: string): string => `${command} ${setFlags(changes)}`.trimEnd()
-  // `latest` has moved on by now.
-  const own = given === 'latest' && planFile ? join(planFile, '..') : given
-  const name = (!isFromFile && refutingTry(now) && failure?.run.dir) || own
-  const again = withOptions(commandOn('verify', name, root))
+export function stepAfter(verification: Verification, { reproducer, name, root, others }: Verified): NextStep {
+  const { changes, failure, hasMoved } = verification
+  const { finding, isFromFile } = reproducer
+  const findings = isFromFile ? [] : readFindings(root)
+  const stored = findingNamed(findings, finding.signature)
   const test = commandFor('test', reproducer, { changes, root })
-  const findings = readFindings(root)
-  const isOpen = (finding: Finding): boolean =>
-    statusOf(finding) !== 'gone' && issueOf(finding) === undefined && setAside(finding, root) === undefined
-  const stored = isFromFile ? undefined : findingNamed(findings, named)
-  // With `--set`, the finding does not keep the plan that has refuted the fix.
-  const isRerun = stored !== undefined && isOpen(stored) && !(refutingTry(now) && Object.keys(changes).length > 0)
-  const fix = ({ example, signature: own }: Finding): NextStep => {
-    // A finding is named after its worst outcome. Commands also accept the name in the table.
-    const signature = others.map((each) => each.failure.signature).find((each) => causeOf(each) === causeOf(own)) ?? own
-    const report = example.run === undefined ? '' : ` (report: ${commandOn('report', signature, root)})`
-    return { purpose: `Fix ${signature}${report}, and then run`, command: test }
+  const verify = (given: string): string => `${commandOn('verify', given, root)} ${setFlags(changes)}`.trimEnd()
+  if (verification.answer !== 'undecided') {
+    const isLeft = (each: Finding): boolean =>
+      each !== stored && isOpen(each, root) && failureNamed(each).system === failureNamed(finding).system
+    const purpose = findings.some(isLeft) ? 'Go on with the open findings' : 'Look for further bugs'
+    if (failure === undefined) return { purpose, command: test }
+    // With `--set`, the finding does not keep the plan that has refuted the fix.
+    const moved = hasMoved && !isFromFile && Object.keys(changes).length > 0 ? failure.run.dir : undefined
+    const isRerun = stored !== undefined && isOpen(stored, root) && moved === undefined
+    return isRerun
+      ? fixStep(stored, test, root)
+      : { purpose: 'After your next edit, run', command: verify(moved ?? name) }
   }
-  const [other] = remaining
-  if (answer === 'still failing') {
-    const isSymptom = now.every(({ failures }) => failures.every((each) => each.signature !== named || each.isSymptom))
-    return other && isSymptom ? fix(other) : { purpose: 'After your next edit, run', command: isRerun ? test : again }
+  const [other] = others
+  const forget = (purpose: string): NextStep =>
+    stored
+      ? { purpose, command: `${commandOn('issue', stored.signature, root)} --delete` }
+      : { purpose: 'Then run', command: verify(name) }
+  switch (verification.doubt) {
+    case 'hiding edit':
+      return forget('If the old definition was wrong, and the store was right, forget the finding')
+    case 'same code':
+      return forget('If the cause was outside the code of the store, forget the finding')
+    default:
+      return other
+        ? fixStep(other, test, root)
+        : { purpose: 'Then run', command: verify(name) + timeFlag(verification) }
   }
-  if (answer === 'undecided') {
-    if (hidingFields(reproducer).length > 0 && findings.some(({ signature }) => signature === named))
-      return {
-        purpose: 'If the old definition was wrong, and the store was right, forget the finding',
-        command: `${commandOn('issue', named, root)} --delete`,
-      }
-    if (other && (newer.length > 0 || isUntested(verification) || blockingForm(verification))) return fix(other)
-    if (!lacksRate(verification) || verification.isInterrupted || now.length === 0 || isUntested(verification))
-      return { purpose: 'Then run', command: `${again}${timeFlag(verification)}` }
-    return isUnedited(verification)
-      ? { purpose: 'Measure how often it fails', command: commandOn('shrink', name, root) }
-      : { purpose: 'To go on without a proof, run', command: test }
-  }
-  if (other) return fix(other)
-  const isLeft = (finding: Finding): boolean =>
-    isSeen(finding) && isOpen(finding) && finding !== stored && failureNamed(finding).system === labelOf(plan)
-  const purpose = !isFromFile && findings.some(isLeft) ? 'Go on with the open findings' : 'Look for further bugs'
-  return { purpose, command: test }
 }
 
-/** Gives the next call the time for the missing passes, if the default is too short for them. */
+export function fixStep({ signature }: Finding, command: string, root: string): NextStep {
+  return { purpose: `Fix ${signature} (report: ${commandOn('report', signature, root)}), and then run`, command }
+}
+
+/** Gives the next call the time for the missing tries, if the default is too short for them. */
 function timeFlag(verification: Verification): string {
-  const ms = verification.lacksTime ? missingMs(verification) : 0
+  const { codeFingerprint, made, nearbyLeft, needed, oldRate, otherPlansLeft, passes, spentMs } = verification
+  // The old code has taken a part of the time, and its rate decides the passes.
+  if (made.length === 0 || (oldRate && passes === 0)) return ''
+  const missing = Math.max(0, needed - passes) + otherPlansLeft + nearbyLeft
+  // Without a fingerprint, the next call starts over.
+  const ms = (missing * spentMs) / made.length + (codeFingerprint === undefined ? spentMs : 0)
   return ms > usualVerifyMs ? ` --for ${Math.ceil(ms / 60_000)}m` : ''
 }
 
@@ -98,4 +95,14 @@ export function commandFor(
   ]
     .filter(Boolean)
     .join(' ')
+}
+
+export function isOpen(finding: Finding, root: string): boolean {
+  return needsFix(finding, root) && setAside(finding, root) === undefined
+}
+
+export function needsFix(finding: Finding, root: string): boolean {
+  const issue =
+    issueOf(finding) ?? issueOf(withListedIssue(finding, { issues: readIssues(), known: readFindings(root) }))
+  return statusOf(finding) !== 'gone' && issue === undefined && outcomes[finding.outcome].exitCode === 1
 }

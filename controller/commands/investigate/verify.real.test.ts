@@ -2,9 +2,6 @@ import { mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
-import { storeFindings } from '../../../results/findings/findings.fixture.ts'
-import { readFindings } from '../../../results/findings/store.ts'
-import { readReproducer } from '../../investigate/verify/reproducer-file.ts'
 import { sharedProcess } from '../../tests/fixtures/launch.ts'
 
 const dir = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-verify-')))
@@ -31,7 +28,7 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
 
   expect(await typed(`save ${finding} bug.yaml`)).toEqual(said(254, /has not failed again yet/))
   expect(await typed(`verify ${finding}`)).toEqual(
-    said(1, /^still failing: .+\n {2}Fix .+\n +before +now\n {2}stale read.* seen +4 of \d+$/m),
+    said(1, /^still failing: .+\n {2}Fix .*now +fails in \d+ of \d+ tries$/ms),
   )
   expect(await typed(`verify ${finding} --set bug= --for 0s`)).toEqual(said(2, /^undecided: /m))
   expect(await typed(`verify ${finding} --set bug=`)).toEqual(said(0, /^fixed: .*^ {2}npx faultline test raft-kv$/ms))
@@ -56,38 +53,4 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
   shell.end()
   shell = sharedProcess(join(dir, 'moved'))
   expect(await typed('verify bug.yaml')).toEqual(said(0, /^fixed: /m))
-})
-
-test('a run without a rate is saved with the reproducer that verify would use', { tags: ['slow'] }, async () => {
-  const cwd = mkdtempSync(join(dir, 'unmeasured-'))
-  const shell = sharedProcess(cwd)
-  onTestFinished(() => shell.end())
-  const typed = (words: string) => shell.typed(...words.split(' '))
-  const bug = '--plain --bug follower-local-read --faults none --with rate=100 --with keys=1 --with anyReads=0.6'
-  await typed(`simulate ${bug} --time 3 --seed v6-1`)
-  const root = join(cwd, 'results/runs')
-  const unmeasured = '20200101-000000-earlier'
-  renameSync(realpathSync(join(root, 'latest')), join(root, unmeasured))
-  await typed(`simulate ${bug} --time 2 --seed v6-2`)
-  expect(await typed(`save ${unmeasured} bug.yaml`)).toMatchObject({ code: 254 })
-
-  await typed('shrink latest --for 5m')
-  expect(await typed(`save ${unmeasured} bug.yaml`)).toMatchObject({ code: 0 })
-  const finding = readFindings(root)[0]!
-  const { example, sightings, signature } = finding
-  const { otherPlans, plan, rate } = readReproducer(join(cwd, 'bug.yaml'))
-  expect([plan.seed, rate]).toEqual([example.plan?.seed, example.rate])
-  expect(otherPlans).toContainEqual(expect.objectContaining({ durationMs: 3000 }))
-
-  // A campaign has listed the run under a stale read with another role, and that finding has been fixed.
-  storeFindings(root, [
-    {
-      ...finding,
-      signature: 'raft-kv/illegal/stale-read-from-deposed-leader',
-      otherRuns: { [signature]: unmeasured },
-      sightings: [...sightings, { ...sightings[0]!, campaign: 'verify', status: 'gone', hits: 0, isFromCommand: true }],
-    },
-  ])
-  expect(await typed(`save ${signature} listed.yaml`)).toMatchObject({ code: 0 })
-  expect(readReproducer(join(cwd, 'listed.yaml')).rate).toEqual(example.rate)
 })

@@ -1,60 +1,41 @@
-/** `faultline verify FINDING|RUN|FILE`: repeats a reproducer until it can say whether the bug is fixed. */
+/** `faultline verify [FINDING|RUN|FILE]`: repeats a reproducer until it can say whether the bug is fixed. */
 
-import { basename } from 'node:path'
+import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import pc from 'picocolors'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
 import type { NextStep } from '../../../results/findings/advice.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
-import { statusOf } from '../../../results/findings/findings.ts'
+import { byImportance, statusOf } from '../../../results/findings/findings.ts'
 import { runOrFinding } from '../../../results/findings/resolve.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { commandOn } from '../../../results/format/shell.ts'
+import { DamagedRunError } from '../../../results/store/load.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
-import { triesIn } from '../../investigate/ledger/counting.ts'
-import { idOf } from '../../investigate/ledger/rated-plan.ts'
-import { progressText } from '../../investigate/shrink/shrink.ts'
+import { excludedText } from '../../../results/text/campaign/caveats.ts'
 import { nowOf, type Runner } from '../../investigate/try-plans.ts'
-import { nearbyPlansIn } from '../../investigate/verify/nearby/nearby.ts'
-import { stateOf } from '../../investigate/verify/next.ts'
-import { type Assignments, changesOf } from '../../investigate/verify/options.ts'
-import { reproducerOfFinding } from '../../investigate/verify/reproducer.ts'
+import type { Answer } from '../../investigate/verify/next.ts'
+import type { Assignments } from '../../investigate/verify/options.ts'
 import { reproducerNamed } from '../../investigate/verify/reproducer-file.ts'
-import { storeRates } from '../../investigate/verify/stored-rates.ts'
-import {
-  experimentText,
-  firstRunText,
-  openingText,
-  passesText,
-  setFlags,
-  tryText,
-  verificationText,
-} from '../../investigate/verify/text.ts'
-import { type Answer, usualVerifyMs, type VerifyOptions, verify } from '../../investigate/verify/verify.ts'
+import { setAside } from '../../investigate/verify/set-aside.ts'
+import { progressText, setFlags, stepText, tryText, verificationText } from '../../investigate/verify/text.ts'
+import { nearbyPlans, usualVerifyMs, type VerifyOptions, verify } from '../../investigate/verify/verify.ts'
 import { verifyResultOf } from '../../library/verify.ts'
 import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { showProgress, wrapped } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { withJson } from '../../terminal/json-output.ts'
 import { addYes, duration, jobsOption, jsonOption, setOption, timeLeft } from '../options.ts'
-import {
-  OtherFindings,
-  removeUncited,
-  storeAnswer,
-  storeExample,
-  storeMoved,
-  storeNewestOf,
-  storeRemaining,
-} from '../store-findings.ts'
-import { commandFor, stepAfter } from './verify-advice.ts'
-import { type Proof, verifyAll } from './verify-all.ts'
+import { storeVerification } from '../store-findings.ts'
+import { commandFor, fixStep, isOpen, needsFix, stepAfter } from './verify-advice.ts'
 
 interface VerifyCommandOptions {
   readonly set: Assignments
-  readonly for: number
+  readonly for?: number
   readonly jobs?: number
   readonly yes: boolean
   readonly json: boolean
@@ -70,14 +51,15 @@ const answers = {
 export function verifyCommand(runner: Runner = {}): Command {
   const command = new Command('verify')
     .description(
-      'Repeat a reproducer and plans near it with the current code, until its failure is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count, unless you edit the store. A table compares each kind of failure before and after your edit. For that, it may also simulate the old code, and then says so.',
+      'Repeat a reproducer and plans near it with the current code, until its failure is fixed (exit code 0) or still failing (1). Any other failure, or the time limit, makes the answer undecided (2). The next call continues the count, unless you edit the store. To learn the failure rate, it may also simulate the old code, and then says so.',
     )
     .argument('[finding]', `${runOrFinding}, or a file that \`save\` has written (default: all open findings)`)
     .addOption(setOption())
     .addOption(
-      new Option('--for <duration>', 'time limit, such as 90s, 10m or 2h. A build of the store can exceed it')
-        .argParser(duration)
-        .default(usualVerifyMs, `${usualVerifyMs / 60_000}m`),
+      new Option(
+        '--for <duration>',
+        `time limit, such as 90s, 10m or 2h. A build of the store can exceed it (default: ${usualVerifyMs / 60_000}m for each finding)`,
+      ).argParser(duration),
     )
     .addOption(jobsOption())
     .addOption(jsonOption('the answer'))
@@ -86,9 +68,12 @@ export function verifyCommand(runner: Runner = {}): Command {
     const { root, yes, jobs = 'auto' as const } = options
     const doRuns = (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } })
     const trials = { root, jobs, signal: interruptSignal({ isAfterPlanning: true }).signal, doRuns, ...runner }
-    const call = { trials, set: storedOptions(options.set), forMs: timeLeft(options.for) }
+    const call = { trials, set: storedOptions(options.set) }
+    const forMs = options.for === undefined ? undefined : timeLeft(options.for)
     const { exitCode } = await withJson(options.json, async () => {
-      const { answer, facts, step } = await (given === undefined ? verifyOpen(call) : verifyOne(given, call))
+      const { answer, facts, step } = await (given === undefined
+        ? verifyOpen(call, forMs)
+        : verifyOne(given, call, { forMs: forMs ?? usualVerifyMs, findings: 1 }))
       if (step) console.log(`${wrapped(visible(`${step.purpose}:`))}\n  ${visible(step.command)}`)
       return { answer, exitCode: answers[answer].exitCode, ...facts, next: step ? [step] : [] }
     })
@@ -96,7 +81,7 @@ export function verifyCommand(runner: Runner = {}): Command {
   })
 }
 
-interface Call extends Pick<VerifyOptions, 'forMs' | 'storedRun' | 'trials'> {
+interface Settings extends Pick<VerifyOptions, 'trials'> {
   readonly set: Assignments
 }
 
@@ -105,129 +90,114 @@ interface Answered {
   readonly step: NextStep | undefined
   /** The further fields for `--json`. */
   readonly facts: object
+  /** The step after the last fix. */
+  readonly nightly?: NextStep
+  /** The other findings that the tries have shown. */
+  readonly others?: readonly { readonly name: string; readonly step: NextStep }[]
 }
 
-function timer({ forMs, trials }: Call): () => number {
-  const endMs = nowOf(trials) + forMs
-  return () => Math.max(0, endMs - nowOf(trials))
-}
-
-/** The worst answer counts. */
-async function verifyOpen(call: Call): Promise<Answered> {
-  const leftMs = timer(call)
-  const proofs = new Map<string, Answered>()
-  const open = readFindings(call.trials.root).filter((finding) => statusOf(finding) !== 'gone')
-  const all = await verifyAll({
-    ...call,
-    leftMs,
-    async prove(name, share, storedRun) {
-      const answered = await verifyOne(name, { ...call, storedRun, forMs: share * leftMs() })
-      proofs.set(name, answered)
-      return answered
-    },
-  })
-  if (proofs.size > 0) console.log()
-  for (const [name, answer] of proofs.size > 0 ? all : []) {
-    const report = commandOn('report', name, call.trials.root)
+/** Takes the open findings in turn, and gives each an equal share of the remaining time. The worst answer counts. */
+async function verifyOpen(settings: Settings, totalMs: number | undefined): Promise<Answered> {
+  const { set, trials } = settings
+  const { root } = trials
+  const startMs = nowOf(trials)
+  const open = openFindings(root)
+  const all = new Map<string, Answered>()
+  for (const [at, { signature }] of open.entries()) {
+    if (all.has(signature)) continue
+    const forMs = totalMs === undefined ? usualVerifyMs : (startMs + totalMs - nowOf(trials)) / (open.length - at)
+    console.log('')
+    const answered = await verifyOne(signature, settings, { forMs, findings: open.length }).catch(
+      (error: unknown): Answered => {
+        // Each finding may have another definition, with other options.
+        if (!(error instanceof UsageError || error instanceof DamagedRunError)) throw error
+        console.log(visible(`${signature} cannot run: ${error.message}`))
+        const command = `${commandOn('verify', signature, root)} ${setFlags(set)}`.trimEnd()
+        return { answer: 'undecided', facts: {}, step: { purpose: 'Then run', command } }
+      },
+    )
+    all.set(signature, answered)
+    // The tries may have shown a further bug, or one whose own tries have passed.
+    for (const { name, step } of answered.others ?? []) {
+      const known = findingNamed(open, name)?.signature ?? name
+      if (all.get(known)?.answer !== 'still failing') all.set(known, { answer: 'still failing', facts: {}, step })
+    }
+  }
+  if (all.size > 1) console.log('')
+  for (const [name, { answer }] of all.size > 1 ? all : []) {
+    const report = commandOn('report', name, root)
     const line = findingNamed(open, name) ? `${answer}: ${name}` : `also found: ${name} (report: ${report})`
     console.log(answers[answer].colour(visible(line)))
   }
-  const facts = { findings: [...all].map(([finding, answer]) => ({ ...proofs.get(finding)?.facts, finding, answer })) }
-  const firstWith = (answer: Answer): string | undefined => [...all.keys()].find((name) => all.get(name) === answer)
-  const [failing, undecided] = [firstWith('still failing'), firstWith('undecided')]
-  const on = (name: string): string => `${commandOn('verify', name, call.trials.root)} ${setFlags(call.set)}`.trimEnd()
-  if (failing) {
-    const purpose = `Fix ${failing} (report: ${commandOn('report', failing, call.trials.root)}), and then run`
-    return {
-      answer: 'still failing',
-      facts,
-      step: { purpose, command: forStoreOf(failing, 'test', call) ?? on(failing) },
-    }
-  }
-  if (undecided === undefined) {
-    const last = [...proofs.keys()].at(-1)
-    const command = last && forStoreOf(last, 'nightly --system', call)
-    const step = command ? { purpose: 'Search for longer, such as each night', command } : undefined
-    return { answer: 'fixed', facts, step }
-  }
-  return {
-    answer: 'undecided',
-    facts,
-    step: proofs.get(undecided)?.step ?? { purpose: 'Then run', command: on(undecided) },
-  }
+  const facts = { findings: [...all].map(([finding, each]) => ({ ...each.facts, finding, answer: each.answer })) }
+  const firstWith = (wanted: Answer) => [...all.values()].find(({ answer }) => answer === wanted)
+  const worst = firstWith('still failing') ?? firstWith('undecided')
+  return { answer: worst?.answer ?? 'fixed', facts, step: worst ? worst.step : firstWith('fixed')?.nightly }
 }
 
-/** Returns `undefined` if the finding has no plan that names its definition. */
-function forStoreOf(
-  name: string,
-  command: Parameters<typeof commandFor>[0],
-  { set, trials }: Call,
-): string | undefined {
+/** Prints which findings are left out. Throws a `UsageError` if the directory has no findings at all. */
+function openFindings(root: string): Finding[] {
+  const all = readFindings(root)
+  if (all.length === 0)
+    throw new UsageError({
+      given: `verify without a name, and no finding in ${root}`,
+      expected: 'the findings of a campaign, or the name of a run or a saved reproducer',
+      type: 'npx faultline verify latest',
+    })
+  const others = all.filter((finding) => statusOf(finding) !== 'gone' && !needsFix(finding, root)).length
+  if (others > 0) console.log(`Leaving out ${plural(others, 'finding')} with a known issue or a failed setup.`)
+  for (const finding of all.filter((each) => needsFix(each, root))) {
+    const aside = setAside(finding, root)
+    if (aside) console.log(visible(`Set aside without a fix: ${finding.signature} ${excludedText(aside.faults)}.`))
+  }
+  const open = all.filter((finding) => isOpen(finding, root)).sort(byImportance)
+  console.log(open.length === 0 ? 'No finding is open.' : `Verifying ${plural(open.length, 'open finding')}.`)
+  return open
+}
+
+/** Any failure of a nearby plan shows, so the `findings` of one call share those plans. */
+async function verifyOne(
+  given: string,
+  { set, trials }: Settings,
+  { findings, forMs }: { readonly findings: number; readonly forMs: number },
+): Promise<Answered> {
   const { root } = trials
-  const finding = findingNamed(readFindings(root), name)
-  const reproducer = finding && reproducerOfFinding(root, finding)
-  if (reproducer === undefined) return undefined
-  return commandFor(command, reproducer, { changes: changesOf(reproducer.plan, reproducer.mode, set), root })
-}
-
-async function verifyOne(given: string, call: Call): Promise<Answered & Proof> {
-  const { forMs, set } = call
-  const { root } = call.trials
-  const leftMs = timer(call)
   const reproducer = reproducerNamed(root, given)
-  const { finding, isFromFile, mode } = reproducer
-  let state = 'the first try is running'
-  let tries = 0
-  let hasFirstRun = false
+  const { finding, isFromFile, mode, planFile, title } = reproducer
+  const { least, usual } = nearbyPlans[mode]
+  let [state, announced] = ['the first try is running', '']
   // A real try prints a line, so a log needs no others.
   const isShown = mode === 'sim' || process.stdout.isTTY
   const progress = isShown ? showProgress(() => `${Math.round(performance.now() / 1000)} s: ${state}`) : undefined
   const print = (text: string): void => (progress?.print ?? console.log)(visible(text))
-  const searched = isFromFile ? undefined : new OtherFindings(root, finding, print)
-  const trials = { ...call.trials, ...(searched && { isKept: searched.isKept }) }
-  const campaign = `verify ${basename(given)}`
+  print(`${finding.signature}: ${title}.`)
   const verification = await verify(reproducer, {
     trials,
     set,
-    refutes: true,
-    storedRun: call.storedRun,
-    forMs: leftMs(),
-    keptCode: { onOldCode: (source) => print(`Running the old code ${source}.`) },
-    search: searched && {
-      onExample: (failed, example) => storeExample(failed, example, { root, campaign }),
-      onProgress(now) {
-        state = progressText(now)
-      },
+    forMs,
+    nearby: isFromFile ? least : Math.max(least, Math.ceil(usual / findings)),
+    onOldCode: (source) => print(`Running the old code ${source}.`),
+    onStep(step, now) {
+      if (step !== announced) print(stepText(step, now))
+      announced = step
     },
-    onBegin(evidence) {
-      openingText(reproducer, evidence, forMs).split('\n').forEach(print)
-    },
-    onExperiment: (experiment) => print(experimentText(experiment)),
-    onTry(made, evidence) {
-      const standing = stateOf(evidence)
-      const nearby = nearbyPlansIn(triesIn(standing.count))
-      state = `${plural(++tries, 'try', 'tries')}, ${passesText(standing)}${nearby > 0 ? `, ${plural(nearby, 'nearby plan')}` : ''}`
-      if (mode === 'real') print(tryText(made, standing))
-      const isFirst =
-        !hasFirstRun && made.code === 'current' && (mode === 'real' || made.reproducer === idOf(reproducer))
-      hasFirstRun ||= isFirst
-      if (isFirst) print(firstRunText(made, reproducer))
+    onTry(made, now) {
+      state = progressText(now)
+      if (mode === 'real') print(tryText(made, now))
     },
   }).finally(progress?.stop)
-  storeAnswer(root, [reproducer, verification.used], verification)
-  const { colour } = answers[verification.answer]
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
-  console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
-  let remaining: readonly Finding[] = []
-  if (searched) {
-    storeMoved(root, reproducer, verification)
-    remaining = await storeRemaining(root, verification)
-    await searched.store(campaign)
-    await storeNewestOf(root, verification)
-    removeUncited(root, verification)
-    storeRates(root)
+  console.log(['', answers[verification.answer].colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
+  const others = isFromFile ? [] : await storeVerification(root, reproducer, verification)
+  // `latest` has moved on by now.
+  const name = given === 'latest' && planFile ? join(planFile, '..') : given
+  const on = (command: Parameters<typeof commandFor>[0]): string =>
+    commandFor(command, reproducer, { changes: verification.changes, root })
+  return {
+    answer: verification.answer,
+    facts: { finding: finding.signature, ...verifyResultOf(reproducer, verification) },
+    step: stepAfter(verification, { reproducer, name, root, others }),
+    nightly: { purpose: 'Search for longer, such as each night', command: on('nightly --system') },
+    others: others.map((other) => ({ name: other.signature, step: fixStep(other, on('test'), root) })),
   }
-  const { answer, lacksTime } = verification
-  const facts = { finding: verification.named, ...verifyResultOf(reproducer, verification) }
-  return { answer, facts, lacksTime, step: stepAfter(verification, { reproducer, given, root, remaining }) }
 }

@@ -94,5 +94,5 @@ function lastCallText(row: FindingRow): string {
   // `verify` or `shrink` has repeated the failure since the last campaign.
   if (row.status === 'known') return 'still fails'
   const retest = retestText(row) && `: ${retestText(row)}`
-  return `${row.hasSameCode ? 'did not fail' : 'passes now, without a proof'}${retest}`
+  return `${row.hasSameCode ? 'did not fail' : 'passes now, but verify has not confirmed that'}${retest}`
 }

@@ -78,7 +78,10 @@ function suiteLines(system: string): string[] {
   const given = { system, seed: firstSeed }
   const isSimulated = obstacleToSimulation(given) === undefined
   const rows = suiteRuns({ ...given, isSimulated }).rows()
-  const entryOf = (test: TestRow): [string, Listed] => [testTitle(test), { summary: test.why ?? (test.kind === 'scenario' ? scenarioText(test.name) : '') }]
+  const entryOf = (test: TestRow): [string, Listed] => [
+    testTitle(test),
+    { summary: test.why ?? (test.kind === 'scenario' ? scenarioText(test.name) : '') },
+  ]
   const title = `its suite ${isSimulated ? 'in simulation' : 'on real processes'} (faultline test)`
   return [
     ...section(title, Object.fromEntries(applicable(rows).map(entryOf))),

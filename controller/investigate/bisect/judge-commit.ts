@@ -12,8 +12,9 @@ import { explanationOf } from '../../../results/headline/headline.ts'
 import { passesNeeded, savedPassesNeeded } from '../ledger/chance.ts'
 import { runningToEnd, type Trials, tryPlans } from '../try-plans.ts'
 import { judged } from '../verify/judged.ts'
-import { planOfTry, randomSeed } from '../verify/plans.ts'
+import { runnablePlan } from '../verify/options.ts'
 import type { Reproducer } from '../verify/reproducer.ts'
+import { rerunsOf } from '../verify/reruns.ts'
 
 export interface JudgedCommit {
   readonly mark: 'good' | 'bad' | 'skip'
@@ -25,7 +26,7 @@ const mostUseless = 5
 
 /**
  * Only `good` can be wrong. A bisection of 64 commits has six steps, so each gets a sixth of the risk of 5 %, as the second
- * count of a proof does.
+ * attempt of `verify` does.
  */
 export function passesOfGoodCommit(rate: Rate, mode: Reproducer['mode']): number {
   return Math.max(passesNeeded(rate, 2), savedPassesNeeded(rate, mode))
@@ -39,7 +40,8 @@ export async function judgeCommit(saved: Reproducer, trials: Omit<Trials, 'mode'
   const useless: string[] = []
   let passes = 0
   function* plans(): Generator<Plan> {
-    for (;;) yield runningToEnd(planOfTry(saved, {}, randomSeed()))
+    for (const { plan } of rerunsOf(saved, { seeds: Number.POSITIVE_INFINITY }))
+      yield runningToEnd(runnablePlan(plan, mode, {}))
   }
   const { hits, tries } = await tryPlans(
     plans(),
@@ -47,7 +49,7 @@ export async function judgeCommit(saved: Reproducer, trials: Omit<Trials, 'mode'
     {
       isParallel: true,
       isHit(finished) {
-        const { reason, result } = judged({ ...saved, isFromFile: false }, finished)
+        const { reason, result } = judged(saved, finished, () => true)
         if (result === 'passed') passes++
         if (result === 'neither')
           useless.push(finished.run.failures.length > 0 ? explanationOf(finished.outcome) : `${reason}`)

@@ -1,17 +1,23 @@
-/** Compares passes in a row with an earlier rate. The head of `controller/investigate/ledger/comparison.ts` has the argument. */
+/**
+ * How many passes in a row confirm a fix. With these numbers, an unfixed bug passes in at most 1 of 20 cases on average:
+ *
+ * 1. The rate is an estimate, so it is not taken as the truth. The reproducer failed in `hits` of `tries`. If nothing has
+ *    changed, earlier and later tries are alike, and the failures may fall on any of them. All of them fall before m later
+ *    passes with the chance C(tries, hits) / C(tries + m, hits). This is Fisher's exact test, which needs no true rate.
+ * 2. Each attempt is another chance of a lucky streak. The nth one gets the risk 5 % / (n (n + 1)), and these sum to 5 %.
+ *
+ * For example, a reproducer has failed in 3 of 5 real tries. The first attempt has the risk 2.5 %. It needs 10 passes,
+ * because C(5, 3) / C(15, 3) is 2.2 %.
+ */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
 
 const risk = 0.05
 const simulated = { riskShare: 1 / 40, least: 10, mostAdded: 100, mostAddedToSaved: 30 }
+/** 30 passes exclude a rate above 10 %. */
+const unmeasured = { least: 30, perRun: 10 }
 
-/** A simulated rate is measured until so many hits. More would take more tries than they save in a proof. */
-export const proofHits = 6
-
-/** A branch tests only one path to the bug, which a partial fix may close. So it replaces only a longer proof than this. */
-export const mostPassesWithoutBranch = 100
-
-/** How many tries in a row must pass in this count. The rate has at least one hit. */
+/** How many tries in a row must pass in this attempt. The rate has at least one hit. */
 export function passesNeeded(rate: Rate, attempt = 1): number {
   return passesFor(rate, { allowed: riskOf(attempt) })
 }
@@ -25,8 +31,19 @@ export function simulatedPassesNeeded(rate: Rate, attempt = 1): number {
   return Math.max(simulated.least, passesFor(rate, { allowed: riskOf(attempt) * simulated.riskShare, most }))
 }
 
-/** Whether further hits could not shorten a simulated proof. */
-export function isShortestProof(rate: Rate): boolean {
+/**
+ * The passes that need no rate. They rest on the search that found the bug, which failed once in so many runs.
+ *
+ * A plan with the rate p fails once and then passes m tries with the chance p (1 - p)^m, which is below 1 / (e m). If one
+ * of n plans fails, a failed one therefore passes m tries with a chance below n / (e m). With m = 10 n, that is 3.7 %.
+ * A search of a few runs says little about n, so there is a minimum.
+ */
+export function passesWithoutRate(runsPerFailure: number, attempt = 1): number {
+  return attempt * Math.max(unmeasured.least, Math.ceil(unmeasured.perRun * runsPerFailure))
+}
+
+/** Whether further hits could not lower the passes of a simulation. */
+export function needsFewestPasses(rate: Rate): boolean {
   return rate.hits > 0 && simulatedPassesNeeded(rate) === simulated.least
 }
 

@@ -1,13 +1,12 @@
 /**
  * The file of the ledger, `tries.jsonl`. Its lines are only appended, and no other module reads or writes it.
- * `tries.ts` selects the events of one finding from it, and `rates.ts` derives the rates that findings and runs store.
+ * `tries.ts` selects the tries of one reproducer from it, and `rates.ts` derives the rates that findings and runs store.
  */
 
 import { appendFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import * as v from 'valibot'
 import { fileLines } from '../../../cluster/base/file-pieces.ts'
-import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
 import { quoted } from '../../../results/format/shell.ts'
@@ -16,7 +15,7 @@ import type { FailedTry } from '../../../results/store/experiments.ts'
 import { isFields } from '../../../results/store/fields.ts'
 import { migratedLines } from '../../../results/store/migrations/tries.ts'
 import { createRoot } from '../../../results/store/store.ts'
-import { kindSchema, type StoredTry, type Try, trySchema } from './try.ts'
+import { kindSchema, type Try, trySchema } from './try.ts'
 
 export const triesFile = 'tries.jsonl'
 const marker = 'faultline-tries'
@@ -35,13 +34,12 @@ export interface ReproducerEntry {
   readonly failedTries?: readonly FailedTry[]
 }
 
-export interface TryEntry extends StoredTry {
+export interface TryEntry extends Try {
+  readonly type: 'try'
+  /** The result of `idOf`, which is equal for all seeds of a plan. */
+  readonly reproducer: string
   /** The signature of the named failure. */
   readonly finding: string
-  /** The options that differ from those of the reproducer. */
-  readonly set?: Options
-  /** The last campaign that had seen the finding. */
-  readonly lastSeenIn?: string
   readonly endedAt: string
   readonly outcome?: string
   readonly seconds?: number
@@ -51,7 +49,7 @@ export interface TryEntry extends StoredTry {
 export interface SharingEntry {
   readonly type: 'sharing'
   readonly reproducer: string
-  readonly from: Pick<Try, 'call' | 'reproducer'>
+  readonly from: Pick<TryEntry, 'call' | 'reproducer'>
 }
 
 const count = v.pipe(v.number(), v.integer(), v.minValue(0))
@@ -66,9 +64,9 @@ const entrySchema: v.GenericSchema<unknown, Entry> = v.variant('type', [
   }),
   v.object({
     ...trySchema.entries,
+    type: v.literal('try'),
+    reproducer: v.string(),
     finding: v.string(),
-    set: v.exactOptional(v.record(v.string(), v.union([v.string(), v.number(), v.boolean()]))),
-    lastSeenIn: v.exactOptional(v.string()),
     endedAt: v.string(),
     outcome: v.exactOptional(v.string()),
     seconds: v.exactOptional(v.number()),
@@ -76,7 +74,7 @@ const entrySchema: v.GenericSchema<unknown, Entry> = v.variant('type', [
   v.object({
     type: v.literal('sharing'),
     reproducer: v.string(),
-    from: v.pick(trySchema, ['call', 'reproducer']),
+    from: v.object({ call: v.string(), reproducer: v.string() }),
   }),
 ])
 

@@ -9,11 +9,11 @@ import { readFindings } from '../../../results/findings/store.ts'
 import { examplePlan as plan } from '../../../results/store/examples.fixture.ts'
 import { reproducerOfFinding } from '../verify/reproducer.ts'
 import { storeRates } from '../verify/stored-rates.ts'
-import { readLedger, triesFile } from './ledger.ts'
+import { append, readLedger, triesFile } from './ledger.ts'
 import { idOf } from './rated-plan.ts'
-import { newSeedPrefix, shownForm, standingIn, storeMeasurement } from './rates.ts'
+import { newSeedPrefix, ratedTriesIn, ratesOf, shownForm, storeMeasurement } from './rates.ts'
 import { hitsOf } from './totals.ts'
-import { storeEvents } from './tries.ts'
+import { enter, storeTries } from './tries.ts'
 
 let root = ''
 beforeEach(() => {
@@ -43,19 +43,20 @@ function triesOf(letters: string, name = signature) {
 }
 
 function measure(letters: string) {
-  const measurement = { tries: triesOf(letters), keepsSeed: reproducer().keepsSeed }
-  const { rate } = storeMeasurement(root, { finding: stored(), mode: 'real', plan }, measurement)
+  const { keepsSeed } = reproducer()
+  const { rate } = storeMeasurement(root, { finding: stored(), mode: 'real', plan, keepsSeed }, triesOf(letters))
   storeRates(root)
-  expect([stored().example.rate, standingIn(root, reproducer()).rate]).toEqual([rate, rate])
+  expect([stored().example.rate, ratesOf(root, reproducer()).rate]).toEqual([rate, rate])
   return rate
 }
 
 function verified(letters: string, name = signature): void {
   const tries = triesOf(letters, name).map((each) => {
     const result = each.failures[0]?.signature === signature ? 'failed' : 'passed'
-    return { ...each, type: 'try', reproducer: '', call: letters, code: 'current', purpose: 'test', result } as const
+    return { ...each, call: letters, codeFingerprint: 'same', code: 'current', purpose: 'test', result } as const
   })
-  storeEvents(root, tries, reproducer(), {})
+  enter(root, reproducer())
+  storeTries(root, reproducer(), tries)
   storeRates(root)
 }
 
@@ -85,19 +86,15 @@ test('the tries of verify join the rate once one has failed, and keep their repr
   expect(stored().example.rate).toBeUndefined()
   verified('FF')
   expect(stored().example).toMatchObject({ rate: { hits: 2, tries: 4 }, isShrunk: false })
-  expect([idOf(reproducer()), standingIn(root, reproducer()).rate]).toEqual([id, { hits: 2, tries: 4 }])
+  expect([idOf(reproducer()), ratesOf(root, reproducer()).rate]).toEqual([id, { hits: 2, tries: 4 }])
 })
 
-test('tries that show a second failure measure it too, without the hit that chose its plan', () => {
+test('the tries that a stored line shares with a second failure measure it, without the hit that chose its plan', () => {
   storeWith({})
   verified('FpFF', other)
-  const shared = { call: 'FpFF', reproducer: idOf(reproducer()) }
-  const { rate } = storeMeasurement(
-    root,
-    { finding: { signature: other, sightings: [] }, mode: 'real', plan },
-    { shared },
-  )
-  expect([rate, readLedger(root).filter(({ type }) => type === 'try').length]).toEqual([{ hits: 2, tries: 3 }, 4])
+  const second = { finding: { signature: other, sightings: [] }, mode: 'real', plan, keepsSeed: false } as const
+  append(root, [{ type: 'sharing', reproducer: idOf(second), from: { call: 'FpFF', reproducer: idOf(reproducer()) } }])
+  expect(ratesOf(root, second).rate).toEqual({ hits: 2, tries: 3 })
 })
 
 test('each measurement has its own seeds', () => {
@@ -115,8 +112,8 @@ test.each([
 ])('if %i of six hits are named, and the others %s, a bisection looks for %s with %i', (named, form, shown, hits) => {
   storeWith({ rate: { hits: 6, tries: 6 } })
   const failedTries = [...hitsOf({ hits: named, tries: 6 }, signature), ...hitsOf({ hits: 6 - named, tries: 6 }, form)]
-  const standing = standingIn(root, { ...reproducer(), failedTries })
-  expect(shownForm(standing, signature)).toEqual({ signature: shown, rate: { hits, tries: 6 } })
+  const rated = ratedTriesIn(root, { ...reproducer(), failedTries })
+  expect(shownForm(rated, signature)).toEqual({ signature: shown, rate: { hits, tries: 6 } })
 })
 
 test.each([

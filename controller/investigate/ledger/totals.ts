@@ -3,9 +3,9 @@
  * whose ledger does not have its tries.
  */
 
-import type { Example, Rate } from '../../../results/findings/finding.ts'
+import type { Rate } from '../../../results/findings/finding.ts'
 import { isSame } from '../../../results/findings/relation.ts'
-import type { BranchFacts, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
+import type { FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
 import type { Judgement } from './try.ts'
 
 export interface Totals {
@@ -14,24 +14,18 @@ export interface Totals {
   readonly failedTries?: readonly FailedTry[]
 }
 
-export interface StoredTotals extends Totals {
-  /** The same for tries from the last branch of its plan. */
-  readonly branch?: BranchFacts & Totals
-}
-
 /** The totals of a finding or a run. The outcome of the run may list their tries. */
 export function totalsOf(
-  { branch, rate }: Pick<Example, 'branch' | 'rate'>,
-  { counted, failedSeeds, failedTries, hits, tries }: Partial<ReproducerFacts>,
+  rate: Rate | undefined,
+  { counted, failedTries, hits, tries }: Partial<ReproducerFacts>,
   signature: string,
-): StoredTotals {
+): Totals {
+  if (!rate?.tries) return {}
   // A hit that is not listed has the signature only if all counted failures have it.
   const name = counted?.every((each) => isSame(each, signature)) ? signature : undefined
-  const branched = branch && { branch: { ...branch, failedTries: hitsOf(branch.rate, name) } }
-  if (!rate?.tries) return { ...branched }
   // If the finding was measured again, its run lists the tries of the earlier rate.
   const isListed = hits === rate.hits && tries === rate.tries
-  return { rate, failedTries: isListed ? (failedTries ?? hitsOf(rate, name, failedSeeds)) : hitsOf(rate), ...branched }
+  return { rate, failedTries: isListed ? (failedTries ?? hitsOf(rate, name)) : hitsOf(rate) }
 }
 
 /** All tries of these totals, with the failed ones first. */
@@ -41,9 +35,9 @@ export function triesOfTotals({ rate = { hits: 0, tries: 0 }, failedTries }: Tot
 }
 
 /** Without a signature, the hits may have had any form of the bug. */
-export function hitsOf({ hits }: Rate, signature?: string, seeds: readonly string[] = []): FailedTry[] {
-  const hit = { failures: signature === undefined ? [] : [{ signature }], isHit: true, isCutShort: true } as const
-  return Array.from({ length: hits }, (_none, at) => ({ ...hit, seed: seeds[at] ?? '' }))
+export function hitsOf({ hits }: Rate, signature?: string): FailedTry[] {
+  const failures = signature === undefined ? [] : [{ signature }]
+  return Array<FailedTry>(hits).fill({ seed: '', failures, isHit: true, isCutShort: true })
 }
 
 /** What a try of unfixed code says about the named failure. Each such try is a hit or a miss. */

@@ -1,16 +1,15 @@
-import { appendFileSync, readFileSync, rmSync } from 'node:fs'
+import { appendFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { seededRandom } from '../../../cluster/base/random.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import type { Reproducer } from '../verify/reproducer.ts'
-import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from './chance.ts'
-import { compare, standingOf } from './comparison.ts'
-import type { LedgerEvent } from './events.ts'
+import { passesNeeded, passesWithoutRate, savedPassesNeeded, simulatedPassesNeeded } from './chance.ts'
 import { triesFile } from './ledger.ts'
 import { idOf } from './rated-plan.ts'
-import { readEvents, storeEvents } from './tries.ts'
+import { standingOf } from './standing.ts'
+import { readTries, storeTries } from './tries.ts'
 import type { Try } from './try.ts'
 
 const named = 'raft-kv/stuck'
@@ -19,7 +18,7 @@ const named = 'raft-kv/stuck'
 function triesOf(calls: string, more: Partial<Try> = {}): Try[] {
   return calls.split(' ').flatMap((call, at) =>
     [...call].map((letter) => ({
-      ...({ type: 'try', code: 'current', reproducer: 'abc', seed: '', call: String(at), purpose: 'test' } as const),
+      ...({ code: 'current', seed: '', call: String(at), purpose: 'test' } as const),
       codeFingerprint: 'a',
       ...more,
       result: letter === 'F' ? 'failed' : letter === '-' ? 'neither' : 'passed',
@@ -28,11 +27,20 @@ function triesOf(calls: string, more: Partial<Try> = {}): Try[] {
   )
 }
 
+const plan = planOf({ seed: 'plain-1' })
+
+function reproducerSeenIn(...campaigns: string[]): Reproducer {
+  const sightings = campaigns.map(
+    (campaign) => ({ campaign, status: 'new', hits: 1, runs: 1, groups: {}, workloads: [], bugs: {} }) as const,
+  )
+  return { finding: { signature: named, sightings }, title: '', mode: 'real', plan, keepsSeed: false, faults: [] }
+}
+
 /** What the next call starts with. */
-function tallyOf(events: readonly LedgerEvent[], reproducer = 'abc') {
-  const comparison = compare({ named, mode: 'real', runsPerFailure: 1, events, call: 'next', codeFingerprint: 'a' })
-  const { passes, rate } = standingOf(comparison, reproducer)
-  return { rate, passes, attempt: comparison.attempt }
+function tallyOf(tries: readonly Try[], given = reproducerSeenIn()) {
+  const current = { call: 'next', code: 'current', codeFingerprint: 'a' } as const
+  const { attempt, passes, rate } = standingOf(given, tries, { current, isTolerated: () => false })
+  return { rate, passes, attempt }
 }
 
 test.each([
@@ -136,31 +144,28 @@ test.each([
   ['a complete count is not used again', 'p', { hits: 0, tries: 0 }, 1, 1],
   ['a complete count does not lower the rate of a bug that is back', 'F', { hits: 1, tries: 1 }, 0, 2],
 ])('%s', (_title, later, rate, passes, attempt) => {
-  const proof = { type: 'proof', code: 'current', codeFingerprint: 'a', reproducer: 'abc', call: '0' } as const
-  expect(tallyOf([...triesOf('ppp'), proof, ...triesOf(later, { call: 'later' })])).toEqual({ rate, passes, attempt })
+  const proof = triesOf('-', { isExact: true, isProof: true })
+  expect(
+    tallyOf([
+      ...triesOf('ppp'),
+      ...proof,
+      ...triesOf(later, { call: 'later', ...(later === 'F' && { codeFingerprint: 'b' }) }),
+    ]),
+  ).toEqual({ rate, passes, attempt })
 })
 
 test('the exact repetition of a simulated run is no pass, and its failure is no part of the rate', () => {
   const exact = (calls: string): Try[] => triesOf(calls, { isExact: true, call: 'exact' })
   expect(tallyOf([...triesOf('pp'), ...exact('p')])).toMatchObject({ passes: 2 })
-  expect(tallyOf([...triesOf('pp'), ...exact('F')])).toEqual({ rate: { hits: 0, tries: 2 }, passes: 0, attempt: 2 })
+  expect(tallyOf([...triesOf('pp'), ...exact('F')])).toEqual({ rate: { hits: 0, tries: 2 }, passes: 0, attempt: 1 })
 })
 
 test('measuring a rate uses up no count', () => {
   expect(tallyOf(triesOf('FpF', { purpose: 'measure' }))).toMatchObject({ rate: { hits: 2, tries: 3 }, attempt: 1 })
 })
 
-const plan = planOf({ seed: 'v6-plain-1' })
-
-function reproducerSeenIn(...campaigns: string[]): Reproducer {
-  const sightings = campaigns.map(
-    (campaign) => ({ campaign, status: 'new', hits: 1, runs: 1, groups: {}, workloads: [], bugs: {} }) as const,
-  )
-  return { finding: { signature: named, sightings }, title: '', mode: 'real', plan, keepsSeed: false, faults: [] }
-}
-
 function tallyIn(root: string, given: Reproducer) {
-  return tallyOf(readEvents(root, { given, reproducers: [given], changes: {} }), idOf(given))
+  return tallyOf(readTries(root, given), given)
 }
 
 function withRoot(): string {
@@ -171,39 +176,32 @@ function withRoot(): string {
 
 test('the count starts again if a campaign sees the finding', () => {
   const root = withRoot()
-  storeEvents(root, triesOf('pp'), reproducerSeenIn('monday'), {})
+  storeTries(root, reproducerSeenIn('monday'), triesOf('pp', { lastSeenIn: 'monday' }))
   expect([
     tallyIn(root, reproducerSeenIn('monday')),
     tallyIn(root, reproducerSeenIn('monday', 'tuesday')),
   ]).toMatchObject([
     { passes: 2, attempt: 1 },
-    { passes: 0, attempt: 2 },
+    { passes: 0, attempt: 1 },
   ])
 })
 
-test.each([
-  [
-    'proof',
-    '"reproducer":"ID","seed":"","call":"c","codeFingerprint":"a","code":"current","purpose":"test","result":"neither","failures":[],"isExact":true,"isProof":true',
-  ],
-  [
-    'unfinished',
-    '"result":"neither","failures":[],"isUnfinished":true,"codeFingerprint":"a","code":"current","reproducer":"ID","seed":"","call":"c","purpose":"test","isExact":true',
-  ],
-] as const)('the event %s has the line of 0.8.0, and is read back as it was', (type, fields) => {
+test.each(['isProof', 'isUnfinished'])('a stored line with %s ends the count', (mark) => {
   const [root, given] = [withRoot(), reproducerSeenIn()]
-  const event = { type, code: 'current', codeFingerprint: 'a', reproducer: idOf(given), call: 'c' } as const
-  storeEvents(root, [event], given, {})
-  expect(readFileSync(join(root, triesFile), 'utf8').replace(/,"endedAt":"[^"]+"/, '')).toBe(
-    `{"faultline-tries":1,"type":"try",${fields.replace('ID', idOf(given))},"finding":"${named}"}\n`,
+  storeTries(root, given, triesOf('pp'))
+  const fields = `"reproducer":"${idOf(given)}","seed":"","call":"0","codeFingerprint":"a","code":"current","purpose":"test","result":"neither","failures":[],"isExact":true,"${mark}":true`
+  expect(tallyIn(root, given).passes).toBe(2)
+  appendFileSync(
+    join(root, triesFile),
+    `{"faultline-tries":1,"type":"try",${fields},"finding":"${named}","endedAt":""}\n`,
   )
-  expect(readEvents(root, { given, reproducers: [given], changes: {} }).at(-1)).toEqual(event)
+  expect(tallyIn(root, given).passes).toBe(0)
 })
 
 test('the half line of a killed process loses no other try', () => {
   const [root, given] = [withRoot(), reproducerSeenIn()]
   for (const tried of triesOf('pF p')) {
-    storeEvents(root, [tried], given, {})
+    storeTries(root, given, [tried])
     appendFileSync(join(root, triesFile), '{"reproducer":"abc","call')
   }
   expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 1, attempt: 2 })
@@ -216,43 +214,50 @@ test('the tries of 0.4.0 keep their rate and their other failures, but their pas
   const crash = { others: ['raft-kv/node-crash'] }
   const lines = [line('a', 'failed', { hasOwnCause: true }), line('a', 'passed', crash), line('b', 'passed', crash)]
   appendFileSync(join(root, triesFile), lines.join('\n'))
-  expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 0, attempt: 2 })
+  expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 0, attempt: 3 })
 })
 
 test('a proof of 0.4.0 is a mark on its last pass, which stays a try', () => {
   const [root, given] = [withRoot(), reproducerSeenIn()]
   const line = { reproducer: idOf(given), finding: named, call: 'a', purpose: 'test', seed: 's', result: 'passed' }
   appendFileSync(join(root, triesFile), JSON.stringify({ ...line, isProof: true }))
-  expect(readEvents(root, { given, reproducers: [given], changes: {} }).slice(-2)).toMatchObject([
-    { type: 'try', result: 'passed', seed: 's' },
-    { type: 'proof', call: 'a' },
+  expect(readTries(root, given)).toMatchObject([
+    { result: 'passed', seed: 's' },
+    { isProof: true, call: 'a' },
   ])
 })
 
-test('the failure ends the count even if it occurs in a try of another finding', () => {
+test('a failure in a try of another finding shows that the code has the bug', () => {
   const [root, given] = [withRoot(), reproducerSeenIn()]
-  storeEvents(root, triesOf('pp'), given, {})
+  storeTries(root, given, triesOf('pp'))
   const [beside] = triesOf('p', { call: 'other' })
   const other = { ...given, finding: { signature: 'raft-kv/node-crash', sightings: [] } }
-  storeEvents(root, [{ ...beside!, failures: [{ signature: named }] }], other, {})
-  expect(tallyIn(root, given)).toMatchObject({ passes: 0, attempt: 2 })
+  storeTries(root, other, [{ ...beside!, failures: [{ signature: named }] }])
+  expect(tallyIn(root, given)).toMatchObject({ passes: 0, rate: { hits: 0, tries: 2 } })
 })
 
-test('the failures of all tries from before the bug was last seen are older than its fix', () => {
-  const [root, given] = [withRoot(), reproducerSeenIn()]
-  const failures = [{ signature: 'raft-kv/node-crash' }]
-  const [passed] = triesOf('p', { call: 'now' })
-  const other = { ...given, finding: { signature: 'raft-kv/illegal/stale-read', sightings: [] } }
-  storeEvents(root, [{ ...passed!, call: 'other', failures }], other, {})
-  const newerIf = (seenAt: string) => {
-    const earlier = readEvents(root, { given: { ...given, seenAt }, reproducers: [given], changes: {} })
-    return compare({
-      named,
-      mode: 'real',
-      runsPerFailure: 1,
-      events: [...earlier, { ...passed!, failures }],
-      call: 'now',
-    }).newer
-  }
-  expect([newerIf('2000-01-01'), newerIf('2999-01-01')]).toEqual([['raft-kv/node-crash'], []])
+test('a rate has a simulated seed only once, and a try that was cut short as a miss', () => {
+  const old = (letters: string, more: Partial<Try>): Try[] =>
+    triesOf(letters, { code: 'old', purpose: 'measure', ...more })
+  const tries = [
+    ...old('FFF', { seed: 'same' }),
+    ...old('-', { seed: 'a' }),
+    ...old('-', { seed: 'b', isCutShort: true }),
+  ]
+  const rates = (['sim', 'real'] as const).map((mode) => tallyOf(tries, { ...reproducerSeenIn(), mode }).rate)
+  expect(rates).toEqual([
+    { hits: 1, tries: 2 },
+    { hits: 3, tries: 4 },
+  ])
+})
+
+test('the failures of the old code neither end the count of their call, nor take its passes into the rate', () => {
+  const tries = [...triesOf('FF', { code: 'old', purpose: 'measure' }), ...triesOf('pp')]
+  expect(tallyOf(tries)).toEqual({ rate: { hits: 2, tries: 2 }, passes: 2, attempt: 1 })
+})
+
+test.each([1, 3, 10, 100])('without a rate, a failure of one plan in %i passes in fewer than 1 of 20 cases', (runs) => {
+  const passes = passesWithoutRate(runs)
+  // In the worst case, nearly all plans have this rate, and a few that always fail make up the other failures.
+  for (let rate = 1e-4; rate < 1; rate *= 1.1) expect(runs * rate * (1 - rate) ** passes).toBeLessThan(0.05)
 })

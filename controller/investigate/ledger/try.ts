@@ -1,13 +1,7 @@
 /** A try: one run of a reproducer, and what it says about the named failure. */
 import * as v from 'valibot'
+import type { Options } from '../../../cluster/base/settings.ts'
 import type { Kind } from '../../../results/findings/failures.ts'
-
-export interface TriedKind extends Kind {
-  /** A nearby plan has shown it, and it cannot be the named failure under another name. It does not affect the answer. */
-  readonly isAside?: true
-  /** A nearby plan has shown it, and it may be that. It prevents the answer `fixed`. */
-  readonly isOtherForm?: true
-}
 
 /** What a run says about the named failure. */
 export interface Judgement {
@@ -16,7 +10,7 @@ export interface Judgement {
   /** Why the result is `neither`. */
   readonly reason?: string
   /** All kinds of failure of the run. The named one has the signature of its finding. */
-  readonly failures: readonly TriedKind[]
+  readonly failures: readonly Kind[]
   /** One of the others may be the same bug in another form. */
   readonly isRelated?: true
   /** The signature of that form. Absent if it is unknown. */
@@ -28,43 +22,36 @@ export interface Judgement {
 }
 
 export interface Try extends Judgement {
-  readonly type: 'try'
-  /** `old`: the kept code, or the options from before a fix by option. `current`: the code at the time of the call. */
+  /** `old`: the kept code. `current`: the code at the time of the call. */
   readonly code: 'old' | 'current'
   /** The fingerprint of that code. Absent if it is unknown. */
   readonly codeFingerprint?: string | undefined
-  /** The result of `idOf`, which is equal for all seeds of a plan. */
-  readonly reproducer: string
+  /** The options that differ from those of the reproducer. */
+  readonly set?: Options
   /** Empty if only totals were stored. */
   readonly seed: string
   /** Equal for the tries of one call. */
   readonly call: string
-  /** `test`: an attempt to prove this fix. `rate`: the code was known to have the bug. `measure`: any other try. */
+  /** `test`: an attempt to confirm a fix. `rate`: the code was known to have the bug. `measure`: the code or the options from before the fix. */
   readonly purpose: 'test' | 'rate' | 'measure'
   /** The try was no random draw from its reproducer. Its failures count, but it is no part of a rate, and no pass. */
   readonly isExact?: boolean
   /** The kinds of faults that took effect. Absent if they are unknown. */
   readonly effects?: readonly string[]
-}
-
-/** A try as the file has it. `events.ts` converts the marked ones from and to their own types. */
-export interface StoredTry extends Try {
+  /** The last campaign that had seen the finding. */
+  readonly lastSeenIn?: string | undefined
+  /** The time limit or Ctrl-C has ended a try that may have been about to fail. It has no result. */
   readonly isUnfinished?: true
+  /** The line is no run. It says that the call has answered `fixed`. */
   readonly isProof?: true
 }
 
 const mark = v.exactOptional(v.literal(true))
 const optionalString = v.exactOptional(v.string())
 
-export const kindSchema = v.looseObject({
-  signature: v.string(),
-  isSymptom: mark,
-  isAside: mark,
-  isOtherForm: mark,
-})
+export const kindSchema = v.looseObject({ signature: v.string(), isSymptom: mark })
 
 export const trySchema = v.object({
-  type: v.literal('try'),
   result: v.picklist(['failed', 'passed', 'neither']),
   reason: optionalString,
   failures: v.array(kindSchema),
@@ -72,14 +59,24 @@ export const trySchema = v.object({
   form: optionalString,
   isCutShort: mark,
   waitMs: v.exactOptional(v.number()),
-  isUnfinished: mark,
   code: v.picklist(['old', 'current']),
   codeFingerprint: optionalString,
-  reproducer: v.string(),
+  set: v.exactOptional(v.record(v.string(), v.union([v.string(), v.number(), v.boolean()]))),
   seed: v.string(),
   call: v.string(),
   purpose: v.picklist(['test', 'measure', 'rate']),
   isExact: v.exactOptional(v.boolean()),
   effects: v.exactOptional(v.array(v.string())),
+  lastSeenIn: optionalString,
+  isUnfinished: mark,
   isProof: mark,
-}) satisfies v.GenericSchema<unknown, StoredTry>
+}) satisfies v.GenericSchema<unknown, Try>
+
+export function isFailed({ result }: Judgement): boolean {
+  return result === 'failed'
+}
+
+/** Whether the try has shown the bug in any form. */
+export function isHit(tried: Judgement): boolean {
+  return isFailed(tried) || tried.isRelated === true
+}

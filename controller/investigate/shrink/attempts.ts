@@ -12,7 +12,6 @@ import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { keepBusy } from '../../run/parallel/keep-busy.ts'
 import { clustersAtOnce } from '../../run/parallel/real-runs.ts'
-import { withBranch } from '../../run/simulate/branches.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
 import type { Hurry } from '../stalls.ts'
 import {
@@ -83,8 +82,6 @@ export interface Measured {
 /** A loop whose tally grows with each try that ends. */
 export interface Counting {
   readonly loop: Loop
-  /** The tries keep the run of the loop's own seed until this time. Default: they differ from the start. */
-  readonly branchMs?: number | undefined
   tally: Tally
 }
 
@@ -98,8 +95,6 @@ export interface AttemptOptions {
 interface AttemptsOptions {
   readonly forMs: number
   readonly seedPrefix?: string | undefined
-  /** Other failures are known to occur, so no try ends at a violation. */
-  readonly runsToEnd?: boolean | undefined
   readonly hurry?: Hurry | undefined
   /** The outcome of the run that is shrunk. */
   readonly original?: Outcome | undefined
@@ -135,11 +130,7 @@ export class Attempts {
   #masked = 0
   #isSettled = false
 
-  constructor(
-    sought: Sought,
-    trials: Trials,
-    { forMs, hurry, onTry, original, runsToEnd, seedPrefix = 'try' }: AttemptsOptions,
-  ) {
+  constructor(sought: Sought, trials: Trials, { forMs, hurry, onTry, original, seedPrefix = 'try' }: AttemptsOptions) {
     this.#sought = sought
     this.mode = trials.mode
     this.endMs = nowOf(trials) + forMs
@@ -148,7 +139,6 @@ export class Attempts {
     this.#hurry = hurry
     this.#original = original
     this.#onTry = onTry
-    if (runsToEnd) this.#masked = Number.POSITIVE_INFINITY
   }
 
   /** A cause that one try has shown to be another bug stays one, even if a later try makes it look like a symptom. */
@@ -211,11 +201,9 @@ export class Attempts {
     if (startMs + this.passMs(counting.loop) >= untilMs) return false
     const plan = this.#planOf(counting.loop)
     const seed = `${this.#seedPrefix}-${++this.#begun}`
-    const { branchMs: atMs } = counting
-    const varied = atMs === undefined ? withSeed(plan, seed) : withBranch(plan, { atMs, seed })
     const isKept = (finished: FinishedRun): boolean => this.#isKept(finished, counting.tally.best === finished)
     const { tries } = await tryPlans(
-      [keepsSeed ? plan : varied],
+      [keepsSeed ? plan : withSeed(plan, seed)],
       { ...this.#trials, isKept },
       {
         isHit: showing(this.sought.finding),
@@ -383,7 +371,7 @@ export function fitted({ loop, tally }: Measured, mode: Trials['mode'], times = 
   return { ...loop, plan: { ...plan, durationMs } }
 }
 
-/** Limits the main phase, because each pass of a proof takes all of it. */
+/** Limits the main phase, because each pass of `verify` takes all of it. */
 function longestMs({ durationMs }: Plan, meanMs: number): number {
   const neededMs = 2.5 * meanMs
   if (neededMs <= quickMs) return quickMs

@@ -17,12 +17,10 @@ import type { RunWithoutHistory } from '../../../results/store/run.ts'
 import { linkLatest, writeAtomically, writeOutcome } from '../../../results/store/store.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
-import { needsStacks } from '../../run/simulate/isolated.ts'
 import { playedAgain, withoutTrail } from '../../run/simulate/late-trail.ts'
-import type { OldCode } from '../../run/simulate/old-code.ts'
 import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
-import { type Measurement, newSeedPrefix, type Rates, storeMeasurement } from '../ledger/rates.ts'
+import { newSeedPrefix, type Rates, storeMeasurement } from '../ledger/rates.ts'
 import { isStall } from '../stalls.ts'
 import { endingAt, nowOf } from '../try-plans.ts'
 import { originalOf, writeOriginal } from './original.ts'
@@ -35,6 +33,8 @@ const reportMs = 3_000
 /** Storing a result simulates it twice, once in a new process. */
 const storingRuns = 2
 
+const unshrunk: Shrunk = { experiments: [], measured: [] }
+
 /** A plan and the command that runs it. */
 export interface FailedPlan {
   readonly plan: Plan
@@ -42,36 +42,29 @@ export interface FailedPlan {
   readonly repeat: string | undefined
   /** The plan from which it was made. Default: none. */
   readonly original?: Plan | undefined
-  /** The code with which it fails. Default: today's. */
-  readonly oldCode?: OldCode | undefined
   /** A run of it that can be stored. Without time for a search, it spares a simulation. */
   readonly recorded?: SimulatedRun | undefined
   /** The records of its stored run. They guide the search, so the plan is repeated only up to its failure. */
   readonly records?: FailedRun | undefined
-  /** Earlier tries of the plan. They give its rate if there is no time for a search. */
-  readonly measured?: Measurement | undefined
 }
 
 /**
  * Shrinks a plan that failed in simulation, and stores a run of the smallest one. Throws a `StoreError` if it cannot be
- * stored. Returns `undefined` if the plan does not fail again, which is a bug in the simulation, or if a search for a proof
- * has measured no failure.
+ * stored. Returns `undefined` if the plan does not fail again, which is a bug in the simulation.
  * `signal` ends the run before the search, which then rejects with `Interrupted`. A search that is interrupted later
  * still stores its best plan, without a trail.
  */
 export async function simulatedExample(
-  { plan: given, original = given, repeat, oldCode, recorded, records, measured }: FailedPlan,
+  { plan, original = plan, repeat, recorded, records }: FailedPlan,
   sought: Sought,
   { signal, ...search }: ShrinkSearch & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
   const { trials } = search
   const startMs = nowOf(trials)
-  const plan = oldCode?.planOf(given) ?? given
   const cut = records && (await cutAtFailure(plan, sought, signal))
   const cutMs = nowOf(trials) - startMs
   const first =
     cut?.run ??
-    oldCode?.again ??
     (search.forMs > 0 ? undefined : recorded) ??
     (await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal }))
   if (!hasFailure(plan, first.outcome, sought)) return undefined
@@ -79,59 +72,52 @@ export async function simulatedExample(
   // Storing a smaller plan takes about as long as the cut run, which has started a process too.
   const forMs = search.forMs - spentMs - (cut ? cutMs : storingRuns * (spentMs - cutMs))
   const shrunk: Shrunk =
-    forMs > 0
-      ? await shrinkAgain({ ...(cut ? records : first), plan }, sought, { ...search, forMs })
-      : unshrunk(measured)
-  if (search.isForProof && !hasRecurred(shrunk)) return undefined
+    forMs > 0 ? await shrinkAgain({ ...(cut ? records : first), plan }, sought, { ...search, forMs }) : unshrunk
   // Hits that cannot be the reproducer may have needed the whole plan.
   const fallback = shrunk.hit || hasRecurred(shrunk) ? undefined : cut
   const smallest = shrunk.hit?.plan ?? fallback?.plan ?? plan
-  // The old code has repeated its run in this process already.
-  const again = { signal, ...(oldCode && { repeats: 'never' as const, takesStacks: needsStacks(first.outcome) }) }
   const played = shrunk.hit ? shrunk.hit.firstPlay : (fallback?.run ?? (cut ? undefined : first))
   const replayed = (): Promise<SimulatedRun> =>
-    played || shrunk.hit ? playedAgain(smallest, played, again) : runSimulated(smallest, again)
-  const run = search.forMs > 0 || oldCode ? await replayed() : first
+    played || shrunk.hit ? playedAgain(smallest, played, { signal }) : runSimulated(smallest, { signal })
+  const run = search.forMs > 0 ? await replayed() : first
   if (!hasFailure(smallest, run.outcome, sought)) return undefined
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
-  const stored = oldCode?.withOwnName(smallest) ?? smallest
-  const subject = { finding: sought.finding, mode: 'sim', plan: stored, isOldCode: oldCode !== undefined } as const
-  const facts = factsOf(shrunk, storeMeasurement(trials.root, subject, shrunk.measurement))
-  const outcome = withFacts(run.outcome, facts, 'sim')
+  const measured = { finding: sought.finding, mode: 'sim', plan: smallest, keepsSeed: false } as const
+  const facts = factsOf(shrunk, storeMeasurement(trials.root, measured, shrunk.measured))
+  const outcome = withFacts(run.outcome, facts)
   const { dir } = await storeSimulated(
-    stored,
+    smallest,
     { ...run, outcome },
-    { root: trials.root, oldCode, finding: sought.finding, ...own },
+    { root: trials.root, finding: sought.finding, ...own },
   )
   for (const [file, { plan: tried }] of shrunk.kept ?? [])
-    writeAtomically(dir, file, `${JSON.stringify(oldCode?.withOwnName(tried) ?? tried, undefined, 2)}\n`)
-  if (smallest !== plan || original !== given) writeOriginal(dir, original)
-  const example = exampleOf({ mode: 'sim', plan: stored, outcome, dir, ...own }, sought, facts)
-  return search.isForProof ? { ...example, isShrunk: false } : example
+    writeAtomically(dir, file, `${JSON.stringify(tried, undefined, 2)}\n`)
+  if (smallest !== plan || original !== plan) writeOriginal(dir, original)
+  return exampleOf({ mode: 'sim', plan: smallest, outcome, dir, ...own }, sought, facts)
 }
 
 /**
  * Shrinks the plan of a failed run on real processes. Returns the run itself if no try fails again. Throws a `StoreError`
  * if the report of the reproducer cannot be written.
  */
-export async function realExample(
-  run: RunWithoutHistory & Pick<FailedPlan, 'measured'>,
-  sought: Sought,
-  search: ShrinkSearch,
-): Promise<Example> {
+export async function realExample(run: RunWithoutHistory, sought: Sought, search: ShrinkSearch): Promise<Example> {
   const forMs = search.forMs - reportMs
-  const shrunk = forMs > 0 ? await shrinkAgain(run, sought, { ...search, forMs }) : unshrunk(run.measured)
-  const { hit, measurement } = shrunk
+  const shrunk = forMs > 0 ? await shrinkAgain(run, sought, { ...search, forMs }) : unshrunk
+  const { hit, measured } = shrunk
   const dir = hit?.run.dir
   // The user may have fixed the bug since the run. The passes of that code are no part of its rate.
-  const isEdited = measurement.tries?.some(({ codeFingerprint }) => codeFingerprint !== run.environment.codeFingerprint)
+  const isEdited = measured.some(({ codeFingerprint }) => codeFingerprint !== run.environment.codeFingerprint)
   const hasBug = hit !== undefined || hasRecurred(shrunk) || !isEdited
-  const subject = { finding: sought.finding, mode: 'real', plan: hit && dir ? hit.plan : run.plan } as const
-  const facts = factsOf(shrunk, hasBug ? storeMeasurement(search.trials.root, subject, measurement) : {})
-  if (run.measured && run.outcome) writeOutcome(run.dir, withFacts(run.outcome, facts, 'real'))
+  const subject = {
+    finding: sought.finding,
+    mode: 'real',
+    plan: hit && dir ? hit.plan : run.plan,
+    keepsSeed: false,
+  } as const
+  const facts = factsOf(shrunk, hasBug ? storeMeasurement(search.trials.root, subject, measured) : {})
   if (hit === undefined || dir === undefined)
     return exampleOf({ ...run, mode: 'real', repeat: run.environment.repeat }, sought, facts)
-  writeOutcome(dir, withFacts(hit.outcome, facts, 'real'))
+  writeOutcome(dir, withFacts(hit.outcome, facts))
   writeOriginal(dir, originalOf(run) ?? run.plan)
   writeReport(dir, undefined, sought.finding)
   linkLatest(search.trials.root, basename(dir)) // It points to the last try, which is removed.
@@ -140,18 +126,14 @@ export async function realExample(
 
 /** Searches with seeds that no earlier measurement of the finding has had. */
 function shrinkAgain(run: FailedRun, sought: Sought, search: ShrinkSearch): Promise<Shrunk> {
-  const seedPrefix = newSeedPrefix(search.trials.root, sought.finding.signature, search.seedPrefix)
+  const seedPrefix = newSeedPrefix(search.trials.root, sought.finding.signature)
   return shrink(run, sought, { ...search, seedPrefix })
-}
-
-function unshrunk(measurement: Measurement = {}): Shrunk {
-  return { experiments: [], measurement }
 }
 
 /** The result of a search. The rates come from the ledger, so they include earlier tries of the plan. */
 interface Facts extends Rates, Pick<Shrunk, 'experiments' | 'hit' | 'secondsPerFailure' | 'signatures'> {}
 
-function factsOf({ branch: _branch, rate, secondsPerFailure, ...shrunk }: Shrunk, rates: Rates): Facts {
+function factsOf({ rate, secondsPerFailure, ...shrunk }: Shrunk, rates: Rates): Facts {
   return { ...shrunk, ...rates, ...secondsAt(rates.rate, { rate, secondsPerFailure }) }
 }
 
@@ -172,21 +154,10 @@ function hasFailure(plan: Plan, outcome: Outcome, sought: Sought): boolean {
   return failuresOf(labelOf(plan), outcome).some((failure) => shows(failure, sought.finding))
 }
 
-function withFacts(outcome: Outcome, facts: Facts, mode: Example['mode']): Outcome {
-  const { branch, experiments, failedTries, keepsSeed, rate, signatures } = facts
-  if (rate === undefined && branch === undefined) return outcome
-  const failedSeeds = (failedTries ?? []).flatMap(({ isHit, seed }) => (isHit && mode === 'sim' ? seed : []))
-  const reproducer = {
-    hits: 0,
-    tries: 0,
-    ...rate,
-    ...(failedSeeds.length > 0 && { failedSeeds }),
-    ...(failedTries && { failedTries }),
-    ...(keepsSeed && { keepsSeed }),
-    experiments,
-    ...(branch && { branch }),
-    ...signatures,
-  }
+function withFacts(outcome: Outcome, facts: Facts): Outcome {
+  const { experiments, failedTries, rate, signatures } = facts
+  if (rate === undefined) return outcome
+  const reproducer = { ...rate, ...(failedTries && { failedTries }), experiments, ...signatures }
   return { ...outcome, reproducer }
 }
 
@@ -201,7 +172,7 @@ interface Failed {
 
 /** A stored run as the reproducer of a finding. */
 export function exampleOf(failed: Failed, sought: Sought, facts: Facts = { experiments: [] }): Example {
-  const { branch, experiments, hit, keepsSeed, rate, secondsPerFailure } = facts
+  const { experiments, hit, rate, secondsPerFailure } = facts
   const { mode, plan, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) } = failed
   // A search that aims at a broken rule may end with a milder outcome.
   const isSought = (failure: RunFailure): boolean =>
@@ -217,8 +188,6 @@ export function exampleOf(failed: Failed, sought: Sought, facts: Facts = { exper
     ...(outcome?.anomaly && { operations: outcome.anomaly.core.length }),
     isShrunk: hit !== undefined,
     ...(rate && { rate }),
-    ...(keepsSeed && { keepsSeed }),
-    ...(branch && { branch }),
     ...(secondsPerFailure !== undefined && { secondsPerFailure }),
     ...(experiments.length > 0 && { experiments }),
   }
@@ -231,14 +200,10 @@ export interface Found {
 }
 
 /** Makes a failed try a reproducer as it is. A simulation of the user's programs gets its trail when a command asks for it. */
-export async function exampleFrom(
-  root: string,
-  { finished, failure }: Found,
-  measured?: Measurement,
-): Promise<Example | undefined> {
+export async function exampleFrom(root: string, { finished, failure }: Found): Promise<Example | undefined> {
   const { plan, run } = finished
   const asItIs = { trials: { mode: run.mode ?? 'real', root, signal: new AbortController().signal }, forMs: 0 }
-  if (run.dir !== undefined) return realExample({ ...readWithoutHistory(run.dir), measured }, soughtOf(failure), asItIs)
+  if (run.dir !== undefined) return realExample(readWithoutHistory(run.dir), soughtOf(failure), asItIs)
   const recorded = finished.firstPlay && withoutTrail(finished.firstPlay)
-  return simulatedExample({ plan, repeat: undefined, recorded, measured }, soughtOf(failure), asItIs)
+  return simulatedExample({ plan, repeat: undefined, recorded }, soughtOf(failure), asItIs)
 }

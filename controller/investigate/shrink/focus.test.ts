@@ -77,14 +77,14 @@ test('a rule that broke in the sweep is first tried with the sweep alone', () =>
   const [run] = crashed(scripted, plays, 0)
   const rule = (name: string, atMs: number) =>
     ruleProblem({ name, sentence: '', timeUs: atMs * 1000 } as BrokenInvariant)
-  const problems = [rule('term-went-back', 60_000), rule('log-matching', 14_000)]
-  const outcome: Outcome = { ...run.outcome, outcome: 'invariant', problems }
-  const { failure, finding } = soughtOf(failuresOf(scripted.system.name, outcome)[0]!)
-  const first = (isNarrowed: boolean) =>
-    candidatesOf({ ...run, outcome }, { failure, finding: { ...finding, isNarrowed } })[0]
-  expect(first(true)).toMatchObject({ key: 'sweep', loop: { plan: { sweep: true, faults: [], durationMs: 2_000 } } })
+  const first = (...problems: Outcome['problems']) => {
+    const outcome: Outcome = { ...run.outcome, outcome: 'invariant', problems }
+    return candidatesOf({ ...run, outcome }, soughtOf(failuresOf(scripted.system.name, outcome)[0]!))[0]
+  }
+  const late = rule('term-went-back', 60_000)
+  expect(first(late)).toMatchObject({ key: 'sweep', loop: { plan: { sweep: true, faults: [], durationMs: 2_000 } } })
   // An earlier rule may be the same bug.
-  expect(first(false)?.key).toBe('s4')
+  expect(first(late, rule('log-matching', 14_000))?.key).toBe('s4')
 })
 
 test('a scenario that plays again is the same candidate', () => {

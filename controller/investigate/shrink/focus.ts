@@ -183,10 +183,10 @@ const farShares = { before: 0.2, after: 0.08 }
 function soughtProblems({ outcome, plan }: FailedRun, { finding }: Sought): readonly Problem[] {
   if (outcome === undefined) return []
   const failures = failuresOf(labelOf(plan), outcome).filter((failure) => shows(failure, finding))
-  const isPart = ({ name, type }: Problem, { layer, signature, symptoms }: RunFailure): boolean => {
+  const isPart = ({ name, type }: Problem, { layer, symptoms }: RunFailure): boolean => {
     if (type === 'anomaly') return symptoms.includes(name)
     // One bug often breaks several rules, and the first of them is closest to the damage.
-    return type === layer && !(type === 'rule' && finding.isNarrowed && !signature.endsWith(`/${name}`))
+    return type === layer
   }
   return outcome.problems.filter((problem) => failures.some((failure) => isPart(problem, failure)))
 }

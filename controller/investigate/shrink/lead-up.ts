@@ -3,7 +3,7 @@
  * data in one of three kills from then on. A loop of kills that lasts 10 s never fails, and the original plan has only one
  * kill after the snapshot. These candidates first let the 20 s pass, and then repeat the kill.
  *
- * Only real processes need them. A simulation repeats the start of a run exactly, and branches from there.
+ * Only real processes need them. A simulation has the tries to find such an event by itself.
  */
 import { parseFaultId } from '../../../nemesis/plan/fault-id.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'

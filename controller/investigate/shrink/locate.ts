@@ -1,6 +1,5 @@
 /** The first phase of a search: finds the loop that fails in the fewest seconds. */
 
-import { proofHits, simulatedPassesNeeded } from '../ledger/chance.ts'
 import {
   type Attempts,
   costOf,
@@ -20,8 +19,6 @@ export interface LocateLimits {
   /** Until then, a loop that fails slowly does not end the phase. */
   readonly betterUntilMs: number
   readonly untilMs: number
-  /** Any loop that fails in most tries ends the phase, however many faults it has. A rarer one ends it at `betterUntilMs`. */
-  readonly isForProof: boolean
 }
 
 interface Arm extends Omit<Candidate, 'loop' | 'weight'> {
@@ -32,8 +29,8 @@ interface Arm extends Omit<Candidate, 'loop' | 'weight'> {
   running: number
 }
 
-/** The hits that confirm a loop. A proof measures its loop again at once, so it needs fewer. */
-const enoughHits = { sim: 4, real: 2, proof: 3 }
+/** The hits that confirm a loop. */
+const enoughHits = { sim: 4, real: 2 }
 /** The phase also ends after this many tries, with a confirmed loop or without one. */
 const mostTries = { confirmed: 40, unconfirmed: 150 }
 /** A reader can follow this many faults. */
@@ -49,15 +46,13 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
   const { mode, sought } = attempts
   const candidates = mode === 'real' ? candidatesWithLeadUp(run, sought) : candidatesOf(run, sought)
   const arms: Arm[] = candidates.map((candidate) => ({ ...candidate, tally: untried, running: 0 }))
-  const enough = enoughHits[limits.isForProof && mode === 'sim' ? 'proof' : mode]
-  const isConfirmed = ({ tally }: Arm): boolean => tally.hits >= enough && isFaithful(tally)
+  const isConfirmed = ({ tally }: Arm): boolean => tally.hits >= enoughHits[mode] && isFaithful(tally)
   const isReadable = ({ isBroad, tally }: Arm): boolean =>
     !isBroad &&
     !hasDrifted(tally) &&
     costOf(tally, mode) / tally.hits <= quickMs / 1000 &&
     (tally.best?.outcome.faults.begun ?? 0) <= fewFaults
-  const isGood = (arm: Arm): boolean =>
-    isConfirmed(arm) && (limits.isForProof ? 3 * arm.tally.hits >= 2 * arm.tally.tries : isReadable(arm))
+  const isGood = (arm: Arm): boolean => isConfirmed(arm) && isReadable(arm)
   const tooLong = new Set<Arm>()
   const tryOnce = async (arm: Arm, untilMs: number): Promise<void> => {
     // If the nodes take long to start and stop, a longer try uses the time better.
@@ -71,13 +66,10 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
     if (arm.isBroad && arm.tally.hits > hits && last) addLeads(arms, candidatesOf(last, sought))
   }
   await attempts.sideBySide({ plan: run.plan }, () => {
-    // A loop that has never passed is worth confirming, because only a known rate lets the search shorten it.
-    const isCandidate = ({ tally }: Arm): boolean => isFaithful(tally) && tally.hits < tally.tries
-    const hasOne = arms.some((arm) => (limits.isForProof ? isCandidate(arm) : !arm.isBroad && isConfirmed(arm)))
+    const hasOne = arms.some((arm) => !arm.isBroad && isConfirmed(arm))
     const open = arms.filter((arm) => !isConfirmed(arm) && !tooLong.has(arm))
     const [arm] = open.sort((a, b) => promiseOf(b) - promiseOf(a))
-    const isEnough = limits.isForProof && arms.some(({ tally }) => isWorthProving(tally, attempts.count))
-    const isOver = isEnough || arms.some(isGood) || attempts.count >= mostTries[hasOne ? 'confirmed' : 'unconfirmed']
+    const isOver = arms.some(isGood) || attempts.count >= mostTries[hasOne ? 'confirmed' : 'unconfirmed']
     const untilMs = Math.min(hasOne ? limits.betterUntilMs : limits.untilMs, rateBeginsMs(arms, attempts))
     return arm === undefined || isOver ? undefined : tryOnce(arm, untilMs)
   })
@@ -95,18 +87,6 @@ function rateBeginsMs(arms: readonly Arm[], attempts: Attempts): number {
   const failing = arms.filter(({ tally }) => isFaithful(tally))
   if (attempts.mode === 'sim' || failing.length === 0) return Infinity
   return attempts.endMs - Math.min(...failing.map((arm) => (arm.isBroad ? broadRateShare : 1) * attempts.rateMs(arm)))
-}
-
-/** A better loop would shorten the rate and the proof. The search may spend half of the tries that it could save. */
-function isWorthProving(tally: Tally, spent: number): boolean {
-  const { hits, tries } = tally
-  const triesFor = (share: number): number => {
-    const rate = { hits: proofHits, tries: Math.ceil(proofHits / share) }
-    return rate.tries + simulatedPassesNeeded(rate)
-  }
-  return (
-    isFaithful(tally) && hits >= enoughHits.proof && hits < tries && 2 * spent >= triesFor(hits / tries) - triesFor(1)
-  )
 }
 
 /**

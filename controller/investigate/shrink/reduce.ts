@@ -28,10 +28,10 @@ export interface ReduceOptions {
 const enoughHits = { sim: 6, real: 2, afterNoMiss: 4 }
 /** A smaller loop may take this many times the seconds per failure of the quickest one. Few tries measure no finer. */
 const slack = 1.35
-/** The passes that remove no fault and no node may together delay the failure so much. Each pass of a proof pays for it. */
+/** The passes that remove no fault and no node may together delay the failure so much. Each pass of `verify` pays for it. */
 const delay = { factor: 2, freeMs: 3_000 }
 
-/** The load stays high enough for a `valid` run in this time, because each pass of a proof takes all of it. */
+/** The load stays high enough for a `valid` run in this time, because each pass of `verify` takes all of it. */
 const longestValidMs = 20_000
 
 interface TrialLimits {

@@ -5,7 +5,6 @@ import { expect, test } from 'vitest'
 import { payloadKinds } from '../../../cluster/interfaces/payloads.ts'
 import { faultsOf, type Plan, payloadsOf, withPayloads } from '../../../nemesis/plan/plan.ts'
 import { planProblem } from '../../../nemesis/plan/plan-schema.ts'
-import { failuresOf } from '../../../results/findings/failures.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
 import { illegalRun } from '../../../results/store/examples.fixture.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
@@ -18,9 +17,7 @@ import { isBeyondChance } from '../ledger/chance.ts'
 import { asIfReal, trialsWith } from '../trials.fixture.ts'
 import { keepingOthers, type Trials, withSeed } from '../try-plans.ts'
 import { Attempts, fitted, untried } from './attempts.ts'
-import { branchOf } from './branch.ts'
 import { experimentsOn } from './experiments.ts'
-import { locate } from './locate.ts'
 import { beginMs } from './loop.ts'
 import { type Progress, shrink } from './shrink.ts'
 
@@ -145,50 +142,6 @@ test('the rate comes from tries that did not choose the plan', async () => {
   expect((await shrink({ plan }, stuck, { forMs, trials, onProgress })).rate).toEqual({ hits: 3, tries: 150 })
 })
 
-test('a search for a proof removes nothing from a loop that fails, and ends when more hits would save no pass', async () => {
-  const phases = new Map<string, number>()
-  const onProgress = ({ phase, tries }: Progress): unknown => phases.set(phase, tries)
-  const found = await shrink({ plan }, stuck, { forMs, trials: stuckIf(() => true), onProgress, isForProof: true })
-  expect(Object.fromEntries(phases)).toEqual({ locate: 3, rate: 8, experiments: 8 })
-  expect(found).toMatchObject({
-    rate: { hits: 5, tries: 5 },
-    experiments: [],
-    hit: { plan: { clients: plan.clients } },
-  })
-  expect(found.measurement.tries?.map(({ seed }) => seed)).toEqual(['try-4', 'try-5', 'try-6', 'try-7', 'try-8'])
-})
-
-test('a search for a proof confirms a loop that has never passed, also after its time for a better one', async () => {
-  const attempts = new Attempts(
-    stuck,
-    stuckIf(() => true),
-    { forMs, onTry() {} },
-  )
-  const found = await locate({ plan }, attempts, { betterUntilMs: 0, untilMs: forMs, isForProof: true })
-  expect(found?.tally).toMatchObject({ hits: 3, tries: 3 })
-})
-
-test.each([
-  ['ends soon after its hits, if they all came early', 1_000, 3_000],
-  ['becomes no longer if they came late', 59_000, 60_000],
-])('the plan for a proof %s', async (_what, atMs, durationMs) => {
-  const problem = {
-    type: 'recovery',
-    outcome: 'stuck',
-    name: 'stuck',
-    cause: '',
-    count: 1,
-    timesUs: [atMs * 1000],
-  } as const
-  let runs = 0
-  const trials = changing(
-    stuckIf(() => ++runs % 3 !== 0),
-    (finished) => ({ ...finished, outcome: { ...finished.outcome, problems: [problem] } }),
-  )
-  const { hit } = await shrink({ plan }, stuck, { forMs, trials, isForProof: true })
-  expect(hit?.plan.durationMs).toBe(durationMs)
-})
-
 test('the tries of a simulated reproducer hit each node, and those of an older one keep theirs', {
   tags: ['slow'],
 }, async () => {
@@ -211,9 +164,9 @@ test('the first phase is reported before its first try, which may take long', as
 
 test('without time left, or after a Ctrl-C, nothing is tried', async () => {
   const trials = stuckIf(() => expect.fail('there is no time'))
-  expect(await shrink({ plan }, stuck, { forMs: 0, trials })).toEqual({ experiments: [], measurement: {} })
+  expect(await shrink({ plan }, stuck, { forMs: 0, trials })).toEqual({ experiments: [], measured: [] })
   const interrupted = { ...trials, signal: AbortSignal.abort() }
-  expect(await shrink({ plan }, stuck, { forMs, trials: interrupted })).toEqual({ experiments: [], measurement: {} })
+  expect(await shrink({ plan }, stuck, { forMs, trials: interrupted })).toEqual({ experiments: [], measured: [] })
 })
 
 /** Real tries of a run with evidence. A pass takes its main phase and 5 s, and a failure `failureMs`. */
@@ -263,8 +216,8 @@ test.each<[string, (tried: Plan) => boolean]>([
 test('a short search counts the later tries of the only loop that failed, but not the hit that chose it', async () => {
   const seeds: string[] = []
   const isStuck = ({ durationMs, seed }: Plan) => durationMs === 15_000 && seeds.push(seed) > 0
-  const { rate, measurement } = await inTime(480, isStuck, 60_000)
-  expect(measurement.tries?.map(({ seed }) => seed)).toEqual(seeds.slice(1, 6))
+  const { rate, measured } = await inTime(480, isStuck, 60_000)
+  expect(measured.map(({ seed }) => seed)).toEqual(seeds.slice(1, 6))
   expect(rate).toEqual({ hits: 5, tries: 5 })
 })
 
@@ -277,8 +230,8 @@ test.each([
 })
 
 test('if the time ends with the first hit, the plan that it has chosen has no rate', async () => {
-  const { hit, rate, measurement } = await inTime(62, ({ seed }) => seed === 'try-3')
-  expect([hit?.plan.seed, rate, measurement]).toEqual(['try-3', undefined, {}])
+  const { hit, rate, measured } = await inTime(62, ({ seed }) => seed === 'try-3')
+  expect([hit?.plan.seed, rate, measured]).toEqual(['try-3', undefined, []])
 })
 
 test.each<[string, (plan: Plan) => OutcomeName, object[]]>([
@@ -470,24 +423,6 @@ test('a simulated try reports another failure, whose cause then never counts as 
     { hits: 9, tries: 12 },
     { counted: [write.signature], others: [read.signature] },
   ])
-})
-
-test('a failure that shows after the main phase is branched at the earliest moment from which it recurs', async () => {
-  const outcome = illegalRun().outcome!
-  const problems = outcome.problems.map((problem) => ({ ...problem, timesUs: [65e6] }))
-  const failures = failuresOf('raft-kv', outcome)
-  const trials = changing(
-    stuckIf(() => false),
-    (finished) => {
-      const keepsDamage = finished.plan.world?.branches?.some(({ atMs }) => atMs >= 63_000)
-      return keepsDamage ? { ...finished, run: { ...finished.run, failures }, branchFingerprint: 'kept' } : finished
-    },
-  )
-  const attempts = new Attempts(soughtOf(failures[0]!), trials, { forMs, onTry() {} })
-  expect(await branchOf({ plan, outcome: { ...outcome, problems } }, attempts)).toMatchObject({
-    hit: { plan: { world: { branches: [{ atMs: 63_500 }] } } },
-    facts: { rate: { hits: 6, tries: 6 }, fingerprint: 'kept' },
-  })
 })
 
 test.each([

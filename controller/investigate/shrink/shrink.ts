@@ -4,10 +4,9 @@
  * 1. `locate` loops the faults around the moment of the damage, until one loop fails quickly.
  * 2. `reduce` removes steps, nodes, clients and keys.
  * 3. New tries measure the rate of the result. The tries that chose it would overstate the rate.
- * 4. `branchOf` raises the rate of a simulated failure that is still rare.
- * 5. `experimentsOn` shows which faults the failure needs.
+ * 4. `experimentsOn` shows which faults the failure needs.
  *
- * A proof needs a rate more than a small plan, so the other phases get only the time that the third one leaves.
+ * `verify` needs a rate more than a small plan, so the other phases get only the time that the third one leaves.
  */
 
 import { payloadsOf } from '../../../nemesis/plan/plan.ts'
@@ -16,22 +15,14 @@ import { isRare } from '../../../results/findings/reproducers.ts'
 import type { Sought } from '../../../results/findings/wanted.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { amountsOf } from '../../../results/store/counts.ts'
-import type { BranchFacts, ReproducerFacts } from '../../../results/store/experiments.ts'
+import type { ReproducerFacts } from '../../../results/store/experiments.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
-import {
-  isShortestProof,
-  mostPassesWithoutBranch,
-  passesNeeded,
-  proofHits,
-  simulatedPassesNeeded,
-} from '../ledger/chance.ts'
-import type { Measurement } from '../ledger/rates.ts'
+import { needsFewestPasses } from '../ledger/chance.ts'
 import { hurryFor } from '../stalls.ts'
-import type { Trials } from '../try-plans.ts'
-import { Attempts, type Counting, fitted, type Measured, rateTries, untried } from './attempts.ts'
-import { type Branched, branchOf } from './branch.ts'
+import type { MeasuredTry, Trials } from '../try-plans.ts'
+import { Attempts, type Counting, type Measured, rateTries, untried } from './attempts.ts'
 import { type Experiments, experimentsOn } from './experiments.ts'
-import { aimsAtRule, firstPlanMs, isAmbiguous } from './focus.ts'
+import { aimsAtRule, isAmbiguous } from './focus.ts'
 import { locate } from './locate.ts'
 import { changed, type Loop, roundedMs } from './loop.ts'
 import type { FailedRun } from './plays.ts'
@@ -43,14 +34,8 @@ export interface ShrinkSearch {
   readonly forMs: number
   /** Called after each try, and when a phase begins. */
   readonly onProgress?: (progress: Progress) => void
-  /** Looks for the shortest proof of a fix instead of the smallest plan, and skips phases 2 and 5. Default: false. */
-  readonly isForProof?: boolean
   /** The start of the seeds of the tries. Default: `try`. */
   readonly seedPrefix?: string
-  /** The tries go on after a failure, because other failures of the store would hide this one. Default: false. */
-  readonly runsToEnd?: boolean
-  /** The longest wait after which earlier tries of a stall were served. Default: 0. */
-  readonly servedMs?: number
 }
 
 export interface Progress {
@@ -68,39 +53,31 @@ export interface Shrunk extends Experiments {
   /** That of the plan of `hit`, or else of the original plan. Absent if no try of that plan has ended in time. */
   readonly rate?: Rate
   readonly secondsPerFailure?: number
-  readonly branch?: BranchFacts
   readonly signatures?: Pick<ReproducerFacts, 'counted' | 'others'>
-  /** The tries of both rates, for the ledger. */
-  readonly measurement: Measurement
+  /** The tries of the rate, for the ledger. */
+  readonly measured: readonly MeasuredTry[]
 }
 
 const phases = {
   locate: 'looking for the faults that cause it',
   reduce: 'making the plan smaller',
   rate: 'measuring how often it fails',
-  branch: 'looking for a moment from which it fails often',
   experiments: 'testing which faults it needs',
 }
 
 /** The shares of the time after which the first phase ends: with a loop that fails slowly, and without any. */
 const locateShares = { sim: { better: 0.2, any: 0.35 }, real: { better: 0.4, any: 0.75 } }
-/** The share of the time that is set aside for real experiments at most, and for the rate and the branch of a rare simulation at least. */
+/** The share of the time that is set aside for real experiments at most, and for the rate of a rare simulation at least. */
 const lateShares = { experiments: 0.25, rare: 0.3 }
 /** A simulation with payloads sets aside the time of so many tries, to find the kinds that it needs. */
 const payloadExperiments = { tries: 16, mostShare: 0.5 }
 /** The time for the fine passes. */
 const fine = { share: 0.05, leastMs: 5_000 }
-/** A slow simulation sets aside the time of so many tries, because a proof needs a rate more than a smaller plan. */
+/** A slow simulation sets aside the time of so many tries, because `verify` needs a rate more than a smaller plan. */
 const lateTries = { frequent: 16, rare: 30 }
-/** The share of the remaining time after which a low rate leads to a branch. */
-const firstRateShare = 0.4
-/** A simulated plan gets a branch if its proof would need more passes. */
-const affordablePasses = 20
-/** The margin of a plan for a proof, beyond the latest of its few hits. */
-const afterHit = { factor: 1.5, ms: 1_500 }
 /** A rate without hits could never show that a finding is gone, so a rare simulated failure gets more tries. */
 const rare = { hits: 3, tries: 500 }
-/** A simulated rate ends after so many tries if more could not shorten its proof. */
+/** A simulated rate ends after so many tries if more could not lower the passes that a fix needs. */
 const frequentTries = 10
 
 /** Whether the tries so far, with those in progress, are enough for a rate. */
@@ -110,13 +87,12 @@ const isKnownRate: Readonly<Record<Trials['mode'], IsKnown>> = {
   real: ({ tries }) => tries >= rateTries.real,
   sim: (rate) =>
     rate.tries < rateTries.sim
-      ? rate.tries >= frequentTries && isShortestProof(rate)
+      ? rate.tries >= frequentTries && needsFewestPasses(rate)
       : rate.hits >= rare.hits || rate.tries >= rare.tries,
 }
-const isKnownForProof: IsKnown = (rate) => rate.hits >= proofHits || isShortestProof(rate) || rate.tries >= rare.tries
 
 export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSearch): Promise<Shrunk> {
-  const { trials, forMs, onProgress, isForProof = false, runsToEnd, seedPrefix } = search
+  const { trials, forMs, onProgress, seedPrefix } = search
   const { mode } = trials
   // A plan that always hits the same node would pass after a fix for only that node. Real tries are too few to vary it.
   const run = mode === 'sim' ? { ...failed, plan: { rotation: 0, ...failed.plan } } : failed
@@ -131,12 +107,11 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
     phase = next
     report()
   }
-  const hurry = hurryFor(sought.finding, run, search.servedMs)
+  const hurry = hurryFor(sought.finding, run)
   const attempts = new Attempts(aimOf(run, sought), trials, {
     forMs,
     hurry,
     original: run.outcome,
-    runsToEnd,
     seedPrefix,
     onTry: report,
   })
@@ -146,58 +121,50 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
   try {
     enter('locate')
     const { any, better } = locateShares[mode]
-    // A proof has no phase that could improve a loop later.
-    const betterShare = isForProof && mode === 'sim' ? any : better
     // If no loop fails, the remaining time measures the whole plan, unless that is too long for it.
     const anyShare = attempts.passMs(smallest.loop) < (1 - any) * forMs ? any : 1
-    const limits = { betterUntilMs: startMs + betterShare * forMs, untilMs: startMs + anyShare * forMs, isForProof }
+    const limits = { betterUntilMs: startMs + better * forMs, untilMs: startMs + anyShare * forMs }
     const located = await locate(run, attempts, limits)
     const countable = located && countableTries(located, attempts)
     smallest = located ?? smallest
 
-    if (isForProof) smallest = { ...smallest, loop: quickestToProve(smallest, mode, firstPlanMs(run, sought)) }
-    else {
-      enter('reduce')
-      smallest = await reduce(smallest, attempts, {
-        untilMs: (measured) => startMs + forMs * (1 - lateShare(measured, attempts, forMs)),
-        fineMs: Math.max(fine.leastMs, fine.share * forMs),
-        onSmaller: (smaller) => {
-          smallest = smaller
-          report()
-        },
-      })
-    }
+    enter('reduce')
+    smallest = await reduce(smallest, attempts, {
+      untilMs: (measured) => startMs + forMs * (1 - lateShare(measured, attempts, forMs)),
+      fineMs: Math.max(fine.leastMs, fine.share * forMs),
+      onSmaller: (smaller) => {
+        smallest = smaller
+        report()
+      },
+    })
 
     enter('rate')
     attempts.settle()
     smallest = withinTime(smallest, attempts)
-    const isKnown = isForProof ? isKnownForProof : isKnownRate[mode]
     const carried = located && smallest.tally === located.tally && isShortOfTime(located, attempts) && countable
-    const { counting, branched }: Begun = carried
-      ? { counting: { ...carried } }
-      : await branchIfRare(smallest, { run, attempts, enter, isForProof, isKnown })
-    await measureRate(counting, attempts, { isKnown })
-    hit = branched?.hit ?? counting.tally.best ?? smallest.tally.best
+    const counting: Counting = carried ? { ...carried } : { loop: smallest.loop, tally: untried }
+    await attempts.addSideBySide(counting, ({ hits, tries }, running) =>
+      isKnownRate[mode]({ hits, tries: tries + running }),
+    )
+    hit = counting.tally.best ?? smallest.tally.best
     // An earlier hit may have had a shorter plan than the one that was measured.
     const isOverstated = counting.tally.hits > 0 && (hit?.plan ?? run.plan).durationMs < counting.loop.plan.durationMs
     const isMeasured = counting.tally.tries > 0 && !isOverstated
     const keepsSmaller = trials.signal.aborted && smallest.tally !== located?.tally
-    const earlier = isMeasured || branched || keepsSmaller ? undefined : countable
+    const earlier = isMeasured || keepsSmaller ? undefined : countable
     hit = earlier?.tally.best ?? hit
-    const measurement = { ...(branched && { branch: { ...branched.facts, tries: branched.tries } }) }
     const found = {
       ...(hit && { hit }),
-      ...(branched && { branch: branched.facts }),
       ...(attempts.count > 0 && { signatures: { counted: [...attempts.counted], others: [...attempts.others] } }),
     }
-    if (!isMeasured && earlier === undefined) return { ...found, measurement, experiments: [] }
+    if (!isMeasured && earlier === undefined) return { ...found, measured: [], experiments: [] }
     const { loop, tally } = earlier ?? counting
     const rate = { hits: tally.hits, tries: tally.tries }
 
     enter('experiments')
-    if (!isForProof) tested = await experimentsOn(loop, rate, attempts)
+    tested = await experimentsOn(loop, rate, attempts)
     const speed = rate.hits > 0 && { secondsPerFailure: Math.round((10 * tally.seconds) / rate.hits) / 10 }
-    return { ...found, rate, measurement: { ...measurement, tries: tally.all }, ...speed, ...tested }
+    return { ...found, rate, measured: tally.all, ...speed, ...tested }
   } finally {
     attempts.finish([hit, ...(tested.kept?.values() ?? [])])
   }
@@ -248,77 +215,10 @@ function lateShare({ loop, tally }: Measured, attempts: Attempts, forMs: number)
   return attempts.rateMs({ loop, tally }) / forMs + Math.min(lateShares.experiments, experimentsMs / forMs)
 }
 
-/**
- * Each pass takes the whole main phase, so a loop ends soon after its latest hit. A single hit says little, so the failed
- * run then counts as a second one. A longer loop needs fewer passes, which pays only for the slow start of real nodes.
- */
-function quickestToProve(measured: Measured, mode: Trials['mode'], failedAtMs: number): Loop {
-  const { loop, tally } = measured
-  const latestMs = Math.max(...tally.hitsMs, tally.hits < 2 ? failedAtMs : 0)
-  const enoughMs = roundedMs(afterHit.factor * latestMs + afterHit.ms)
-  const mayGrow = mode === 'real' && tally.hits < tally.tries && enoughMs >= loop.plan.durationMs
-  const fit = isRare(tally) ? loop : fitted(measured, 'sim', 2)
-  if (mayGrow || tally.hits === 0) return fit
-  return changed(loop, { durationMs: Math.min(enoughMs, fit.plan.durationMs, loop.plan.durationMs) })
-}
-
 /** Takes back as much of a longer duration as would leave no time for two passes. */
 function withinTime({ loop, tally }: Measured, attempts: Attempts): Measured {
   if (attempts.mode === 'sim') return { loop, tally }
   const triedMs = tally.last?.plan.durationMs ?? loop.plan.durationMs
   const affordableMs = roundedMs((attempts.endMs - attempts.nowMs) / 2 - attempts.overheadMs)
   return { tally, loop: changed(loop, { durationMs: Math.min(loop.plan.durationMs, Math.max(triedMs, affordableMs)) }) }
-}
-
-interface RatePhase {
-  readonly run: FailedRun
-  readonly attempts: Attempts
-  readonly enter: (phase: Progress['phase']) => void
-  readonly isForProof: boolean
-  readonly isKnown: IsKnown
-}
-
-interface Begun {
-  readonly counting: Counting
-  readonly branched?: Branched
-}
-
-/** Begins to measure a simulated loop, and branches it if its rate is low. Returns the tries with new seeds so far. */
-async function branchIfRare(
-  { loop, tally }: Measured,
-  { run, attempts, enter, isForProof, isKnown }: RatePhase,
-): Promise<Begun> {
-  const counting: Counting = { loop, tally: untried }
-  if (attempts.mode === 'real') return { counting }
-  // A proof needs hits with new seeds anyway, and the fix may change the run before its branch.
-  if (isForProof || !isRare(tally)) {
-    await measureRate(counting, attempts, { isKnown, untilMs: attempts.afterShare(firstRateShare) })
-    if (!needsBranch(counting.tally, { isForProof })) return { counting }
-  }
-  const { best } = counting.tally
-  enter('branch')
-  const branched = await branchOf(best ?? tally.best ?? run, attempts)
-  enter('rate')
-  if (branched === undefined) return { counting }
-  // An earlier hit may have had another duration than the loop, and both rates must be those of one plan.
-  const isSamePlan = branched.hit.plan.durationMs === loop.plan.durationMs
-  return { branched, counting: isSamePlan ? counting : { loop: { plan: branched.hit.plan }, tally: untried } }
-}
-
-function needsBranch(rate: Rate, { isForProof }: { isForProof: boolean }): boolean {
-  const { hits, tries } = rate
-  if (hits === 0) return tries > 0
-  // The measurement for a proof goes on, which lowers the passes of a frequent failure.
-  if (isForProof) return isRare(rate) && simulatedPassesNeeded(rate) > mostPassesWithoutBranch
-  return hits < tries && passesNeeded(rate) > affordablePasses
-}
-
-async function measureRate(
-  counting: Counting,
-  attempts: Attempts,
-  { isKnown, untilMs = attempts.endMs }: { isKnown: IsKnown; untilMs?: number },
-): Promise<void> {
-  await attempts.addSideBySide(counting, ({ hits, tries }, running) => isKnown({ hits, tries: tries + running }), {
-    untilMs,
-  })
 }

@@ -54,7 +54,10 @@ export class Journal {
   'node_modules/lines/index.js': "exports.parseLines = (text) => text.split('\\n').slice(0, -1).map(JSON.parse)\n",
 }
 
-test('a fix is proved with the code that the failed run has kept', { tags: ['long'], timeout: 900_000 }, async () => {
+test('a fix is confirmed with the code that the failed run has kept', {
+  tags: ['long'],
+  timeout: 900_000,
+}, async () => {
   const [ci, cwd] = [join(dir, 'ci'), join(dir, 'checkout')]
   for (const [file, text] of Object.entries(project)) {
     fs.mkdirSync(dirname(join(ci, file)), { recursive: true })
@@ -66,7 +69,7 @@ test('a fix is proved with the code that the failed run has kept', { tags: ['lon
   const flags = '--faults kill --scenario none --time 20 --clients 3 --with rate=20 --seed v6-plain-1'
   const found = await launch(['simulate', '--system', join(ci, 'test/kv.yaml'), ...flags.split(' ')], { cwd: ci })
   expect(found.exitCode).toBe(1)
-  expect(found.stdout).not.toContain('needs it before the fix')
+  expect(found.stdout).not.toContain('saves verify some tries')
 
   const run = fs.readlinkSync(join(ci, 'results/runs/latest'))
   const kept = keptAs(readWithoutHistory(join(ci, 'results/runs', run)).environment.codeHash)
@@ -82,15 +85,8 @@ test('a fix is proved with the code that the failed run has kept', { tags: ['lon
   }
   expect(await verifiedWith('append()')).toEqual([
     0,
-    expect.stringMatching(
-      /^kv\/illegal\/[^\n]+ A proof takes about [^\n]+ old code\. Nearby plans then try to refute the fix\.\n.*^Running the old code from the cache.*^fixed: /ms,
-    ),
+    expect.stringMatching(/^Running the old code from the cache.*^fixed: .*before +failed in /ms),
   ])
-  // The run now leads to the reproducer that the first call has made.
-  expect(await verifiedWith('setTimeout(append, 390)')).toEqual([
-    1,
-    expect.stringMatching(
-      / A proof needs \d+ passes, about \d+ s\. Nearby plans then try to refute the fix\.\n.*^still failing: /ms,
-    ),
-  ])
+  // The ledger has the rate that the first call has measured.
+  expect(await verifiedWith('setTimeout(append, 390)')).toEqual([1, expect.not.stringContaining('the old code')])
 })

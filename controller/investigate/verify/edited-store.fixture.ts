@@ -2,14 +2,15 @@
 import assert from 'node:assert/strict'
 import { cpSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { asOneCommand } from '../../../cluster/base/scratch.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/store.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { doRunsHere } from '../../run/parallel/do-runs.ts'
 import { simulate } from '../../run/parallel/finished-run.ts'
-import type { Try } from '../ledger/try.ts'
 import { simulatedExample } from '../shrink/example.ts'
 import type { Trials } from '../try-plans.ts'
+import type { Made } from './call.ts'
 import { type Reproducer, reproducerOfRun } from './reproducer.ts'
 import { type Verification, verify } from './verify.ts'
 
@@ -38,8 +39,12 @@ export class EditedStore {
     writeFileSync(join(this.#dir, 'edits.json'), JSON.stringify(edits))
   }
 
-  /** Shrinks the first run that loses a value. */
-  async reproducer({ variant = 0, seconds }: SearchOptions): Promise<Reproducer> {
+  /** Shrinks the first run that loses a value. Only a new command notices an edit of `edits.json`. */
+  reproducer(options: SearchOptions): Promise<Reproducer> {
+    return asOneCommand(() => this.#search(options))
+  }
+
+  async #search({ variant = 0, seconds }: SearchOptions): Promise<Reproducer> {
     const system = join(this.#dir, 'journal.yaml')
     for (let seed = 1 + 1_000 * variant; ; seed++) {
       const plan = planOf({
@@ -66,7 +71,15 @@ export class EditedStore {
   verify(reproducer: Reproducer, { name, seconds }: { name: string; seconds: number }): Promise<Verification> {
     const decided = new AbortController()
     const trials = { ...this.#trials(), signal: decided.signal }
-    return verify(reproducer, { trials, forMs: seconds * 1000, nextSeed: seedsOf(name), onTry: untilFailure(decided) })
+    return asOneCommand(() =>
+      verify(reproducer, {
+        trials,
+        forMs: seconds * 1000,
+        nearby: 0,
+        nextSeed: seedsOf(name),
+        onTry: untilFailure(decided),
+      }),
+    )
   }
 
   /** The clock advances by the simulated time, so that all machines get the same results. */
@@ -93,8 +106,8 @@ export class EditedStore {
 }
 
 /** The first failure of the current code decides the answer, so a benchmark needs no further tries. */
-export function untilFailure(decided: AbortController): (tried: Try) => void {
-  return ({ code, result }) => code === 'current' && result === 'failed' && decided.abort()
+export function untilFailure(decided: AbortController): (made: Made) => void {
+  return ({ result, step }) => step !== 'old rate' && result === 'failed' && decided.abort()
 }
 
 export function seedsOf(name: string): () => string {

@@ -7,7 +7,7 @@ import type { RunsOptions } from '../../run/parallel/do-runs.ts'
 import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.ts'
 
 export type FakeOutcome = Partial<Outcome> &
-  Partial<Pick<FinishedRun, 'effects' | 'mainMs' | 'branchFingerprint'>> & {
+  Partial<Pick<FinishedRun, 'effects' | 'mainMs'>> & {
     /** Default: that of the plan's system. */
     readonly codeFingerprint?: string
   }
@@ -25,7 +25,6 @@ export function fakeSystem(outcomeOf: (plan: Plan) => FakeOutcome) {
         const {
           effects = ['kill'],
           mainMs,
-          branchFingerprint,
           codeFingerprint = codeFingerprintOf(run.plan.system, run.mode),
           ...changed
         } = outcomeOf(run.plan)
@@ -33,7 +32,6 @@ export function fakeSystem(outcomeOf: (plan: Plan) => FakeOutcome) {
           ...finishedRun(run, { ...valid, ...changed }, { seconds: 10, ...(codeFingerprint && { codeFingerprint }) }),
           effects,
           ...(mainMs && { mainMs }),
-          ...(branchFingerprint && { branchFingerprint }),
         })
       }
     },

@@ -1,6 +1,6 @@
 /**
  * The edits of a definition that cannot hide a failure. Any other edit can, so a new field needs no entry here, and
- * prevents a proof until it gets one.
+ * prevents `fixed` until it gets one.
  */
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import type { Layer } from '../../../results/findings/relation.ts'

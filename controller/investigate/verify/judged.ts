@@ -1,41 +1,44 @@
-/** Says of one run whether the named failure occurred, and otherwise whether the run could have shown it. */
-import { crashSignature, kindNamed, kindsOf } from '../../../results/findings/failures.ts'
-import { isSame } from '../../../results/findings/relation.ts'
+/** Says of one run whether the named failure occurred, and otherwise whether the run is a pass. */
+import { causeOf } from '../../../results/findings/causes.ts'
+import { crashSignature, type Kind, kindNamed, kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
+import { statusOf } from '../../../results/findings/findings.ts'
+import { readIssues } from '../../../results/findings/issues-file.ts'
+import { isCovered, isSame, isVague } from '../../../results/findings/relation.ts'
 import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
+import { readFindings } from '../../../results/findings/store.ts'
 import { relationTo, shows } from '../../../results/findings/wanted.ts'
 import { headlineOf, warningText } from '../../../results/headline/headline.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
 import { fewOks } from '../../run/judge/reasons.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
-import { type Beside, hidingFailure, isOfSystem, sortedNearby } from '../ledger/beside.ts'
+import { type IsTolerated, otherFailuresIn } from '../ledger/standing.ts'
 import type { Judgement } from '../ledger/try.ts'
-import { waitIn } from '../stalls.ts'
+import { isStall, waitIn } from '../stalls.ts'
 import { isCutShort } from '../try-plans.ts'
 import { changedFields } from './changes.ts'
-import { ignoredError, layerOf, type Reproducer } from './reproducer.ts'
+import { layerOf, type Reproducer } from './reproducer.ts'
 
-/** `beside` has the signatures of the failures that have occurred in one run with the named one. */
-export function judged(reproducer: Reproducer, finished: FinishedRun, beside: readonly string[] = []): Judgement {
+export function judged(reproducer: Reproducer, finished: FinishedRun, isTolerated: IsTolerated): Judgement {
   const { finding, isFromFile } = reproducer
-  const { outcome, plan, run } = finished
-  const found = run.failures
+  const found = finished.run.failures
   const own = found.filter((each) => relationTo(finding, each) === 'same').map(({ signature }) => signature)
-  const isNamed = (signature: string): boolean => own.includes(signature) || isSame(signature, finding.signature)
-  // An edit may have turned the failure into a crash that the definition now tolerates.
-  const tolerated = (outcome.expectedCrashes ?? []).map((name) => crashSignature(labelOf(plan), name))
-  const exempt = tolerated.filter((each) => isNamed(each) || changedFields(reproducer).includes('expectedCrashes'))
-  const isIgnored = outcome.ignoredError !== undefined && failureNamed(finding).layer === 'crash' && !isFromFile
-  const failures = [...kindsOf(found), ...[...exempt, ...(isIgnored ? [ignoredError] : [])].map(kindNamed)].map(
-    (kind) => (isNamed(kind.signature) ? { ...kind, signature: finding.signature } : kind),
+  const isNamed = ({ signature }: Kind): boolean => own.includes(signature) || isSame(signature, finding.signature)
+  const masked = maskedFailures(reproducer, finished)
+  const failures = [...kindsOf(found), ...[...masked.keys()].map(kindNamed)].map((kind) =>
+    isNamed(kind) ? { ...kind, signature: finding.signature } : kind,
   )
   const seen = { failures, ...waitIn(finding, finished), ...(isCutShort(finished) && { isCutShort: true as const }) }
-  if (failures.some(({ signature }) => signature === finding.signature) || (isFromFile && isOfSystem(outcome)))
+  const [other] = otherFailuresIn({ failures }, isTolerated)
+  // A known issue may cause the named failure as its symptom, whether or not the bug is fixed.
+  const mayBeSymptom = other !== undefined || isFromFile
+  const hasFailed = failures.some((kind) => isNamed(kind) && (mayBeSymptom || !kind.isSymptom))
+  // A regression test fails in any way.
+  if (hasFailed || (isFromFile && otherFailuresIn(finished.run, isTolerated).length > 0))
     return { ...seen, result: 'failed' }
   const form = found.find((each) => shows(each, finding))?.signature
-  const hiding = hidingFailure(reproducer, finished, beside)
-  const hidden =
-    hiding &&
-    (hiding.outcome === 'harness' ? headlineOf(outcome).title : `${hiding.signature} may have hidden this failure`)
-  const reason = hidden ?? whyUntested(reproducer, finished)
+  const reason = other
+    ? (masked.get(other.signature) ?? `The run has another failure, ${other.signature}`)
+    : whyUntested(reproducer, finished)
   return {
     ...seen,
     ...(form && { isRelated: true, form }),
@@ -43,30 +46,49 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   }
 }
 
-/** The same for a nearby plan, which has its own faults and length. */
-export function judgedNearby(reproducer: Reproducer, finished: FinishedRun, beside: Beside): Judgement {
-  const { operations: _operations, shownMs: _shownMs, keptFingerprint: _fingerprint, ...general } = reproducer
-  const {
-    isRelated: _isRelated,
-    form: _form,
-    ...judgement
-  } = judged({ ...general, plan: finished.plan, faults: [], isFromFile: false }, finished)
-  return sortedNearby({ ...reproducer, layer: layerOf(reproducer) }, { finished, judgement }, beside)
+/** The same for another plan, which has its own faults and length. */
+export function judgedElsewhere(reproducer: Reproducer, finished: FinishedRun, isTolerated: IsTolerated): Judgement {
+  const { operations: _operations, ...general } = reproducer
+  return judged({ ...general, faults: [] }, finished, isTolerated)
 }
 
-/** The warning of a try in which the named leak may have stayed below its limit. */
-export function remainingGrowth({ finding }: Reproducer, { outcome }: FinishedRun): string | undefined {
-  const warning = outcome.warnings?.find(({ kind }) => kind === 'memory-growth')
-  return warning && finding.signature.endsWith('/runaway/memory-leak') ? warningText(warning) : undefined
+/** The names that the user has listed as known issues, or has marked with `issue --known`. */
+export function knownIssuesIn(root: string): string[] {
+  const marked = readFindings(root).filter((finding) => finding.issue && statusOf(finding) !== 'gone')
+  return [...readIssues().keys(), ...marked.map(({ signature }) => causeOf(signature))]
 }
 
-/** Says what a try lacks that the failed run had. */
+export function tolerating(issues: readonly string[]): IsTolerated {
+  return (signature) => isCovered(signature, ...issues)
+}
+
+/** An edit can turn a failure into something that fails no run. Returns a sentence for the signature of each such thing. */
+function maskedFailures(reproducer: Reproducer, { outcome, plan }: FinishedRun): Map<string, string> {
+  const { finding, isFromFile } = reproducer
+  const label = labelOf(plan)
+  const masked = new Map<string, string>()
+  for (const name of outcome.expectedCrashes ?? []) {
+    const signature = crashSignature(label, name)
+    if (isSame(signature, finding.signature) || changedFields(reproducer).includes('expectedCrashes'))
+      masked.set(signature, `A node crashed with ${name}, which expectedCrashes tolerates`)
+  }
+  if (outcome.ignoredError !== undefined && failureNamed(finding).layer === 'crash' && !isFromFile)
+    masked.set(crashSignature(label, 'ignored error'), outcome.ignoredError)
+  const growth = outcome.warnings?.find(({ kind }) => kind === 'memory-growth')
+  if (growth && finding.signature.endsWith('/runaway/memory-leak'))
+    masked.set(`${label}/runaway/memory-growth`, `The leak may remain below its limit. ${warningText(growth)}`)
+  return masked
+}
+
+/** Says why a try could not have shown the failure. It has no other failure of the store than tolerated ones. */
 function whyUntested(reproducer: Reproducer, finished: FinishedRun): string | undefined {
-  if (remainingGrowth(reproducer, finished)) return 'The memory of a node kept growing'
+  const { faults, operations = fewOks * 2, rule, weakenedRules } = reproducer
+  const { effects = [], outcome, run } = finished
+  if (run.failures.some((each) => outcomes[each.outcome].exitCode !== 1)) return headlineOf(outcome).title
+  const isImpaired = isCutShort(finished) || outcome.verdict === 'unknown' || outcome.counts.ok * 2 < operations
+  const hiding = run.failures.find((each) => isImpaired || mayReplace(each, reproducer))
+  if (hiding) return `${hiding.signature} may have hidden this failure`
   if (finished.refusedPayloads) return `The store no longer takes ${finished.refusedPayloads}`
-  const { faults, keptFingerprint, operations = fewOks * 2, rule, weakenedRules } = reproducer
-  const { outcome, effects = [], branchFingerprint } = finished
-  if (keptFingerprint !== undefined && branchFingerprint !== keptFingerprint) return 'The run changed before its branch'
   // A small reproducer may never have the operations of a valid run. It showed the bug with about as many.
   const { ok } = outcome.counts
   const isSmall = ok < fewOks && ok * 2 >= operations && outcome.verdict === 'valid' && !outcome.isInterrupted
@@ -77,4 +99,11 @@ function whyUntested(reproducer: Reproducer, finished: FinishedRun): string | un
     return `The rule ${rule} was checked only in part`
   const missing = faults.find((fault) => !effects.includes(fault))
   return missing && `The fault ${missing} had no effect`
+}
+
+/** A run names only one kind of stall, and one example of its lost writes or wrong reads. */
+function mayReplace(other: RunFailure, reproducer: Reproducer): boolean {
+  const { finding } = reproducer
+  const isAlike = isVague(failureNamed(other)) && other.layer === layerOf(reproducer)
+  return isAlike || (isStall(other) && isStall(finding)) || other.explains.some((each) => isSame(each, finding))
 }

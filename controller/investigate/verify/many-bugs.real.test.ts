@@ -16,10 +16,10 @@ afterAll(() => fs.rmSync(dir, { recursive: true }))
 
 const [slow, long] = ['slow', 'long'].map((tag) => ({ tags: [tag], timeout: 900_000 }))
 
-function project(store: string, from = '../../tests/fixtures/stores') {
+function project(store: string) {
   const cwd = fs.mkdtempSync(join(dir, 'project-'))
   for (const file of [`${store}.mjs`, `${store}.yaml`])
-    fs.cpSync(join(import.meta.dirname, from, file), join(cwd, file))
+    fs.cpSync(join(import.meta.dirname, '../../tests/fixtures/stores', file), join(cwd, file))
   const root = join(cwd, 'results/runs')
   return {
     root,
@@ -44,8 +44,8 @@ const [term, writes] = ['two-bugs/invariant/term-went-back', 'two-bugs/illegal/m
 /** Tries have new seeds, and the finding takes the worse name once a client of one has seen its damage. */
 const termOrWorse = 'two-bugs/(invariant|illegal)/term-went-back'
 
-test('a store with two bugs is fixed one bug at a time, by the last line of each answer', long, async () => {
-  const { typed, edit, statuses } = project('two-bugs')
+test('a fix beside a second bug is confirmed once that is a known issue, or fixed too', long, async () => {
+  const { typed, edit, root, statuses } = project('two-bugs')
   expect(await typed(`${twoBugs} --workload register`)).toEqual(
     said(1, /kinds of failure: 1 finding, and .*\n {2}also +two-bugs\/illegal\/missing-write in 1 run; run \S+/s),
   )
@@ -53,28 +53,26 @@ test('a store with two bugs is fixed one bug at a time, by the last line of each
   expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(1, new RegExp(`^still failing: ${writes}$`, 'm')))
 
   edit('mjs', "keepsTerm === 'kept' && ", '')
-  expect(await typed(`verify ${term} --for 10m`)).toEqual(
-    said(
-      0,
-      new RegExp(
-        `^fixed: ${termOrWorse}\n.*term went back +\\d+ of \\d+ +0 of \\d+\n.*lost write +(seen|\\d+ of \\d+) +\\d+ of \\d+ +remains: ${writes}\n.*report ${writes}\\).*faultline test two-bugs.yaml(?!\n)$`,
-        'ms',
-      ),
-    ),
-  )
+  const beside = `^undecided: ${termOrWorse}\n.*other +${writes}: .*report ${writes}\\).*faultline test two-bugs.yaml$`
+  expect(await typed(`verify ${term} --for 10m`)).toEqual(said(2, new RegExp(beside, 'ms')))
+  const issues = join(root, '../../faultline-known-issues.yaml')
+  fs.writeFileSync(issues, `${writes}: 1\ntwo-bugs/illegal/stale-read: 1\n`)
+  expect(await typed(`verify ${term} --for 10m`)).toEqual(said(0, new RegExp(`^fixed: ${termOrWorse}$`, 'm')))
   expect(statuses()).toEqual(expect.arrayContaining([`${writes} new`, expect.stringMatching(`^${termOrWorse} gone$`)]))
 
+  fs.rmSync(issues)
   edit('mjs', 'new Map()', "new Map(existsSync('data') ? JSON.parse(readFileSync('data', 'utf8')) : [])")
   edit('mjs', '  response.end(JSON.stringify({ value', "  writeFileSync('data', JSON.stringify([...data]))\n$&")
-  expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(0, new RegExp(`^fixed: ${writes}$`, 'm')))
+  expect(await typed('verify')).toEqual(said(0, new RegExp(`^fixed: ${writes}$`, 'm')))
 })
 
-test('the proof of a remaining failure repeats its newest run, even if its reproducer passes', long, async () => {
+test('verify repeats the newest run of a failure, even if its reproducer passes', long, async () => {
   const { typed, edit, root } = project('two-bugs')
   const finding = () => findingNamed(readFindings(root), writes)
   await typed(`${twoBugs} --workload register`)
   edit('mjs', "keepsTerm === 'kept' && ", '')
   await typed(`verify ${term} --for 10m`)
+  await typed(`verify ${writes} --for 10m`)
   const first = finding()?.example
   assert(first?.plan && first.rate?.hits)
 
@@ -86,7 +84,7 @@ test('the proof of a remaining failure repeats its newest run, even if its repro
   expect(finding()).toMatchObject({ example: { plan }, recent: [{ run: expect.not.stringMatching(`^${first.run}$`) }] })
   const [exitCode, text] = await typed(`verify ${writes} --for 10m`)
   expect([exitCode, text]).toEqual(said(1, /^still failing: /m))
-  expect(text).not.toContain('The reproducer passes. Trying to refute')
+  expect(text).not.toContain('nearby plans')
 })
 
 test('a failure that has moved gets another reproducer, and the old one still counts', long, async () => {
@@ -104,10 +102,10 @@ test('a failure that has moved gets another reproducer, and the old one still co
 test('another failure gets its trail when a report asks for it, and all open findings are verified', slow, async () => {
   const { typed, edit, root } = project('two-bugs')
   await typed(`${twoBugs.replace('--time 6', '--time 3')} --workload register`)
-  expect(await typed('verify')).toEqual(said(1, new RegExp(`^${termOrWorse}: The stored run still fails\\.$`, 'm')))
+  expect(await typed('verify')).toEqual(said(1, new RegExp(`^still failing: ${termOrWorse}$`, 'm')))
   edit('mjs', "keepsTerm === 'kept' && ", '')
   expect(await typed('verify --for 10m')).toEqual(
-    said(1, new RegExp(`One pass is no proof.*^fixed: ${termOrWorse}$.*^also found: ${writes} .report: `, 'ms')),
+    said(1, new RegExp(`^undecided: ${termOrWorse}$.*^also found: ${writes} .report: `, 'ms')),
   )
   const run = join(root, findingNamed(readFindings(root), writes)!.example.run!)
   expect(readWithoutHistory(run)).toMatchObject({ outcome: { lacksTrail: true }, environment: { keepsCode: true } })
@@ -129,7 +127,7 @@ test('a definition that no longer checks the rule is no fix', slow, async () => 
   edit('yaml', 'protocol: raft', '')
   await typed(twoBugs)
   expect(await typed(`verify ${term}`)).toEqual(
-    said(2, /^undecided: .*the definition, in protocol\n.*can hide this failure.*issue \S+ --delete$/ms),
+    said(2, /^undecided: .*can hide this failure.*the definition, in protocol\n.*issue \S+ --delete$/ms),
   )
   expect(statuses()).toContainEqual(expect.stringMatching(`^${termOrWorse} (new|known)$`))
 })
@@ -153,34 +151,16 @@ test(
     const [name] = String(statuses()).split(' ')
     const expectUndecided = async (text: RegExp) =>
       expect(await typed(`verify ${name} --for 10m`)).toEqual(said(2, text))
+    await typed(`shrink ${name}`)
     edit('mjs', 'compactor.run()', "throw new Error('no compactor')")
     await typed(`simulate --system crashing.yaml ${flags}`)
-    await expectUndecided(/ new: \S+no-compactor/)
+    await expectUndecided(/ other +\S+no-compactor/)
     expect(await typed(`save ${name} saved.yaml`)).toEqual(said(0, /^wrote/))
-    expect(await typed('verify saved.yaml')).toEqual(said(1, /The failure is another one/))
+    expect(await typed('verify saved.yaml')).toEqual(said(1, /^still failing: .*no compactor/ms))
     await typed(`simulate --system crashing.yaml ${flags} --keep-going`)
     expect(statuses()).toContain(`${name} not seen`)
-    await expectUndecided(/ new: \S+no-compactor/)
+    await expectUndecided(/ other +\S+no-compactor/)
     edit('yaml', 'nodes: 1', "nodes: 1\nexpectedCrashes: ['no compactor']")
-    await expectUndecided(/now tolerates a crash that is new/)
+    await expectUndecided(/no compactor, which expectedCrashes\s+tolerates/)
   },
 )
-
-test('an edit that turns snapshots off is named', long, async () => {
-  const { typed, edit } = project('snapshotting')
-  await typed('simulate --system snapshotting.yaml --plain --seed v6-1 --faults kill --time 5 --clients 3')
-  edit('mjs', 'snapshotEvery = 5', 'snapshotEvery = Infinity')
-  expect(await typed('verify latest --for 10m')).toEqual(said(0, /changed +the tries had no snapshots taken/))
-})
-
-test('an edit that refuses the reads which were stale is named', long, async () => {
-  const { typed, edit } = project('raft', '../../../docs/example')
-  await typed('simulate --system raft.yaml --nodes 3 --scenario sleeper --time 6 --clients 4 --jobs 1')
-  edit('mjs', 'let commitIndex', 'let heardAt = 0\n$&')
-  edit('mjs', '  peer.isBusy = true', '$&\n  const sentAt = Date.now()')
-  edit('mjs', '  if (response.success) peer.matchIndex', '  heardAt = sentAt\n$&')
-  const refusal = "if (command.f === 'read' && Date.now() - heardAt > 300) return respond(503, { error: 'not now' })"
-  // The refusal alone is an unsound lease, which some nearby plans refute. So the other reads go through the log.
-  edit('mjs', "  if (command.f === 'read' && log", `  ${refusal}\n  if (false && log`)
-  expect((await typed('verify raft/illegal/stale-read --for 10m'))[1]).toMatch(/changed +read now fails .*not now/)
-})

@@ -5,25 +5,11 @@ import { freshRoot, makeRun } from '../../../results/catalog/runs.fixture.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { examplePlan, stuckRun } from '../../../results/store/examples.fixture.ts'
 import { idOf } from '../ledger/rated-plan.ts'
-import { needsOf, reproducerOfFinding, reproducerOfRun } from './reproducer.ts'
+import { needsOf, reproducerOfFinding } from './reproducer.ts'
 
 const root = freshRoot()
 afterAll(() => rmSync(root, { recursive: true }))
 const run = stuckRun()
-
-test.each([
-  ['stuck', true],
-  ['runaway', false],
-] as const)('the speed of a run that is %s gives the time of a pass: %s', (name, isUsed) => {
-  const environment = { ...run.environment, mode: 'sim', speed: 0.5 } as const
-  const problems = run.outcome!.problems.map((each) => ({ ...each, outcome: name }))
-  const { passMs = 0 } = reproducerOfRun(root, {
-    ...run,
-    environment,
-    outcome: { ...run.outcome!, outcome: name, problems },
-  })
-  expect(passMs > 2 * run.plan.durationMs).toBe(isUsed)
-})
 
 test('a pass needs only the faults that began before the failure showed', () => {
   const [first, second] = run.evidence

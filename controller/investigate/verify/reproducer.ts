@@ -1,34 +1,29 @@
 /** A reproducer as `verify` needs it: the plan, what counts as its failure and as a pass, and how often it failed. */
 
-import { existsSync, readFileSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
+import { existsSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { historyTimeUs, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf, findingNamed } from '../../../results/findings/causes.ts'
-import { crashSignature, failuresOf, focusedOn, kindsOf, withProblemNamed } from '../../../results/findings/failures.ts'
-import type { Example, Finding, Sighting } from '../../../results/findings/finding.ts'
-import { isSame, isStaleRead, type Layer, namesOf } from '../../../results/findings/relation.ts'
-import { hasRecurred } from '../../../results/findings/reproducers.ts'
+import { focusedOn, withProblemNamed } from '../../../results/findings/failures.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
+import { isSame, isStaleRead, type Layer } from '../../../results/findings/relation.ts'
 import { findingGiven, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
 import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
-import { type Sought, shows, type Wanted, wantedNamed } from '../../../results/findings/wanted.ts'
+import { type Sought, type Wanted, wantedNamed } from '../../../results/findings/wanted.ts'
 import { headlineOf } from '../../../results/headline/headline.ts'
-import { StoreError } from '../../../results/store/disk.ts'
-import type { Fields } from '../../../results/store/fields.ts'
-import type { Outcome } from '../../../results/store/outcome.ts'
+import { type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { files, type RunWithoutHistory } from '../../../results/store/run.ts'
-import { readWithoutHistory, writeAtomically } from '../../../results/store/store.ts'
+import { readWithoutHistory } from '../../../results/store/store.ts'
 import type { FieldHashes } from '../../planning/inputs/field-hashes.ts'
 import { requireObjects } from '../../planning/inputs/parts.ts'
 import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
 import { idOf, type RatedPlan, ratedPlanOf } from '../ledger/rated-plan.ts'
-import { aimsAtRule, shownMs } from '../shrink/focus.ts'
+import { aimsAtRule } from '../shrink/focus.ts'
 import { originalOf } from '../shrink/original.ts'
 import { soughtIn } from '../shrink/sought.ts'
-import { usualOverheadMs } from '../try-plans.ts'
 
 export interface Reproducer extends Needs, RatedPlan {
   /** That of the failure in its run. The finding has a layer only if the failure needs faults. See `layerOf`. */
@@ -40,12 +35,8 @@ export interface Reproducer extends Needs, RatedPlan {
   readonly aimsAtRule?: boolean
   /** The definition with which it occurred last. */
   readonly definition?: FieldHashes | undefined
-  /** The fingerprint of the code in its run. */
-  readonly codeFingerprint?: string | undefined
   /** The plans of other runs: the one from which it was made, and those of the other failures of its finding. */
   readonly otherPlans?: readonly Plan[]
-  /** The processor time of a simulated pass, if its run has measured the speed. */
-  readonly passMs?: number
 }
 
 /** What the failed run had. A try without it is no pass. */
@@ -54,15 +45,10 @@ interface Needs {
   readonly faults: readonly string[]
   /** How many operations succeeded. */
   readonly operations?: number
-  /** When the failure first showed, on the clock of the plan. */
-  readonly shownMs?: number
   /** The rule that the messages broke, and the rules that were checked only in part. */
   readonly rule?: string
   readonly weakenedRules?: readonly string[]
 }
-
-/** A handler of uncaught errors ends the crashes, but not the error that caused them. So beside a crash, this is a failure. */
-export const ignoredError = 'an ignored uncaught error'
 
 /** Throws a `UsageError` unless a finding with a plan, a failure beside a finding, or a failed run has this name. */
 export function reproducerGiven(root: string, given: string): Reproducer {
@@ -74,54 +60,7 @@ export function reproducerGiven(root: string, given: string): Reproducer {
   }
   const own = reproducerOfRun(root, readWithoutHistory(resolveRunOrFinding(root, given).dir), found?.named)
   requireDefinition(own.plan, found?.finding, root)
-  const shrunk = shrunkFrom(own, root)
-  return shrunk
-    ? {
-        ...shrunk,
-        seenAt: own.seenAt,
-        older: [shrunk.older ?? [], own.older ?? []].flat(),
-        otherPlans: distinct([shrunk.otherPlans ?? [], own.plan, own.otherPlans ?? []].flat(), shrunk.plan),
-      }
-    : own
-}
-
-/** The file in a run that names the reproducers which were made from it, by their cause. */
-const shrunkFile = 'shrunk.json'
-
-/** Notes in a run that a search has made this reproducer from it. A run that is read-only stays as it is. */
-export function noteShrunk(dir: string, { signature }: Wanted, example: Example): void {
-  if (example.run === undefined || example.run === basename(dir) || !hasRecurred(example)) return
-  try {
-    writeAtomically(dir, shrunkFile, `${JSON.stringify({ ...shrunkRuns(dir), [causeOf(signature)]: example.run })}\n`)
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error
-  }
-}
-
-/** The reproducer that a search has made from this one, if it is still stored. */
-export function shrunkFrom({ finding, plan, planFile }: Reproducer, root: string): Reproducer | undefined {
-  const shrunk = planFile === undefined ? {} : shrunkRuns(dirname(planFile))
-  const [name] = namesOf(finding.signature).own.flatMap((cause) => shrunk[cause] ?? [])
-  if (!planFile || typeof name !== 'string') return undefined
-  const dir = [root, dirname(dirname(planFile))]
-    .map((parent) => join(parent, basename(name)))
-    .find((each) => existsSync(join(each, files.plan)))
-  const run = dir === undefined ? undefined : relocated(readWithoutHistory(dir))
-  const failures =
-    run?.outcome && resolve(run.plan.system.name) === resolve(plan.system.name)
-      ? failuresOf(labelOf(plan), run.outcome)
-      : []
-  return run && failures.some((each) => shows(each, finding))
-    ? { ...reproducerOfRun(root, run, finding), finding }
-    : undefined
-}
-
-function shrunkRuns(dir: string): Fields {
-  try {
-    return { ...JSON.parse(readFileSync(join(dir, shrunkFile), 'utf8')) }
-  } catch {
-    return {}
-  }
+  return own
 }
 
 /** Returns `undefined` if the finding has no plan, as when its run could not be stored. */
@@ -132,14 +71,11 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
   const { plan } = relocated({ plan: kept }, root)
   const run = name && existsSync(join(root, name, files.plan)) ? readWithoutHistory(join(root, name)) : undefined
   const sought = run?.outcome && soughtIn(plan, run.outcome, root, finding)
-  const seenAt = finding.sightings.findLast((each) => showsCause(each) && each.startedAt)?.startedAt
   return {
     ...ratedPlanOf({ ...finding.example, finding, plan }, run?.outcome?.reproducer),
     finding: { ...sought?.finding, ...finding },
     title: run?.outcome && sought ? titleOf(plan, run.outcome, finding) : title,
     ...(run && sought ? factsOf(run, sought) : { faults: [] }),
-    older: olderThan(finding, run, root, seenAt),
-    seenAt,
     definition: finding.definition ?? run?.environment.definition,
     otherPlans: distinct([...originalIn(run && { ...run, plan }), ...otherPlansOf(stored, root)], plan),
   }
@@ -163,7 +99,7 @@ function originalIn(run: RunWithoutHistory | undefined): Plan[] {
 }
 
 /** Each of these plans once, apart from the reproducer's own one. */
-export function distinct(plans: readonly Plan[], own: Plan): Plan[] {
+function distinct(plans: readonly Plan[], own: Plan): Plan[] {
   return plans.filter((plan, at) => ![own, ...plans.slice(0, at)].some((other) => isDeepStrictEqual(plan, other)))
 }
 
@@ -185,16 +121,11 @@ export function reproducerOfRun(root: string, stored: RunWithoutHistory, named?:
   const tracked = findingNamed(readFindings(root), finding.signature)
   const known = tracked && reproducerOfFinding(root, tracked)
   if (known && idOf(known) === idOf({ ...own, keepsSeed: known.keepsSeed })) return known
-  // The run of a search may have had the old code.
-  const seenAt = outcome.reproducer ? undefined : environment.startedAt
-  const { branch, hits = 0, tries = 0 } = outcome.reproducer ?? {}
-  const totals = { rate: { hits, tries }, ...(branch && { branch }) }
+  const { hits = 0, tries = 0 } = outcome.reproducer ?? {}
   return {
     ...own,
     ...factsOf(run, sought),
-    ...ratedPlanOf({ ...own, ...totals }, outcome.reproducer),
-    older: olderThan({ ...finding, sightings: sought.finding.sightings }, run, root, seenAt),
-    seenAt,
+    ...ratedPlanOf({ ...own, rate: { hits, tries } }, outcome.reproducer),
     definition: tracked?.definition ?? environment.definition,
     otherPlans: originalIn(run),
   }
@@ -217,48 +148,23 @@ function askedAbout({ failure, finding }: Sought, named: Wanted | undefined): Wa
 function factsOf(
   run: RunWithoutHistory,
   sought: Sought,
-): Needs & Pick<Reproducer, 'aimsAtRule' | 'codeFingerprint' | 'layer' | 'planFile' | 'passMs'> {
+): Needs & Pick<Reproducer, 'aimsAtRule' | 'codeFingerprint' | 'layer' | 'planFile'> {
   const { plan, outcome, evidence } = run
-  // A node that ran wild has taken most of the run's time, and a pass has no such node.
-  const speed = sought.failure.outcome === 'runaway' ? undefined : run.environment.speed
-  const lengthMs = historyTimeUs(plan.durationMs * 1000, outcome?.examinations) / 1000
   const focused =
     outcome && focusedOn(labelOf(plan), outcome, ({ signature }) => signature === sought.failure.signature)
   return {
     planFile: join(run.dir, files.plan),
     codeFingerprint: run.environment.codeFingerprint,
     layer: sought.failure.layer,
-    ...(speed && { passMs: (lengthMs + usualOverheadMs) / speed }),
     aimsAtRule: aimsAtRule(run, sought),
-    shownMs: planTimeUs(shownMs(run, sought) * 1000, outcome?.examinations) / 1000,
     ...needsOf({ evidence, ...(focused && { outcome: focused }) }),
   }
 }
 
-/**
- * Nothing records when a bug was fixed, and a finding that is stored by now may be an effect of the fix. So this lists only
- * the failures of the run and its search, and those that were seen beside this bug, or before it was last seen.
- */
-function olderThan({ sightings }: Wanted, run: RunWithoutHistory | undefined, root: string, seenAt = ''): string[] {
-  // Only the names of campaigns and of `verify` tell their calls apart.
-  const unfixed = sightings.filter((each) => showsCause(each) && (!each.isFromCommand || each.startedAt))
-  const isOlder = ({ campaign, startedAt = seenAt }: Sighting): boolean =>
-    startedAt < seenAt || unfixed.some((each) => each.campaign === campaign)
-  const stored = readFindings(root).flatMap(({ signature, sightings: all }) => {
-    const older = all.slice(all.findLastIndex(({ status }) => status === 'gone') + 1).filter(isOlder)
-    return older.flatMap(({ others = {} }) => [signature, ...Object.keys(others)])
-  })
-  const { counted = [], others = [] } = run?.outcome?.reproducer ?? {}
-  const kinds = run?.outcome ? kindsOf(failuresOf(labelOf(run.plan), run.outcome)) : []
-  const tolerated = (run?.outcome?.expectedCrashes ?? []).map((name) =>
-    crashSignature(run ? labelOf(run.plan) : '', name),
-  )
-  const seen = [...kinds.map(({ signature }) => signature), ...tolerated, ...counted, ...others]
-  return [...new Set([...stored, ...seen, ...(run?.outcome?.ignoredError ? [ignoredError] : [])])]
-}
-
-function showsCause({ hasOnlyJoined, hits }: Sighting): boolean {
-  return hits > 0 && !hasOnlyJoined
+/** The fingerprints of the code with which the failure has occurred. `undefined` for a failure of the setup, which can end without an edit. */
+export function failedCodesOf({ codeFingerprint, finding }: Reproducer): string[] | undefined {
+  if (outcomes[failureNamed(finding).outcome].exitCode !== 1) return undefined
+  return [codeFingerprint, ...finding.sightings.map(({ failedCode }) => failedCode)].flatMap((code) => code ?? [])
 }
 
 /** A saved reproducer has only the name of its failure, which may not tell the layer. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import { excludedFaultsOf, setAside } from './set-aside.ts'
+import { excludedFaultsOf, setAside, withoutExcluded } from './set-aside.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'set-aside-'))
 afterAll(() => rmSync(dir, { recursive: true }))
@@ -44,7 +44,7 @@ test.each([
   const finding: Finding = { signature: 'kv/illegal/missing-write', outcome: 'illegal', sightings: [], example }
   const aside = setAside(finding, dir, system)
   expect(aside?.faults).toEqual(expected)
-  expect(excludedFaultsOf(aside?.allowedPlan ?? plan)).toEqual([])
+  expect(excludedFaultsOf(aside ? withoutExcluded(plan) : plan)).toEqual([])
 })
 
 test.each([

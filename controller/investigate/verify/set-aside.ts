@@ -12,23 +12,16 @@ import { type FaultEvidence, faultsOf, type Plan, type PlannedFault, tasksOf } f
 import { builtInFaults, nameIn, traitsOf } from '../../../nemesis/registry.ts'
 import { withProblemNamed } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
-import { isSame } from '../../../results/findings/relation.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { DamagedRunError, readWithoutHistory } from '../../../results/store/load.ts'
 import { withoutKind } from '../../planning/inputs/fewer-faults.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { relocated } from '../../planning/inputs/relocate.ts'
 import { isExcluded } from '../../planning/planner/ranges/candidates.ts'
-import type { FinishedRun } from '../../run/parallel/finished-run.ts'
-import { type Trials, type TryOptions, tryPlans, withSeed } from '../try-plans.ts'
-import { type Assignments, runnablePlan } from './options.ts'
-import type { Reproducer } from './reproducer.ts'
 
 export interface SetAside {
   /** The excluded faults that took effect before the failure, as `NAME` or `NAME:TARGET`. */
   readonly faults: readonly string[]
-  /** The reproducer without excluded faults. It may have more faults than it needs, so this plan may fail too. */
-  readonly allowedPlan: Plan
 }
 
 /** Returns `undefined` unless the finding is set aside. `system` replaces the path of the definition in its plan. */
@@ -42,37 +35,15 @@ export function setAside(finding: Finding, root: string, system?: string): SetAs
   if (vary.faults === undefined && vary.exclude === undefined) return undefined
   const begun = faultsBeforeFailure(finding, root)
   const faults = begun ? excludedAmong(begun, plan) : excludedFaultsOf(plan)
-  if (faults.length === 0) return undefined
-  return { faults, allowedPlan: withoutExcluded(plan, faults) }
+  return faults.length === 0 ? undefined : { faults }
 }
 
-/** The plan without the faults that its definition excludes, and without `more`. */
-export function withoutExcluded(plan: Plan, more: readonly string[] = []): Plan {
-  const kinds = [...more, ...excludedFaultsOf(plan)].map(nameIn)
+/** The plan without the faults that its definition excludes. */
+export function withoutExcluded(plan: Plan): Plan {
+  const kinds = excludedFaultsOf(plan).map(nameIn)
   const allowed = kinds.reduce(withoutKind, plan)
   const { sweep: _sweep, ...unswept } = allowed
   return kinds.includes('kill') ? unswept : allowed
-}
-
-/**
- * Tries a finding without its excluded faults. A failure shows that it does not need them, and its files stay. Throws a
- * `UsageError` if the plan cannot run.
- */
-export async function failureWithout(
-  { allowedPlan }: SetAside,
-  { finding, mode }: Reproducer,
-  { forMs, set, trials }: { readonly forMs: number; readonly set: Assignments; readonly trials: Omit<Trials, 'mode'> },
-): Promise<FinishedRun | undefined> {
-  const plan = runnablePlan(allowedPlan, mode, set)
-  const isHit: TryOptions['isHit'] = ({ run }) => run.failures.some((failure) => isSame(failure, finding))
-  const options: TryOptions = { forMs, isHit, isOver: ({ hits }) => hits.length > 0, keepsHit: () => true }
-  // Other failures of this altered plan are left to the campaign's own runs.
-  const { hits } = await tryPlans(
-    [plan, withSeed(plan, 'try-allowed')],
-    { ...trials, mode, isKept: () => false },
-    options,
-  )
-  return hits[0]
 }
 
 /** The faults that a plan may begin although its definition excludes them. */

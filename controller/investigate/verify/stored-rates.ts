@@ -6,7 +6,6 @@ import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
 import { readLedger } from '../ledger/ledger.ts'
-import { branchOf } from '../ledger/rated-plan.ts'
 import { ratesOf } from '../ledger/rates.ts'
 import { enter } from '../ledger/tries.ts'
 import { type Reproducer, reproducerOfFinding } from './reproducer.ts'
@@ -18,10 +17,8 @@ export function rateEvents(root: string, findings: readonly Finding[]): FindingE
     const { example, signature } = finding
     const reproducer = wholeReproducerOf(root, finding)
     if (reproducer === undefined) return []
-    const branches = branchOf(reproducer)
-    for (const each of branches) enter(root, each)
-    const { failedTries: _tries, ...rates } = ratesOf(root, reproducer, branches[0]?.keptFingerprint)
-    if (isDeepStrictEqual([rates.rate, rates.branch], [reproducer.rate, example.branch])) return []
+    const { failedTries: _tries, ...rates } = ratesOf(root, reproducer)
+    if (isDeepStrictEqual(rates.rate, reproducer.rate)) return []
     enter(root, reproducer)
     return [{ type: 'measured', signature, run: example.run, rates }]
   })

@@ -3,7 +3,6 @@
 import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../../nemesis/plan/plan.ts'
 import { coveragePointsOf } from '../../../results/analysis/coverage/of-run.ts'
-import { type ResponseCounts, responseCountsOf } from '../../../results/analysis/coverage/responses.ts'
 import { tallyOf } from '../../../results/analysis/coverage/tally.ts'
 import { failuresOf, kindsOf } from '../../../results/findings/failures.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'
@@ -35,10 +34,7 @@ export interface FinishedRun {
   readonly mainMs?: number
   /** The signal or the time limit has ended a real run before it had a result. It does not count, and a resumed campaign repeats it. */
   readonly isCutShort?: true
-  /** Only a simulated run has them. A real one has its history on disk. */
-  readonly responses?: ResponseCounts
   /** See `SimulatedRun`. */
-  readonly branchFingerprint?: string
   readonly unrepeatedFailure?: string
   readonly functions?: SimulatedRun['functions']
   /** A simulated run that can be stored without another simulation. Only the first failure of a kind has it. */
@@ -75,13 +71,11 @@ export async function simulate(
     situations: coveragePoints,
     tally: tallyOf({ ...run, plan }, allScenarios),
   })
-  const { branchFingerprint, functions, unrepeatedFailure } = run
+  const { functions, unrepeatedFailure } = run
   const isRecorded = options.keepsInterrupted && (run.messages !== undefined || run.isUnrepeated)
   return {
     ...withFaults(finished, run),
     ...refusal,
-    responses: responseCountsOf(run.history),
-    ...(branchFingerprint && { branchFingerprint }),
     ...(unrepeatedFailure && { unrepeatedFailure }),
     ...(functions && { functions }),
     ...(isRecorded && { recorded: run }),

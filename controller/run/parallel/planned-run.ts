@@ -10,7 +10,7 @@ import type { Ending } from '../session/end-policy.ts'
 
 /** One run, ready to be done on any machine. */
 export interface PlannedRun {
-  /** A try of a search or a proof. Its failure is repeated in a new process only when its run is stored. */
+  /** A try of a search or of `verify`. Its failure is repeated in a new process only when its run is stored. */
   readonly isTry?: boolean
   /** A simulation takes its stacks in its first play, as a replay does, and its failure is not repeated. Default: false. */
   readonly isLikelyToFail?: boolean

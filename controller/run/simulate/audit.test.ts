@@ -64,7 +64,7 @@ test('a run that did not check the broken rule is no pass of its reproducer', { 
   const finding = { signature: 'raft-kv-blind/invariant/leader-append-only', sightings: [] }
   const reproducer = { finding, title: '', mode: 'sim', plan: buggy, keepsSeed: false, ...needsOf(failed) } as const
   const resultOf = async (plan: Plan) =>
-    judged(reproducer, await simulate({ id: '1', mode: 'sim', group: '', plan })).result
+    judged(reproducer, await simulate({ id: '1', mode: 'sim', group: '', plan }), () => false).result
   expect(await resultOf(planOf(options))).toBe('passed')
   expect(await resultOf({ ...buggy, isAudited: false })).toBe('neither')
 })

@@ -1,9 +1,14 @@
 import { expect, test } from 'vitest'
+import type { Branch } from '../../../cluster/interfaces/runtime.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { withSeed } from '../../investigate/try-plans.ts'
 import { checkedPlan } from '../../planning/inputs/read-plan.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import { withBranch } from './branches.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
+
+function withBranch(parent: Plan, branch: Branch): Plan {
+  return { ...parent, world: { ...parent.world, branches: [...(parent.world?.branches ?? []), branch] } }
+}
 
 const plan = planOf({ seed: 'v6-plain-1', faults: [], durationMs: 600, clients: 2, nodes: 3, isSimulated: true })
 const branched = withBranch(plan, { atMs: 200, seed: 'a' })
@@ -18,12 +23,6 @@ test.each([
   expect(until(atMs, after)).not.toEqual([])
   expect(until(atMs, after)).toEqual(until(atMs, before))
   expect(until(600, after)).not.toEqual(until(600, before))
-})
-
-test('the fingerprint depends on what precedes the branch, and on nothing after it', async () => {
-  const { branchFingerprint } = await runSimulated(branched)
-  expect(await runSimulated(withBranch(branched, { atMs: 200, seed: 'b' }))).toMatchObject({ branchFingerprint })
-  expect(await runSimulated({ ...branched, clients: 3 })).not.toMatchObject({ branchFingerprint })
 })
 
 test('a new seed drops the branches', () => {

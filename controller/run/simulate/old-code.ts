@@ -1,5 +1,5 @@
 /**
- * Finds the code with which a simulation has failed, so that its bug can be shrunk and measured after it was fixed. That code
+ * Finds the code with which a simulation has failed, so that its bug can be measured after it was fixed. That code
  * is used only if it still repeats its run.
  */
 import { existsSync } from 'node:fs'
@@ -20,14 +20,10 @@ import { checkNodeSupport, Interrupted, isIsolated, runSimulated, type Simulated
 
 /** The code of a stored run, in a temporary directory. */
 export interface OldCode {
-  readonly run: RunWithoutHistory
-  readonly archive: Archive
-  /** That run, as the old code has repeated it. */
+  /** The run, as the old code has repeated it. */
   readonly again: SimulatedRun
   /** The same plan with the old code. */
   planOf(plan: Plan): Plan
-  /** The reverse, for a plan that is stored. */
-  withOwnName(plan: Plan): Plan
 }
 
 export interface OldCodeOptions {
@@ -62,16 +58,15 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
     const mirror = mirrorOf(archive, baseOf(name))
     useScriptsOf(baseOf(name), mirror)
     const copy = join(mirror, basename(name))
-    const named = (plan: Plan, as: string): Plan => ({ ...plan, system: { ...plan.system, name: as } })
-    const again = await runSimulated(named(run.plan, copy), {
+    const planOf = (plan: Plan): Plan => ({ ...plan, system: { ...plan.system, name: copy } })
+    const again = await runSimulated(planOf(run.plan), {
       repeats: 'never',
       ending: freezingIf(hasFailedFast),
       cutoff,
       signal: options.signal,
     })
     const different = differences(readRun(run.dir), again)
-    if (different.length === 0)
-      return { run, archive, again, planOf: (plan) => named(plan, copy), withOwnName: (plan) => named(plan, name) }
+    if (different.length === 0) return { again, planOf }
     await checkNodeSupport(run.plan)
     warn(
       `the old code ${source.text} is not used, because it does not repeat its run, as with a changed data file or another Node.js. ${differenceText(different)}`,

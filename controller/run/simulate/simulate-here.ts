@@ -27,7 +27,7 @@ import { Session } from '../session/session.ts'
 import { requireWatcher } from '../session/watcher.ts'
 import { withHostGap, withSetupWarnings } from '../setup-warnings.ts'
 import { auditOf, participantsOf, RunWire, wireTo } from '../wire.ts'
-import { Branches } from './branches.ts'
+import { branchedRandom } from './branches.ts'
 import { watchStall } from './costly-stall.ts'
 import { earlyFailureText } from './early-failure.ts'
 import { sharedFileNotes } from './shared-file.ts'
@@ -42,8 +42,6 @@ export interface SimulatedRun extends SessionResult {
   readonly startUs: number
   /** A hash of time, node and kind of every event. Empty unless `hashes` was set. */
   readonly digest: string
-  /** A hash of the run before the last branch of its plan. Absent if the plan has none. */
-  readonly branchFingerprint?: string
   /** The fingerprint of the store's code. Only `runSimulated` adds it. */
   readonly codeFingerprint?: string
   /** See `Plan`. Only `runSimulated` adds it. */
@@ -134,13 +132,11 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   const { system: kind, workload } = parts
   requireWatcher(workload, plan, ending)
   const hash = hashes ? new Digest() : undefined
-  const { seed = plan.seed, branches: planned, ...world } = plan.world ?? {}
+  const { seed = plan.seed, branches, ...world } = plan.world ?? {}
   let historyMs = (): number => -1
-  const branches = planned && new Branches(planned, () => historyMs())
+  const randomOf = (own: string) => branches && branchedRandom(own, branches, () => historyMs())
   const traced = (timeUs: number, node: string, what: string): void => {
-    const event = `${timeUs} ${node} ${what}\n`
-    hash?.add(event)
-    branches?.observe(event)
+    hash?.add(`${timeUs} ${node} ${what}\n`)
     onTrace?.(timeUs, node, what)
   }
   const runtime = runtimeOf(plan.system.name, kind, 'sim')
@@ -159,8 +155,8 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     ...observers,
     takesStacks: isTaped,
     durationMs: plan.durationMs,
-    random: branches?.random(seed),
-    onTrace: (hash ?? branches ?? onTrace) && traced,
+    random: randomOf(seed),
+    onTrace: (hash ?? onTrace) && traced,
     ending: {
       cutoff: knownCutoff,
       isStallCostly: (): boolean => isStallCostly?.() === true,
@@ -181,7 +177,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     participants,
     isSimulated: true,
     ending,
-    random: branches?.random(plan.seed),
+    random: randomOf(plan.seed),
     onHistory: () => undefined,
     onSystem: (event) => onSystem?.(event),
     onPhase: () => undefined,
@@ -272,7 +268,6 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
       ...(located && { located }),
       ...(simulation.wasInspected?.() && { wasInspected: true }),
       ...(simulation.functions && { functions: simulation.functions() }),
-      ...(branches && { branchFingerprint: branches.fingerprint() }),
       ...(traffic && { messages: traffic.messagesOf(outcome, ended, startUs ?? 0, { keepsMessages }) }),
       ...(keepsLogs && logs && { logs, openedFiles: simulation.openedFiles?.() ?? [] }),
     }

@@ -24,12 +24,9 @@ import { needsStacks } from './isolated.ts'
 import { archiveOfLoaded, isMovable } from './kept-code/archive.ts'
 import { keep } from './kept-code/cache.ts'
 import { allowLateTrail } from './late-trail.ts'
-import type { OldCode } from './old-code.ts'
 import { Interrupted, planAsRun, runSimulated, type SimulatedRun } from './simulate.ts'
 
 interface StoreOptions extends DirectoryOptions, Pick<Environment, 'repeatsPlanFile'> {
-  /** The run had this code instead of today's. */
-  readonly oldCode?: OldCode | undefined
   /** The report opens with the failure of this finding. Default: with the worst one. */
   readonly finding?: FindingName
   /** Ends the repetition that records the messages. The run is then stored without them. */
@@ -45,11 +42,11 @@ export async function storeSimulated(
   const needsReplay = run.isUnrepeated === true && run.cutoff !== undefined
   const wholeRepeat = plan.endsSoonAfter && !options.repeatsPlanFile ? options.repeat : undefined
   const repeat = wholeRepeat ? undefined : options.repeat
-  const { oldCode, repeatsPlanFile = repeat === undefined } = options
+  const { repeatsPlanFile = repeat === undefined } = options
   const { system, workload } = partsOf(plan)
-  const revision = oldCode ? oldCode.run.environment.revision : revisionOf(plan.system.name, system, options.root)
-  const definition = oldCode ? oldCode.run.environment.definition : definitionOf(system, plan.workload.name)
-  const { codeFingerprint } = oldCode?.run.environment ?? run
+  const revision = revisionOf(plan.system.name, system, options.root)
+  const definition = definitionOf(system, plan.workload.name)
+  const { codeFingerprint } = run
   const environment = {
     ...describeEnvironment('sim', repeat),
     ...(revision && { revision }),
@@ -61,7 +58,7 @@ export async function storeSimulated(
     ...(run.cutoff && { cutoff: run.cutoff }),
     ...(run.logs && { fingerprint: run.digest }),
     ...(run.cpuSeconds && { speed: Number((run.seconds / run.cpuSeconds).toPrecision(2)) }),
-    ...keptCode(plan, run, oldCode),
+    ...keptCode(plan, run),
   }
   const stored = createDirectory(planAsRun(plan, run), environment, { ...options, repeat, needsReplay })
   if (run.logs) writeLogs(join(stored.dir, 'logs'), run.logs)
@@ -83,19 +80,15 @@ export async function storeSimulated(
 }
 
 /** Puts the code of a failed run into the cache. */
-function keptCode(
-  { system }: Plan,
-  run: SimulatedRun,
-  oldCode: OldCode | undefined,
-): Pick<Environment, 'codeHash' | 'keepsCode'> {
+function keptCode({ system }: Plan, run: SimulatedRun): Pick<Environment, 'codeHash' | 'keepsCode'> {
   const { openedFiles, outcome } = run
   // The stacks of compiled code name its sources, which no node has opened.
   const sources = new Set(stacksOf(run).flatMap((stack) => stack.map(({ file }) => file)))
   const isKept = openedFiles !== undefined && isDefinitionFile(system.name) && isFailure(outcome.outcome)
-  const archive = oldCode?.archive ?? (isKept ? archiveOfLoaded(system, [...openedFiles, ...sources]) : undefined)
+  const archive = isKept ? archiveOfLoaded(system, [...openedFiles, ...sources]) : undefined
   const codeHash = archive && keep(archive)
   if (archive === undefined || codeHash === undefined) return {}
-  return { codeHash, ...((oldCode !== undefined || isMovable(archive, system)) && { keepsCode: true }) }
+  return { codeHash, ...(isMovable(archive, system) && { keepsCode: true }) }
 }
 
 export function writeLogs(dir: string, logs: NonNullable<SimulatedRun['logs']>): void {

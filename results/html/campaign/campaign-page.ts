@@ -1,7 +1,13 @@
 /** The page of a campaign. Its result and the findings that fail it come first. The coverage and the details follow. */
 
 import { scenarioText } from '../../analysis/coverage/scenario-texts.ts'
-import { hasTooFewResults, inState, stateCountsText, testStates, testTitle } from '../../analysis/coverage/suite-rows.ts'
+import {
+  hasTooFewResults,
+  inState,
+  stateCountsText,
+  testStates,
+  testTitle,
+} from '../../analysis/coverage/suite-rows.ts'
 import type { CampaignRun } from '../../findings/finding.ts'
 import { isOpen, statusWord } from '../../findings/rows.ts'
 import { count, plural } from '../../format/figures.ts'
@@ -168,10 +174,19 @@ function suitePanels({ runs, tests = [] }: CampaignSummary, links: Links): Part 
       .map((test) => {
         const run = runs.find(({ id }) => id === test.run)
         const detail = run ? linked(links.report(runName(run)), run.id) : withCode(test.why ?? '')
-        return [html`<code>${testTitle(test)}</code>`, test.state, detail, test.kind === 'scenario' ? scenarioText(test.name) : '']
+        return [
+          html`<code>${testTitle(test)}</code>`,
+          test.state,
+          detail,
+          test.kind === 'scenario' ? scenarioText(test.name) : '',
+        ]
       })
     const heading = `The suite ${mode === 'sim' ? 'in simulation' : 'on real processes'}: ${stateCountsText(own)}`
-    return folded(heading, html`<div class="tested">${tableOf(['test', 'state', 'why', 'aim'], rows)}</div>`, hasTooFewResults(own))
+    return folded(
+      heading,
+      html`<div class="tested">${tableOf(['test', 'state', 'why', 'aim'], rows)}</div>`,
+      hasTooFewResults(own),
+    )
   })
 }
 

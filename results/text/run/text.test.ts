@@ -27,7 +27,7 @@ test('the text of an illegal run shows outcome, anomaly, statistics and the comm
     report  /runs/20260131-142503-register-raft-kv-1729/report.html
     repeat  faultline run --system raft-kv --workload register --clients 8 --duration 20 --seed 1729
     shrink  npx faultline shrink /runs/20260131-142503-register-raft-kv-1729
-            You can fix the bug without it. Only a proof with verify needs it before the fix.
+            You can fix the bug without it. It only saves verify some tries.
     "
   `)
 })

@@ -102,7 +102,7 @@ function shrinkLines({ dir, environment, outcome }: LoadedRun): string[] {
   const isNeeded = !environment.keepsCode && outcome?.reproducer === undefined
   return [
     `shrink  npx faultline shrink ${quoted(dir)}`,
-    ...(isNeeded ? ['        You can fix the bug without it. Only a proof with verify needs it before the fix.'] : []),
+    ...(isNeeded ? ['        You can fix the bug without it. It only saves verify some tries.'] : []),
   ]
 }
 

@@ -12,40 +12,6 @@ import { drawnPlan, hasDeaths, type Reproduced } from './drawn.ts'
 import { withProbes } from './probes.ts'
 import { enlarged, varied, withOtherKinds } from './variations.ts'
 
-/** A plan that refutes a fix becomes a reproducer, whose own seed must not look like that of a nearby try. */
-const prefix = 'nearby '
-const prefixInPlan = 'varied '
-const redrawn = ' redrawn '
-
-/** The seed of the nth try, from 0. The seed alone gives the plan, so a later call can repeat a try that has failed. */
-export function nearbySeed(turn: number, seed: string): string {
-  return `${prefix}${turn} ${seed}`
-}
-
-/** The seed of the try that has this plan. */
-export function nearbySeedOf({ seed }: Plan): string {
-  return prefix + seed.slice(prefixInPlan.length)
-}
-
-export function isNearby({ seed }: { readonly seed: string }): boolean {
-  return seed.startsWith(prefix)
-}
-
-/** So many seeds for the faults of this try, with other operations and timings. */
-export function redrawnSeeds(seed: string, length: number): string[] {
-  return Array.from({ length }, (_none, at) => `${planSeedOf(seed)}${redrawn}${at + 1}`)
-}
-
-/** The part of a seed that chooses the plan. */
-export function planSeedOf(seed: string): string {
-  return seed.split(redrawn)[0] ?? seed
-}
-
-/** The number of different nearby plans in these tries. */
-export function nearbyPlansIn(tries: readonly { readonly seed: string }[]): number {
-  return new Set(tries.filter(isNearby).map(({ seed }) => planSeedOf(seed))).size
-}
-
 /** Returns `undefined` if the system allows no such plan. */
 type Source = (reproducer: Reproduced, random: Random) => Plan | undefined
 
@@ -76,12 +42,10 @@ const round = ['aimed', 'exchanged', 'aimed', 'longer', 'open', 'varied', 'aimed
 /** All later plans are aimed. In `bench:verify`, those refute nearly all false fixes that survive the first round. */
 const turns = [...round, ...round]
 
-/** The other plans come first, as they are. Then the sources take turns. */
-export function nearbyPlan(reproducer: Reproduced, seed: string): Plan {
-  const { mode, otherPlans = [], plan } = reproducer
-  const turn = Number.parseInt(seed.slice(prefix.length), 10)
-  const chosen = otherPlans[turn] ?? newPlan(reproducer, turn - otherPlans.length, seededRandom(planSeedOf(seed)))
-  return withSeed(canRun({ plan: chosen }, mode) ? chosen : plan, prefixInPlan + seed.slice(prefix.length))
+/** The plan of this turn, from 0. The sources take turns, and the seed decides the rest. */
+export function nearbyPlan(reproducer: Reproduced, turn: number, seed: string): Plan {
+  const chosen = newPlan(reproducer, turn, seededRandom(seed))
+  return withSeed(canRun({ plan: chosen }, reproducer.mode) ? chosen : reproducer.plan, seed)
 }
 
 function newPlan(reproducer: Reproduced, turn: number, random: Random): Plan {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import { bySimplicity } from './failed-runs.ts'
+import { bySimplicity } from './shrink.ts'
 
 const planWith = (seed: string) => planOf({ system: 'docs/example/raft.yaml', seed })
 
