@@ -50,7 +50,7 @@ export const vary = object({
   workloadOptions: described('Values for each option of the workload.', v.optional(record(choices(scalar)))),
   faults: described('Each run uses some of these faults, given as NAME or NAME:TARGET.', v.optional(names)),
   exclude: described(
-    'Workloads and faults that campaigns never draw, each with the reason.',
+    'Workloads and faults that no run has, and scenarios that the suite leaves out, each with the reason.',
     v.optional(record(v.string('a reason'))),
   ),
 } satisfies FieldsOf<Variations>)
