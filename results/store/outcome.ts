@@ -272,6 +272,8 @@ export interface Outcome extends AuditResult {
   readonly recovery?: Recovery
   /** Absent if the run had none. */
   readonly examinations?: readonly LivenessResult[]
+  /** The length of a main phase that ended with its last scenario, without the liveness checks. */
+  readonly playedMs?: number
   /** Whether other nodes took over when a black box lost its leader. Absent if the run does not show that. */
   readonly hasFailedOver?: boolean
   /** Only runs of programs for Maelstrom have it. */

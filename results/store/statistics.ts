@@ -70,10 +70,15 @@ export function longestOutage(
   plan: Pick<Plan, 'durationMs'>,
   {
     examinations: livenessResults = [],
+    playedMs = plan.durationMs,
     recovery,
-  }: { readonly examinations?: readonly LivenessResult[]; readonly recovery?: Recovery } = {},
+  }: {
+    readonly examinations?: readonly LivenessResult[]
+    readonly playedMs?: number
+    readonly recovery?: Recovery
+  } = {},
 ): Gap | undefined {
-  const durationMs = historyTimeUs(plan.durationMs * 1000, livenessResults) / 1000
+  const durationMs = historyTimeUs(playedMs * 1000, livenessResults) / 1000
   const passedUs = livenessResults.flatMap(({ isLast, toUs }) => (isLast ? [] : toUs))
   const gap = longestUnavailability(operations, probeSuccessOf(operations, { durationMs }, recovery), ...passedUs)
   const waits = livenessResults.flatMap(({ absences }) => absences.map(({ fromUs, toUs }) => ({ fromUs, toUs })))

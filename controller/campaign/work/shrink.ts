@@ -11,6 +11,7 @@ import { isPoor } from '../../../results/findings/reproducers.ts'
 import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { realExample, simulatedExample } from '../../investigate/shrink/example.ts'
+import { lasting } from '../../investigate/shrink/loop.ts'
 import { progressText, type ShrinkSearch } from '../../investigate/shrink/shrink.ts'
 import { withTimeLimit } from '../../investigate/try-plans.ts'
 import type { FailedRun } from './failed-runs.ts'
@@ -63,7 +64,7 @@ async function fromReal(finding: Finding, turn: Turn): Promise<Example | undefin
 
 /** Orders plans by their faults. One with backlogs comes last. Its tries are slow, and do not repeat their scenarios until they fail. */
 export function bySimplicity(one: Plan, other: Plan): number {
-  const onceOf = ({ scenarios }: Plan): number => Number(scenarios?.playsOnce ?? false)
+  const onceOf = (plan: Plan): number => Number(lasting(plan, plan.durationMs).scenarios?.playsOnce ?? false)
   return onceOf(one) - onceOf(other) || faultsOf(one).length - faultsOf(other).length
 }
 

@@ -26,7 +26,6 @@ import { type Ending, endingText, openFindingsIn } from '../../campaign/ending.t
 import type { Looped } from '../../campaign/loop/loop.ts'
 import type { Covered, TestFailure, TestResult } from '../../campaign/loop/result.ts'
 import type { Standing } from '../../campaign/loop/standings.ts'
-import { usualVerifyMs } from '../../investigate/verify/verify.ts'
 import { typedCommand } from '../../run/environment.ts'
 import { mayAddTrail } from '../../run/simulate/late-trail.ts'
 import { wrapped } from '../../terminal/display.ts'
@@ -179,7 +178,7 @@ function failedChecks({ checks = [] }: Setup): string {
   return checks.flatMap(({ mark, text }) => (mark === 'failed' ? text : [])).join('\n')
 }
 
-/** One command: the proof of the fixes, or else a longer search. */
+/** One command: the confirmation of the fixes, or else a longer search. */
 function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Standing[]): NextStep[] {
   const flags = [
     ...Object.entries(set).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
@@ -187,8 +186,6 @@ function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Stan
   ]
   const command = (...words: readonly string[]): string => typedCommand([...words, ...flags])
   const fixes = earlier.flatMap(({ finding, status }) => (status === 'passes' ? finding : []))
-  // The findings share the time of `verify`.
-  const limit = fixes.length > 1 ? ['--for', `${(fixes.length * usualVerifyMs) / 60_000}m`] : []
   // Without a name, `verify` also takes the findings of other systems.
   const hasOthers = readFindings(root).some(
     (finding) => statusOf(finding) !== 'gone' && !fixes.some((signature) => haveSameSystem(finding, { signature })),
@@ -203,8 +200,8 @@ function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Stan
     ]
   return [
     hasOthers
-      ? { purpose: 'Prove the fix', command: command('verify', fix) }
-      : { purpose: 'Prove the fixes', command: command('verify', ...limit) },
+      ? { purpose: 'Confirm the fix', command: command('verify', fix) }
+      : { purpose: 'Confirm the fixes', command: command('verify') },
   ]
 }
 

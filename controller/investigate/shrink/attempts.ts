@@ -31,7 +31,7 @@ import {
   withUsualEnd,
 } from '../try-plans.ts'
 import { firstPlanMs } from './focus.ts'
-import { type Loop, roundedMs, unrolled } from './loop.ts'
+import { changed, type Loop, roundedMs, unrolled } from './loop.ts'
 
 /** The tries of one loop. */
 export interface Tally {
@@ -271,7 +271,7 @@ export class Attempts {
       if (!shows(each, this.sought.finding)) this.others.add(each.signature)
       else if (this.#isSettled) this.counted.add(each.signature)
     }
-    const isEarly = mainMs < plan.durationMs
+    const isEarly = mainMs < plan.durationMs && !plan.scenarios?.endsMain
     if (isEarly && !this.#isSettled) this.#masked += isDeep ? -1 : 1
     this.#overheadMs = overheadOf(finished) ?? this.#overheadMs
     return {
@@ -368,7 +368,7 @@ export function fitted({ loop, tally }: Measured, mode: Trials['mode'], times = 
   const wantedMs = endsEarly ? Math.min(times * meanMs, enoughMs) : (plan.durationMs * tries) / hits
   const shortestMs = Math.max(times * shortestMeanMs[mode], roundMs)
   const durationMs = roundedMs(Math.max(shortestMs, Math.min(wantedMs, longestMs(plan, meanMs))))
-  return { ...loop, plan: { ...plan, durationMs } }
+  return changed(loop, { durationMs })
 }
 
 /** Limits the main phase, because each pass of `verify` takes all of it. */

@@ -23,7 +23,7 @@ import {
   withoutLivenessChecks,
   withScenarios,
 } from './loop.ts'
-import { type FailedRun, type Play, planMsOf, playsOf } from './plays.ts'
+import { type FailedRun, type Play, planMsOf, playsOf, withPlayedLength } from './plays.ts'
 
 export interface Candidate {
   /** The ids of its scenarios or faults. The same in all runs of one plan. */
@@ -42,7 +42,8 @@ export function focusedPlans(run: FailedRun, sought: Sought): Plan[] {
 }
 
 /** The few plans that real processes get beside a failed one. A short plan is first extended to `leastMs`. */
-export function focusedTries(run: FailedRun, sought: Sought, leastMs = 0): Plan[] {
+export function focusedTries(failed: FailedRun, sought: Sought, leastMs = 0): Plan[] {
+  const run = withPlayedLength(failed)
   const mostTries = 3
   const durationMs = Math.max(run.plan.durationMs, leastMs)
   const plans = focusedPlans({ ...run, plan: { ...run.plan, durationMs } }, sought)
@@ -62,7 +63,9 @@ export function shownMs(run: FailedRun, sought: Sought): number {
   const lastUs = livenessResults?.find(({ isLast }) => isLast)?.fromUs
   // A liveness check waits for long after the damage.
   if (lastUs !== undefined) return Math.min(firstMs, lastUs / 1000)
-  return Number.isFinite(firstMs) ? firstMs : historyTimeUs(run.plan.durationMs * 1000, livenessResults) / 1000
+  return Number.isFinite(firstMs)
+    ? firstMs
+    : historyTimeUs(withPlayedLength(run).plan.durationMs * 1000, livenessResults) / 1000
 }
 
 /** The time of the plan at which the failure first showed. It lies after the main phase for most lost writes and stalls. */

@@ -53,7 +53,7 @@ function after(
   )
   const { sweep: _sweep, ...unswept } = original
   return withScenarios(
-    { plan: { ...(tail.sweep ? original : unswept), durationMs: endMs + tail.durationMs, faults } },
+    changed({ plan: tail.sweep ? original : unswept }, { durationMs: endMs + tail.durationMs, faults }),
     list,
   )
 }

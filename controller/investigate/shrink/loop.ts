@@ -3,7 +3,7 @@
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { idInRound } from '../../../nemesis/plan/fault-id.ts'
-import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
+import { type Plan, type PlannedFault, payloadsOf } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import { withOnlyScenarios, withTasks } from '../../planning/inputs/fewer-faults.ts'
 import { checkedPlan } from '../../planning/inputs/read-plan.ts'
@@ -44,7 +44,15 @@ export function canRun(loop: Loop, mode: Mode): boolean {
 }
 
 export function changed(loop: Loop, changes: Partial<Plan>): Loop {
-  return { ...loop, plan: { ...loop.plan, ...changes } }
+  const plan = { ...loop.plan, ...changes }
+  return { ...loop, plan: changes.durationMs === undefined ? plan : lasting(plan, changes.durationMs) }
+}
+
+/** The plan with a main phase of this length, in which its scenarios repeat. Backlogs are too large to repeat. */
+export function lasting(plan: Plan, durationMs: number): Plan {
+  if (!plan.scenarios?.endsMain) return { ...plan, durationMs }
+  const { endsMain: _endsMain, playsOnce, ...scenarios } = plan.scenarios
+  return { ...plan, durationMs, scenarios: { ...scenarios, ...(playsOnce && payloadsOf(plan) && { playsOnce }) } }
 }
 
 export function withScenarios(loop: Loop, all: readonly PlannedScenario[]): Loop {

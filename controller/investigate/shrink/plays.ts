@@ -13,6 +13,11 @@ export interface FailedRun {
   readonly outcome?: Outcome | undefined
 }
 
+/** The duration of a plan that ends with its last scenario is only an estimate. This replaces it by what the run took. */
+export function withPlayedLength(run: FailedRun): FailedRun {
+  return { ...run, plan: { ...run.plan, durationMs: run.outcome?.playedMs ?? run.plan.durationMs } }
+}
+
 /** One performance of a scenario, or the timed faults that belong together. */
 export interface Play {
   /** That of the scenario, or of the group of faults. */

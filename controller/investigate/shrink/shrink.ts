@@ -25,7 +25,7 @@ import { type Experiments, experimentsOn } from './experiments.ts'
 import { aimsAtRule, isAmbiguous } from './focus.ts'
 import { locate } from './locate.ts'
 import { changed, type Loop, roundedMs } from './loop.ts'
-import type { FailedRun } from './plays.ts'
+import { type FailedRun, withPlayedLength } from './plays.ts'
 import { reduce } from './reduce.ts'
 
 export interface ShrinkSearch {
@@ -95,7 +95,7 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
   const { trials, forMs, onProgress, seedPrefix } = search
   const { mode } = trials
   // A plan that always hits the same node would pass after a fix for only that node. Real tries are too few to vary it.
-  const run = mode === 'sim' ? { ...failed, plan: { rotation: 0, ...failed.plan } } : failed
+  const run = withPlayedLength(mode === 'sim' ? { ...failed, plan: { rotation: 0, ...failed.plan } } : failed)
   let phase: Progress['phase'] = 'locate'
   let smallest: Measured = { loop: { plan: run.plan }, tally: untried }
   const report = (): void => {

@@ -105,7 +105,7 @@ function faultsBeforeFailure(finding: Finding, root: string): Fault[] | undefine
       return hitsAll ? faultOn(planned.fault, 'all') : planned
     })
     // The kills of the sweep have no evidence.
-    const mainUs = historyTimeUs(plan.durationMs * 1000, outcome?.examinations)
+    const mainUs = historyTimeUs((outcome?.playedMs ?? plan.durationMs) * 1000, outcome?.examinations)
     return plan.sweep && (shownUs ?? mainUs) >= mainUs ? [...begun, faultOn('kill')] : begun
   } catch (error) {
     if (error instanceof DamagedRunError) return undefined

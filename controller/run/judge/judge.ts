@@ -1,6 +1,7 @@
 /** Decides the outcome of a run. `facts.ts` analyses the run, and `checks.ts` ranks what is wrong with it. */
 import type { AuditResult } from '../../../cluster/interfaces/system.ts'
 import { effectsText, noDataText } from '../../../nemesis/faults/node-faults.ts'
+import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type Plan, tookEffect } from '../../../nemesis/plan/plan.ts'
 import { aimNotes, shownPlays } from '../../../results/analysis/coverage/scenario-aims.ts'
 import { originOf } from '../../../results/analysis/origin/origin.ts'
@@ -88,6 +89,8 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
     ...(result.openWaitMs !== undefined && { openWaitMs: result.openWaitMs }),
     ...(result.recovery ? { recovery: result.recovery } : {}),
     ...(livenessResults && { examinations: livenessResults }),
+    ...(plan.scenarios?.endsMain &&
+      result.shortened && { playedMs: Math.ceil(planTimeUs(result.shortened.timeUs, livenessResults) / 1000) }),
     ...(isFailoverTested && { hasFailedOver: failover.isSeen }),
     ...(result.traffic && { messages: result.traffic }),
     ...(rules?.messages && {

@@ -3,8 +3,9 @@
 import type { Random } from '../../../../cluster/base/random.ts'
 import type { Target } from '../../../../cluster/interfaces/fault-target.ts'
 import { faultsOf, type Plan, type PlannedFault } from '../../../../nemesis/plan/plan.ts'
-import type { PlannedScenario, Step } from '../../../../nemesis/plan/scenario.ts'
+import type { PlannedScenario, Scenarios, Step } from '../../../../nemesis/plan/scenario.ts'
 import { builtInFaults, traitsOf } from '../../../../nemesis/registry.ts'
+import { lasting } from '../../shrink/loop.ts'
 
 /** The same faults with other lengths, targets and orders. In `swapShare` of the cases, leader and follower swap roles. */
 export function varied(plan: Plan, random: Random, swapShare = 0.25): Plan {
@@ -18,10 +19,11 @@ const longestMs = 80_000
 export function enlarged(plan: Plan, random: Random): Plan {
   const durationMs = Math.max(plan.durationMs, Math.min(longestMs, 4 * plan.durationMs))
   const faults = plan.faults.map((fault) => stretched(fault, durationMs / plan.durationMs))
-  if (plan.scenarios === undefined) return { ...plan, durationMs, faults }
+  const long = { ...lasting(plan, durationMs), faults }
+  if (long.scenarios === undefined) return long
   const factor = random.pick([1, 4, 12])
-  const list = plan.scenarios.list.map((each) => ({ ...each, steps: each.steps.map((step) => longer(step, factor)) }))
-  return { ...plan, durationMs, faults, scenarios: { ...plan.scenarios, list } }
+  const list = long.scenarios.list.map((each) => ({ ...each, steps: each.steps.map((step) => longer(step, factor)) }))
+  return { ...long, scenarios: { ...long.scenarios, list } }
 }
 
 /** Faults that take nodes away. Each can replace another. */
@@ -42,7 +44,7 @@ export function withOtherKinds(plan: Plan, allowed: Plan, random: Random): Plan 
   }
   const faults = plan.faults.map((fault) => (fault.target.from ? fault : exchanged(fault)))
   if (plan.scenarios === undefined) return { ...plan, faults }
-  const list = repeated(plan.scenarios.list).map((scenario) => ({
+  const list = repeated(plan.scenarios).map((scenario) => ({
     ...scenario,
     steps: scenario.steps.map((step) => (step.step === 'begin' && step.from === undefined ? exchanged(step) : step)),
   }))
@@ -98,15 +100,17 @@ function stretched({ begin, forMs, ...fault }: PlannedFault, factor: number): Pl
 /** A short list is repeated to this length, so that each play of a scenario gets other lengths and targets. */
 const fewestScenarios = 8
 
-function repeated(list: readonly PlannedScenario[]): PlannedScenario[] {
+/** A plan that ends with its last scenario would play all copies. */
+function repeated({ endsMain, list }: Scenarios): readonly PlannedScenario[] {
+  if (endsMain) return list
   return Array.from({ length: Math.ceil(fewestScenarios / list.length) }, () => list).flat()
 }
 
 function withOtherScenarios(plan: Plan, random: Random, swapShare: number): Plan {
   if (plan.scenarios === undefined) return plan
-  const { list } = plan.scenarios
+  const list = repeated(plan.scenarios)
   // In a short list, one scenario may prepare the next. In a long one, the run reaches only the first few.
-  const ordered = list.length > 3 ? random.shuffle(repeated(list)) : repeated(list)
+  const ordered = plan.scenarios.list.length > 3 ? random.shuffle(list) : list
   const varied = ordered.map((each, at): PlannedScenario => {
     const swaps = random.chance(swapShare)
     return { ...each, id: `s${at + 1}`, steps: each.steps.map((step) => otherStep(step, swaps, random)) }
