@@ -51,7 +51,7 @@ export interface Variations {
   readonly workloadOptions?: Readonly<Record<string, readonly Scalar[]>>
   /** Each run uses some of these faults, given as `NAME` or `NAME:TARGET`. */
   readonly faults?: readonly string[]
-  /** Workloads and faults that are never drawn, each with the reason, which the summary of a campaign quotes. */
+  /** Workloads and faults that no run has, and scenarios that the suite leaves out. Summaries quote the reason of each. */
   readonly exclude?: Readonly<Record<string, string>>
 }
 

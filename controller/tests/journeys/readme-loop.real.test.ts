@@ -1,7 +1,7 @@
 /** README, "Find a bug in your own store": from `init` to `fixed`. */
 import { expect, type TestContext, test } from 'vitest'
 import { simulatingMajors } from '../../../scripts/node-versions.ts'
-import { describeStore, fixStore, passedTest, servedPage, shrink, verified } from './fixtures/readme-store.ts'
+import { describeStore, fixStore, servedPage, shrink, verified } from './fixtures/readme-store.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
 const finding = 'my-store/illegal/stale-read-from-deposed-leader'
@@ -34,7 +34,9 @@ async function follow(major: number, context: TestContext): Promise<void> {
   expect(size.operations).toBeLessThan(counts.ok + counts.fail + counts.info)
   expect(await user.type(`npx faultline replay ${finding}`, 1)).toMatch(/^identical: .*\nillegal: Stale read/m)
   await fixStore(user)
-  const passed = await passedTest(user, again!)
+  // The only journey with a whole passing suite.
+  const passed = await user.type(again!)
+  expect(passed).toMatch(/^Passed: \d\d of \d\d tests reached their aims in \d+ runs\.$/m)
   expect(passed).toContain('✔ it takes payloads')
   expect(passed).toContain(`${finding} passes now`)
   expect(await verified(user, verify!, mostTries)).toMatch(new RegExp(`^fixed:? +${finding}`, 'm'))
