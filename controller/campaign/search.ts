@@ -4,6 +4,7 @@
  */
 
 import { writeFileSync } from 'node:fs'
+import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { applicable, inState } from '../../results/analysis/coverage/suite-rows.ts'
 import { idOf } from '../../results/findings/finding.ts'
@@ -79,12 +80,16 @@ interface Part {
 
 /** A campaign without a list of runs ends after so many failures of the tester in a row, as more would only fill the disk. */
 const mostBrokenRuns = 5
+/** The edit loop has no time limit. Its waits that cannot fail are those of a campaign of this length. */
+const editLoopMs = 180_000
 
 export class Search {
   readonly #host: Host
   readonly #options: SearchOptions
   /** Interrupts the runs beside the one that has ended the edit loop. */
   readonly #answered = new AbortController()
+  /** The reruns, the suite and the search of the edit loop share one long wait. */
+  readonly #waits = new Map<Mode, MajorityWaits>()
   #failed = 0
   #hasFoundBug = false
   #isOver = false
@@ -177,7 +182,8 @@ export class Search {
     if (!isEditLoop) console.log(`${what} from ${results.firstOpenId}; the campaign is in ${dir}`)
     files.write()
     const state = { longRuns: new LongRuns(), failing: new Set<string>(), given: 0, ended: 0, broken: 0 }
-    const waits = new MajorityWaits(forMs)
+    const waits = this.#waits.get(planned.mode) ?? new MajorityWaits(isEditLoop ? editLoopMs : forMs)
+    this.#waits.set(planned.mode, waits)
     return { ...state, planned, tests, budget, waits, pending: queue.pending(budget), print: console.log }
   }
 
