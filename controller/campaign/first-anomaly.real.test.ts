@@ -66,7 +66,7 @@ test.for([true, false])(
 )
 
 test('a store that drops writes keeps its anomaly, and the test changes no run', { tags: ['slow'] }, async () => {
-  const plan = planOf({ ...optionsOf('drops'), durationMs: 3000 })
+  const plan = planOf({ ...optionsOf('drops'), seed: 'v6-plain-3' })
   const simulated = await runSimulated(plan, { repeats: 'never' })
   const { digest, outcome } = simulated
   const run = await storeSimulated(plan, simulated, { root })
