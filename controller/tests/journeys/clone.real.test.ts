@@ -49,7 +49,8 @@ test('the commands find the planted bug, repeat it, and pass the correct store',
 })
 
 test('npm test passes with only Node.js, and ends with its counts and what it left out', async (context) => {
-  const user = await inClone(context)
+  // The source stays as it is, because a test counts its lines.
+  const user = await inCopy(context)
   const prefix = onBareMachine({ folder: join(user.home, 'bare'), nodeFolder: user.nodeFolder, asUser })
   const output = await user.type('npm test', 0, { prefix, env: { npm_config_offline: 'true' } })
   expect(output).toMatch(/\n\d{4,} passed, 0 failed.*\nLeft out: .*$/)
@@ -83,10 +84,14 @@ async function repeatNamespaceTests(context: TestContext, isLong: boolean): Prom
 
 /** Copies this clone as `npm ci` has left it. */
 async function inClone(context: TestContext): Promise<Terminal> {
+  return inCopy(context, (copy) => expect(fixDrawsIn(copy)).toBe(true))
+}
+
+async function inCopy(context: TestContext, edit?: (copy: string) => void): Promise<Terminal> {
   const user = await Terminal.open(context, oldestMajor)
   const leftOut = ['.git', '.cache', 'results/runs', 'results/campaigns'].map((path) => join(root, path))
   cpSync(root, user.cwd, { recursive: true, verbatimSymlinks: true, filter: (path) => !leftOut.includes(path) })
-  expect(fixDrawsIn(user.cwd)).toBe(true)
+  edit?.(user.cwd)
   await giveToUser(user.cwd)
   return user
 }
