@@ -12,7 +12,7 @@ interface Owner extends Pick<User, 'projects' | 'release'> {
   readonly verifies: boolean
 }
 
-/** A call searches for a minute, and a bug may need several. */
+/** Each call has new seeds, and a bug may need several. */
 const mostCalls = 5
 
 export async function falseFixesAfterTest(chosen: readonly string[], owner: Owner): Promise<string> {

@@ -1,9 +1,12 @@
-/** Measures `faultline test`: `npm run bench:test -- --help`. It uses only the command line, with one job. */
+/** Measures `faultline test`: `npm run bench:test -- --help`. It uses only the command line. */
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command } from 'commander'
 import { fixedStores } from '../../calibration/false-fixes/many-bugs.ts'
+import { mutantsOf, sets } from '../../calibration/mutants/mutants.ts'
+import { wholeNumber } from './contenders.ts'
+import { callRow, callsHeader, mutantRow } from './test-calls.ts'
 import { falseFixesAfterTest } from './test-false-fixes.ts'
 import { ratiosTable, recordedStore } from './test-replay.ts'
 
@@ -13,6 +16,33 @@ const program = new Command('npm run bench:test --').option(
   '--projects <dir>',
   'keeps the projects and the output of their commands (default: a temporary directory)',
 )
+
+program
+  .command('calls')
+  .description('Calls `test` on a store several times, each time as if it were the first.')
+  .argument('<definition>')
+  .argument('[flags...]', 'further flags of `test`, after --')
+  .option('--calls <n>', 'the number of calls', wholeNumber, 1)
+  .option('--release <dir>', 'the checkout whose command line is measured', checkout)
+  .action(async (system: string, flags: string[], { calls, release }: { calls: number; release: string }) => {
+    const measured = { release: resolve(release), projects: projects() }
+    console.log(callsHeader)
+    for (let at = 1; at <= calls; at++) console.log(await callRow(String(at), [resolve(system), ...flags], measured))
+  })
+
+program
+  .command('mutants')
+  .description('Calls `test` once on each harmful mutant of calibration/mutants.')
+  .argument('<mutants...>', `the sets ${sets.join(' and ')}, or names such as example-7`)
+  .option('--release <dir>', 'the checkout whose command line is measured', checkout)
+  .action(async (chosen: string[], { release }: { release: string }) => {
+    const measured = { release: resolve(release), projects: projects() }
+    const named = sets.flatMap((set) =>
+      mutantsOf(set).filter(({ name }) => chosen.includes(set) || chosen.includes(name)),
+    )
+    console.log(callsHeader)
+    for (const mutant of named) if (!mutant.harmless) console.log(await mutantRow(mutant, measured))
+  })
 
 program
   .command('false-fixes')

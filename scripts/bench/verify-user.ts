@@ -44,6 +44,7 @@ export type Answer = (typeof answers)[number]
 export interface Finished extends Cost {
   readonly exitCode: number | undefined
   readonly output: string
+  readonly stdout: string
 }
 
 const mostRealRuns = 10
@@ -146,7 +147,7 @@ export async function faultline(
   assert(child.pid, 'Node.js did not start')
   child.stdout.on('data', (text) => endsAt?.test(String(text)) && child.kill('SIGKILL'))
   const cpuS = await cpuSecondsOfTree(child.pid, child)
-  const { exitCode, all: output, durationMs } = await child
+  const { exitCode, all: output, durationMs, stdout } = await child
   appendFileSync(`${cwd}.log`, `$ faultline ${words.join(' ')}\n${output}\n`)
-  return { exitCode, output, cpuS, wallS: durationMs / 1000 }
+  return { exitCode, output, stdout, cpuS, wallS: durationMs / 1000 }
 }
