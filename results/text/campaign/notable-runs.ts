@@ -15,13 +15,16 @@ interface Listed {
 /** `summary.md` has the commands of this many runs that are not stored. */
 const maxCommands = 20
 
-/** The failed simulations without files. A finding stores its reproducer, and one run for each of its other failures. */
+/**
+ * The failed simulations that have a command and no files. A finding stores its reproducer, and one run for each of its other
+ * failures. The runs of a suite have no command: its first seed repeats them all.
+ */
 export function unstoredFailures({ findings = [], runs }: Listed): CampaignRun[] {
   const stored = new Set(
     findings.flatMap(({ dir, repeat, wholeRepeat }) => (dir === undefined ? [] : (wholeRepeat ?? repeat ?? []))),
   )
   for (const repeat of findings.flatMap(({ otherRepeats = [] }) => otherRepeats)) stored.add(repeat)
-  return plannedFailures(runs).filter(({ dir, repeat = '' }) => dir === undefined && !stored.has(repeat))
+  return plannedFailures(runs).filter(({ dir, repeat }) => dir === undefined && repeat && !stored.has(repeat))
 }
 
 /** `5 of 8 failed runs are not stored`; `undefined` if all are. */
