@@ -16,8 +16,8 @@ interface Listed {
 const maxCommands = 20
 
 /**
- * The failed simulations that have a command, but no files. A finding stores its reproducer, and one run for each of its other
- * failures.
+ * The failed simulations that have a command and no files. A finding stores its reproducer, and one run for each of its other
+ * failures. The runs of a suite have no command: its first seed repeats them all.
  */
 export function unstoredFailures({ findings = [], runs }: Listed): CampaignRun[] {
   const stored = new Set(
