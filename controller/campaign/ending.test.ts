@@ -2,7 +2,6 @@ import { stripVTControlCharacters } from 'node:util'
 import { expect, test } from 'vitest'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import type { FindingRow } from '../../results/findings/rows.ts'
-import { blindSpotGaps } from '../../results/text/campaign/gaps.ts'
 import { HintTally } from '../../results/text/campaign/hints.ts'
 import { type CampaignFacts, campaignSummary } from '../../results/text/campaign/of-campaign.ts'
 import { type Ending, endingText } from './ending.ts'
@@ -118,20 +117,6 @@ test('beside its finding, the edit loop leaves the names of the unchecked rules 
   expect(linesOf({ findings: [finding(1)], blindSpots: spots }, Infinity, { isLoop: true })).toContain(
     'not audited In 2 runs, the audit of messages was limited, because no entry had a term. Add it.',
   )
-})
-
-test('the edit loop does not deny its reruns if no run of the search has finished', () => {
-  expect(linesOf({ onlyCounted: 0 }, 120, { isLoop: true })).toContain(
-    'No run of the search has finished; summaries in results/campaigns/b',
-  )
-})
-
-test.each([0, 1])('a pass of the edit loop lists each gap whole, beside %i known issues', (length) => {
-  const gaps = [...blindSpotGaps(blindSpots), ...many(20, (at) => ({ text: `Gap ${at}.`, fix: `Fix ${at}` }))]
-  const lines = linesOf({ findings: many(length, (at) => finding(at, { status: 'known' })), blindSpots }, 80, { gaps })
-  const screen = lines.join(' ').replace(/ +/g, ' ')
-  expect(screen).toContain(`not covered ${gaps.map(({ fix, text }) => `${text} ${fix}`).join(' ')}`)
-  expect(lines.filter((line) => line.startsWith('seen again'))).toHaveLength(length)
 })
 
 test.each([0, 1])('with %i findings, no line in a pipe is shortened', (length) => {

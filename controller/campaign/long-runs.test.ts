@@ -1,20 +1,25 @@
-import { expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { validRun } from '../../results/store/examples.fixture.ts'
-import { finishedRun } from '../run/parallel/finished-run.ts'
 import { LongRuns } from './long-runs.ts'
 
-const { outcome, plan } = validRun()
-const planned = { id: 'seed 1', mode: 'sim', group: '', plan: { ...plan, durationMs: 20_000 } } as const
+const planned = { id: 'seed 1', plan: { ...validRun().plan, durationMs: 20_000 } }
+const wait = { what: 'election', sinceUs: 5e6, limitMs: 15_000 } as const
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }))
+afterEach(() => void vi.useRealTimers())
 
 test.each([
-  [12, true, /at 12.0 s .* without a failure so far. A longer --for or a shorter --time/],
-  [900, true, /Its --time is 20 s, but .* a shorter timeout in the store/],
-  [900, false, /its history was not checked.* a shorter timeout in the store/],
-])('a campaign without a run says why: %i s, checked: %s', (seconds, isChecked, line) => {
+  ['sim', { nowUs: 12e6 }, '; seed 1 is at 12.0 s of simulated time'],
+  ['sim', { nowUs: 900e6 }, '; seed 1 is at 900.0 s of simulated time, after long waits for the store'],
+  ['sim', { nowUs: 12e6, wait }, '; seed 1 is at 12.0 s of simulated time, waiting for a new leader: 7 s of 15 s'],
+  ['real', { nowUs: 12e6, wait }, '; seed 1 is waiting for a new leader: 7 s of 15 s'],
+  ['real', { nowUs: 12e6 }, ''],
+] as const)('the line of progress says why a run takes long: %s, %j', (mode, progress, text) => {
   const runs = new LongRuns()
-  runs.update(planned, { nowUs: seconds * 1e6 })
-  if (isChecked) runs.cutShort(finishedRun(planned, outcome!, { seconds }))
-  expect(runs.stoppedLines({ isFirst: true })).toEqual([expect.stringMatching(line)])
+  runs.update({ ...planned, mode }, progress)
+  expect(runs.progressText()).toBe('')
+  vi.advanceTimersByTime(5000)
+  expect(runs.progressText()).toBe(text)
   runs.end(planned.id)
-  expect(runs.stoppedLines({ isFirst: true })).toEqual([])
+  expect(runs.progressText()).toBe('')
 })

@@ -15,7 +15,7 @@ export function isPoor(example: Example): boolean {
 }
 
 /** Whether the reproducer fails often with new seeds, and enough tries have shown that. */
-export function hasFirmRate({ rate }: Measured): boolean {
+function hasFirmRate({ rate }: Measured): boolean {
   return rate !== undefined && !isRare(rate) && rate.hits >= firmHits
 }
 

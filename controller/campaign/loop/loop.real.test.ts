@@ -1,6 +1,6 @@
 /** @module-tag slow */
 
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
@@ -11,9 +11,9 @@ import { readFindings, record } from '../../../results/findings/store.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { resultOf } from '../../commands/test/result.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import { eventually } from '../../tests/fixtures/launch.ts'
 import { simulatedRuns } from '../schedule/planned-runs.ts'
 import { loop } from './loop.ts'
+import { RerunRuns } from './rerun-runs.ts'
 
 const definition = `nodes: 1
 ports: { http: clients }
@@ -23,17 +23,16 @@ operations:
   read: { request: 'GET /{key}', value: value }
   write: { request: 'PUT /{key}/{value}' }`
 
-/** `afterLie` runs at each request after a wrong read. A store without it is correct. */
-const storeWith = (afterLie?: string): string => `const data = {}
-let hasLied = false
+const storeWith = (hasBug: boolean): string => `const data = {}
 require('node:http').createServer((request, response) => {
   const [, key, value] = request.url.split('/')
-  if (hasLied) { ${afterLie} }
   if (value) data[key] = Number(value)
-  const lies = ${afterLie !== undefined} && /^k[0-9]/.test(key) && !value
-  hasLied ||= lies
+  const lies = ${hasBug} && /^k[0-9]/.test(key) && !value
   response.end(JSON.stringify({ value: lies ? -7 : data[key] }))
 }).listen(process.argv[2])`
+
+/** Without tests, a call has only its reruns and its search. */
+const suite = { next: () => undefined, learn: () => undefined, rows: () => [] }
 
 /** No test lasts this long. */
 const forMs = 987_654
@@ -42,17 +41,16 @@ function project() {
   const cwd = freshRoot()
   const [system, root] = [join(cwd, 'store.yaml'), join(cwd, 'runs')]
   writeFileSync(system, definition)
-  const log = vi.spyOn(console, 'log').mockReturnValue()
+  vi.spyOn(console, 'log').mockReturnValue()
   onTestFinished(() => {
     vi.restoreAllMocks()
     rmSync(cwd, { recursive: true })
   })
   const options = { system, seed: 'v6-plain-1', clients: 1, workloadOptions: { keys: 1, rate: 40 } }
   return {
-    log,
     root,
     options,
-    edit: (afterLie?: string) => writeFileSync(join(cwd, 'store.cjs'), storeWith(afterLie)),
+    edit: ({ hasBug }: { hasBug: boolean }) => writeFileSync(join(cwd, 'store.cjs'), storeWith(hasBug)),
     async call(mode: Mode, plan?: Plan, searchMs = forMs) {
       const runs = simulatedRuns(
         { ...options, faults: [], isSimulated: true, durationMs: 1000 },
@@ -61,40 +59,30 @@ function project() {
       const search = { ...runs, mode, ...(plan && { at: () => ({ ...runs.at(0), mode, plan }) }) }
       const place = { dir: mkdtempSync(join(cwd, 'campaign-')), root, signal: new AbortController().signal, jobs: 1 }
       return resultOf(
-        { system, root, set: {}, typed: [], isWatched: false },
+        { system, root, firstSeed: options.seed, set: {}, typed: [], isWatched: false },
         { mode },
-        await loop({ ...place, search, forMs: searchMs }),
+        await loop({ ...place, suite, search, forMs: searchMs }),
       )
     },
   }
 }
 
 test.for(['sim', 'real'] as const)(
-  'a rerun that has failed when the time limit interrupts it is shown and stored: %s',
+  'a rerun with a new seed that has failed is shown and stored: %s',
   { timeout: 200_000 },
   async (mode) => {
-    const { call, edit, log, root } = project()
-    edit('')
+    const { call, edit, root } = project()
+    edit({ hasBug: true })
     const first = await call('sim')
 
-    // The stored plan passes. The bug returns when the time of the new seeds begins.
-    edit()
-    const start = setTimeout
-    let endTime: (() => void) | undefined
-    vi.spyOn(globalThis, 'setTimeout').mockImplementation((callback, ms, ...args) => {
-      if (ms === forMs) {
-        edit(mode === 'sim' ? '' : `return console.log('has lied')`)
-        endTime = callback
-      }
-      return start(callback, ms, ...args)
+    // The stored plan passes. The bug returns before the new seeds begin.
+    edit({ hasBug: false })
+    const { learn } = RerunRuns.prototype
+    vi.spyOn(RerunRuns.prototype, 'learn').mockImplementationOnce(function (this: RerunRuns, ...result) {
+      edit({ hasBug: true })
+      learn.apply(this, result)
     })
-    // A simulation announces its failure. A real node logs it, and then keeps its run waiting.
-    log.mockImplementation((line) => /^rerun \d+ \(new seed\) failed/.test(line) && endTime?.())
-    const hasLied = (): boolean =>
-      endTime !== undefined &&
-      globSync(join(root, '*/logs/n1.log')).some((file) => readFileSync(file, 'utf8').includes('has lied'))
-    const ended = mode === 'real' && eventually('the lie', hasLied, 150_000).then(() => endTime?.())
-    const [second] = await Promise.all([call(mode), ended])
+    const second = await call(mode)
 
     const finding = first.failure?.finding
     const unchanged = ', and the store is unchanged since it last failed'
@@ -109,16 +97,13 @@ test.for(['sim', 'real'] as const)(
     const dir = second.failure?.dir ?? ''
     expect(dir).not.toBe(first.failure?.dir)
     expect(dir).toContain(readFindings(root)[0]?.recent?.[0]?.run)
-    expect(readWithoutHistory(dir).outcome).toMatchObject({
-      outcome: 'illegal',
-      ...(mode === 'real' && { isInterrupted: true }),
-    })
+    expect(readWithoutHistory(dir).outcome?.outcome).toBe('illegal')
   },
 )
 
 test('a call shows its own run, also if a shrunk reproducer has the same code', { timeout: 200_000 }, async () => {
   const { call, edit, root } = project()
-  edit('')
+  edit({ hasBug: true })
   const first = await call('sim')
   expect(first.text).not.toContain('shrink')
   const { example, signature } = readFindings(root)[0]!
@@ -132,10 +117,10 @@ test('a call shows its own run, also if a shrunk reproducer has the same code', 
 test('a pass names its findings for verify if another system has an open one', { timeout: 200_000 }, async () => {
   const { call, edit, options, root } = project()
   options.workloadOptions.rate = 300 // With fewer operations, a run without a failure is vacuous.
-  edit('')
+  edit({ hasBug: true })
   await call('sim')
   const own = readFindings(root)[0]!
-  edit()
+  edit({ hasBug: false })
   const advised = async () => (await call('sim', undefined, 0)).next[0]?.command
   expect(await advised()).toBe(`npx faultline verify --root ${root}`)
   storeFindings(root, [own, { ...own, signature: 'tutorial/illegal/stale-read' }])
@@ -146,7 +131,7 @@ test('a real run of the search ends its faults at its anomaly, also before a fin
   timeout: 200_000,
 }, async () => {
   const { call, edit, options } = project()
-  edit('')
+  edit({ hasBug: true })
   const plan = planOf({ ...options, seed: 'v6-plain-1', scenarios: ['hiccup'], durationMs: 120_000 })
   expect(plan).toMatchObject({ scenarios: expect.anything(), faults: [{ fault: 'kill' }] })
   const { failure, text } = await call('real', plan)

@@ -21,7 +21,7 @@ const runsShare = 0.5
 /** What a real run is expected to need before and after its faults, until one has been measured. */
 const usualSpent = { start: 3, recovery: 2, report: 1 }
 /** An interrupted real run needs this time to stop its nodes. */
-export const stopMs = 2_000
+const stopMs = 2_000
 /** A run that is cut to fit needs this time for its faults, and this share of the longest run. */
 const leastFaults = { ms: 5_000, share: 0.1 }
 

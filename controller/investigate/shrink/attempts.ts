@@ -157,11 +157,6 @@ export class Attempts {
     return this.mode === 'real' ? this.#overheadMs : 0
   }
 
-  /** The moment at which this share of the remaining time is over. */
-  afterShare(share: number): number {
-    return this.nowMs + share * (this.endMs - this.nowMs)
-  }
-
   isOver(untilMs: number): boolean {
     return this.#trials.signal.aborted || this.nowMs >= untilMs
   }

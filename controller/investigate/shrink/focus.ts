@@ -3,7 +3,7 @@
  * neighbours, and pairs. Timed faults give windows in the same way. The weights only order the first tries.
  */
 
-import { historyTimeUs, measuredFailoverUs } from '../../../nemesis/plan/liveness-check.ts'
+import { measuredFailoverUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { failuresOf, type RunFailure } from '../../../results/findings/failures.ts'
 import { isAmbiguousLoss } from '../../../results/findings/origins.ts'
@@ -53,16 +53,6 @@ export function focusedTries(run: FailedRun, sought: Sought, leastMs = 0): Plan[
 /** Whether the run allows another cause than the one in the name of its failure. */
 export function isAmbiguous(run: FailedRun, sought: Sought): boolean {
   return lossesOf(soughtProblems(run, sought)).some(isAmbiguousLoss)
-}
-
-/** When the failure first showed, which may be in the sweep. A failed recovery gets the end of the main phase. */
-export function shownMs(run: FailedRun, sought: Sought): number {
-  const firstMs = firstMsOf(soughtProblems(run, sought))
-  const { examinations: livenessResults } = run.outcome ?? {}
-  const lastUs = livenessResults?.find(({ isLast }) => isLast)?.fromUs
-  // A liveness check waits for long after the damage.
-  if (lastUs !== undefined) return Math.min(firstMs, lastUs / 1000)
-  return Number.isFinite(firstMs) ? firstMs : historyTimeUs(run.plan.durationMs * 1000, livenessResults) / 1000
 }
 
 /** The time of the plan at which the failure first showed. It lies after the main phase for most lost writes and stalls. */

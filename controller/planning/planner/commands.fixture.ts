@@ -1,6 +1,5 @@
 /** Plans the runs of a command line without running them. */
-import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
-import { emptyTally, type Tally, withTally } from '../../../results/analysis/coverage/tally.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { realRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
 import { planOptionsFrom } from '../../commands/options.ts'
 import { campaignCommand, campaignFrom } from '../../commands/run/campaign.ts'
@@ -23,35 +22,6 @@ export function runsOfCommand([name, ...words]: readonly string[], count = 1): P
 
 export function plansOfCommand(words: readonly string[], count = 1): Plan[] {
   return runsOfCommand(words, count).map(({ plan }) => plan)
-}
-
-/** The first plans of `campaign --for` or `simulate`, each steered by what the earlier ones have covered. */
-export function steeredPlansOf([name, ...words]: readonly string[], count: number): Plan[] {
-  const command = name === 'simulate' ? simulateCommand() : campaignCommand()
-  command.action(() => undefined).parse(words, { from: 'user' })
-  const runs =
-    name === 'simulate'
-      ? simulatedRuns(simulatedOptionsFrom(command.opts()), count)
-      : realRuns(campaignFrom(command.opts()))
-  let seen = emptyTally
-  return Array.from({ length: count }, (_none, at) => {
-    const { plan } = runs.at(at, seen)
-    seen = withTally(seen, assumedTally(plan))
-    return plan
-  })
-}
-
-/** The tally of a run that gets to its first three scenarios and faults. The third of each has no effect. */
-function assumedTally(plan: Plan): Tally {
-  const counts = (names: readonly string[]) =>
-    Object.fromEntries(names.slice(0, 3).map((name, at) => [name, { tries: 1, effects: Number(at < 2) }]))
-  return {
-    runs: 1,
-    operations: 0,
-    workloads: counts([plan.workload.name]),
-    faults: counts(faultsOf(plan).map(({ fault, target }) => `${fault}:${target.pick}`)),
-    scenarios: counts(plan.scenarios?.list.map(({ name }) => name) ?? []),
-  }
 }
 
 function firstOf(runs: PlannedRuns, count: number): Planned[] {

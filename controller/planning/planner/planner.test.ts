@@ -1,7 +1,6 @@
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
-import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { realRuns } from '../../campaign/schedule/planned-runs.ts'
 import { parseSeed } from '../inputs/seed.ts'
 import { plansOfCommand, runsOfCommand } from './commands.fixture.ts'
@@ -41,11 +40,15 @@ test.each([
 })
 
 test('a run is marked as steered if its campaign has added to the seed', () => {
-  const runs = realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v6-1', common: {} } })
-  expect(runs.at(0)).not.toHaveProperty('isSteered')
-  const { isSteered, plan, repeat } = runs.at(1, { ...emptyTally, runs: 1 })
+  const runs = realRuns({
+    campaign: 1,
+    runs: [],
+    open: { firstSeed: 'v6-1', common: {}, faultSets: [['kill', 'pause']] },
+  })
+  expect(runs.at(1)).not.toHaveProperty('isSteered')
+  const { isSteered, plan, repeat } = runs.at(0)
   expect(isSteered).toBe(true)
-  expect(runsOf(`run --seed ${plan.seed}`)[0]?.plan).not.toEqual(plan)
+  expect(runsOf(`run --faults kill,pause --seed ${plan.seed}`)[0]?.plan).not.toEqual(plan)
   expect(runsOf(repeat.replace('npx faultline ', ''))[0]?.plan).toEqual(plan)
 })
 

@@ -24,7 +24,7 @@ import { type Draw, drawClients, drawSettings } from './draw/settings.ts'
 import { withEndings, withSlowSyncs } from './draw/syncs-and-endings.ts'
 import { rangesFor } from './ranges/asked-scenarios.ts'
 import type { Ranges } from './ranges/ranges.ts'
-import { profiled, profileOf } from './with-profile.ts'
+import { profiled } from './with-profile.ts'
 
 /** The seeds up to this number prefer three nodes. */
 const smallRuns = 10
@@ -39,14 +39,6 @@ export function repeatablePlan(given: PlanOptions): { readonly plan: Plan; reado
   const lacking = new Set(given.without)
   const plan = completePlan(given, lacking)
   return { plan, repeat: repeatCommand({ ...given, seed: plan.seed, without: [...lacking].sort() }) }
-}
-
-/** Whether the profile of the seed gives the whole run to a few scenarios. */
-export function hasOwnScenarios(given: PlanOptions): boolean {
-  const seed = parseSeed(given.seed)
-  if (!seed.isVaried) return false
-  const subject = restricted(subjectOf(withOneBug(given)), given.without ?? [], new Set())
-  return namingVary(subject, (each) => profileOf(rangesFor(each, given, seed), seed).row.scenarios !== undefined)
 }
 
 /** The whole way from a seed to its plan. */

@@ -2,11 +2,9 @@
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
-import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
-import { Steering } from '../../campaign/schedule/steering.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { drawableItemsOf } from './drawable-items.ts'
-import { hasOwnScenarios, planOf } from './planner.ts'
+import { planOf } from './planner.ts'
 import { profiles } from './profiles.ts'
 
 const system = 'controller/tests/fixtures/stores/open-raft.yaml'
@@ -58,35 +56,7 @@ test('clients differ in each run, and writes are repeated only after a promise',
   expect(plansOf({ system: 'calibration/library/kv.yaml' }).some(({ repeatShare }) => repeatShare)).toBe(true)
 })
 
-test('a campaign leaves a run with its own scenarios as it is', () => {
-  const asked = seeds.map((seed) => ({ system, seed, isSimulated: true })).find(hasOwnScenarios)!
-  expect(new Steering().steered(asked, { ...emptyTally, runs: 5 })).toBe(asked)
-})
-
-test('a campaign never moves a scenario or fault out of its profile', () => {
-  const asked = seeds
-    .map((seed) => ({ system, seed }))
-    .find((each) => !hasOwnScenarios(each) && planOf(each).scenarios)!
-  const steering = new Steering()
-  const first = seeds.flatMap(() => steering.steered(asked, { ...emptyTally, runs: 5 }).startsWith ?? [])
-  expect(first).toContain('kill')
-  expect(first.filter((name) => ['long-reign', 'hold'].includes(name))).toEqual([])
-})
-
 test('a run with hiccup ends with a restart, also if a flag names the scenario', () => {
   const { durationMs, faults } = planOf({ system, isSimulated: true, scenarios: ['hiccup'], seed: 'v6-plain-1' })
   expect(faults).toMatchObject([{ fault: 'kill', target: { pick: 'all' }, begin: { atMs: durationMs - 1 } }])
-})
-
-test('each campaign on real processes begins with the telling scenarios', () => {
-  for (const seed of seeds) {
-    const steering = new Steering()
-    const firstOf = (more = {}) => steering.steered({ system, seed, ...more }, emptyTally).startsWith
-    if (planOf({ system, seed }).scenarios === undefined) continue
-    expect([firstOf({ isSimulated: true }), firstOf(), firstOf()]).toEqual([
-      undefined,
-      ['sleeper', 'handover', 'blackout'],
-      ['handover', 'blackout'],
-    ])
-  }
 })

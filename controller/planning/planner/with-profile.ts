@@ -26,7 +26,7 @@ export function profiled(ranges: Ranges, seed: Seed): { readonly ranges: Ranges;
 }
 
 /** The picker counts only the runs of the row, so each row soon meets each value of a setting. */
-export function profileOf(ranges: Ranges, { number }: Seed): { readonly row: Profile; readonly pick: Picker } {
+function profileOf(ranges: Ranges, { number }: Seed): { readonly row: Profile; readonly pick: Picker } {
   const { index, row, earlierRuns } = turnOf(number, profilesFor(ranges))
   const pick = stratifiedPicker(earlierRuns)
   return { row, pick: (label, values) => pick(`${index} ${label}`, values) }

@@ -1,4 +1,4 @@
-/** Finds the holds that a campaign waits for in vain. Its summary names them, and on real processes it stops drawing them. */
+/** Finds the holds that a campaign waits for in vain. Its summary names them. */
 import { hold } from '../../../nemesis/faults/hold-fault.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import type { Tally } from './tally.ts'
@@ -11,9 +11,8 @@ export function isUnreadable({ operations, understood }: Tally): boolean {
   return understood === 0 && operations > 0
 }
 
-/** The names for `--without`: `hold` if no message can be read, and otherwise each `hold:TARGET` that never caught one. */
+/** Each `hold:TARGET` that never caught a message. */
 export function deadTriggers(tally: Tally): string[] {
-  if (isUnreadable(tally)) return [hold.name]
   return Object.entries(tally.faults)
     .filter(([name, { effects, tries }]) => nameIn(name) === hold.name && effects === 0 && tries >= mostIdleTries)
     .map(([name]) => name)

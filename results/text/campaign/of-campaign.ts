@@ -83,7 +83,7 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly seconds?: number
   /** The time on the clock for the work on findings after real runs. Absent if it was below a second. */
   readonly findingSeconds?: number
-  /** The real runs that were stopped during a long wait for the system. Absent if there were none. */
+  /** The real runs that were stopped during a long wait for the system. Only stored summaries have them. */
   readonly openWaits?: readonly OpenWait[]
   readonly outcomes: Readonly<Partial<Record<OutcomeName, number>>>
   /** The versions of a third-party system that the runs have tested. Machines of one campaign may have different ones. */

@@ -82,7 +82,7 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   }
 }
 
-export type Card = readonly [name: string, scenario: Scenario]
+type Card = readonly [name: string, scenario: Scenario]
 type StepOptions = Omit<DrawScenariosOptions, 'durationMs'>
 
 /** A scenario that waits for a message which the run cannot hold is drawn again. A generated one then takes another way. */
