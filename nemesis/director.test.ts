@@ -138,3 +138,65 @@ test.each([
   }
   expect(Math.round((beganUs[0] ?? 0) / 1e6)).toBe(expected)
 })
+
+/** Plays these steps once, at a leader that acknowledges its first `accepted` writes. Returns what happened, in order. */
+function playedOnce(steps: readonly Step[], { accepted = Infinity, durationMs = 30_000 } = {}) {
+  const clock = new Scheduler()
+  const system = new ScriptedSystem({ nodes, scheduler: clock })
+  const happened: string[] = []
+  const bursts: string[] = []
+  const cued = { sent: 1, open: 0, ok: 1 }
+  let acknowledged = 0
+  const note = (what: string): void => void happened.push(`${what} after ${acknowledged} writes`)
+  const acknowledge = (node: string): void => {
+    if (acknowledged >= accepted) return
+    acknowledged++
+    director.acknowledged(node)
+  }
+  const list = ['s1', 's2'].map((id) => ({ id, name: 'test', steps }))
+  const director = new Director({
+    scenarios: { failoverMs: 1000, playsOnce: true, endsMain: true, list },
+    system,
+    clock,
+    durationMs,
+    hasOddList: () => false,
+    begin() {
+      note('fault')
+      return { end() {}, isDone: () => true }
+    },
+    checkLiveness: () => note('check'),
+    onPlayed: () => note('end'),
+    cues: {
+      whyNot: undefined,
+      silence: () => () => {},
+      read: () => cued,
+      write(node, { count = 1 } = {}) {
+        bursts.push(`${count} at ${node}`)
+        for (let at = 1; at <= count; at++) clock.after(at * 1000, () => acknowledge(node))
+        return cued
+      },
+    },
+  })
+  system.elect('n2', 1)
+  clock.runUntil(600e6)
+  return { bursts, happened }
+}
+
+const filling: readonly Step[] = [{ step: 'fill', count: 60, outside: [] }, ...steps.slice(0, 2)]
+
+test('a step fill writes at the leader in bursts, until all its writes are acknowledged', () => {
+  const { bursts, happened } = playedOnce(filling)
+  expect(bursts.slice(0, 3)).toEqual(['25 at n2', '25 at n2', '10 at n2'])
+  expect(happened[0]).toBe('fault after 60 writes')
+})
+
+test('a step fill ends its scenario if the nodes stop acknowledging, and the liveness check follows', () => {
+  expect(playedOnce(filling, { accepted: 30 }).happened).toEqual(
+    ['check', 'check', 'end'].map((what) => `${what} after 30 writes`),
+  )
+})
+
+test('scenarios that end the main phase are each played once, also after its estimated duration', () => {
+  const { happened } = playedOnce([...steps.slice(0, 2), { step: 'wait', failovers: 5 }], { durationMs: 2000 })
+  expect(happened.map((each) => each.split(' ')[0])).toEqual(['fault', 'check', 'fault', 'check', 'end'])
+})

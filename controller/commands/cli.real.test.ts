@@ -140,6 +140,15 @@ test('list with a topic shows only that topic', async () => {
   expect(out.match(/(?<=^ {2})\S+/gm)).toEqual(Object.keys(faults))
 })
 
+test('list with a system shows its suite, and why the other tests do not apply', async () => {
+  const { code, out } = await typed(['list', 'raft-kv'])
+  const [, suite, others] = out.split(/^(?:its suite in simulation \(faultline test\)|tests that do not apply)$/m)
+  expect(code).toBe(0)
+  for (const line of [/^ {2}long-log +\w/m, /^ {2}fault disk:full$/m, /^ {2}workload append$/m, /^ {2}nodes 5$/m])
+    expect(suite).toMatch(line)
+  expect(others).toMatch(/^ {2}fault wipe +no fault wipe: its Raft does not survive the loss of a disk$/m)
+})
+
 describe('a usage error exits with 254 and says what was given, what was expected and what to try', () => {
   test.each([
     ['rnu', "unknown command 'rnu'", 'faultline run'],

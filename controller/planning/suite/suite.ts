@@ -3,7 +3,7 @@
  * Scenarios and faults declare what their tests need, so this file names none of them. `runs.ts` deals the tests to runs.
  */
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
-import { changes, nameIn, parseFault, restartFaults } from '../../../nemesis/registry.ts'
+import { changes, isExtra, nameIn, parseFault, restartFaults } from '../../../nemesis/registry.ts'
 import { shownScenarioName } from '../../../results/analysis/coverage/scenario-texts.ts'
 import type { TestName } from '../../../results/analysis/coverage/suite-rows.ts'
 import { keyRequestsOf } from '../../../workloads/clients/cues.ts'
@@ -161,8 +161,13 @@ function placed(test: Omit<SuiteTest, 'sizes'>, scenario: Needs, { ranges, workl
   const workload = workloadFor(kind, workloads[0] ?? '', inline)
   const inapplicable = (why: string): InapplicableTest => ({ kind: test.kind, name: test.name, why })
   if (scenario.needsCues && !takesCues(workload)) return inapplicable('it needs the workload register or append')
-  const whyNot = (nodes: number): string | undefined =>
-    scenario.needs.map((fault) => whyNoFault(ranges, fault, workload, nodes)).find((why) => why !== undefined)
+  const whyNot = (nodes: number): string | undefined => {
+    const whyNone = (fault: string): string | undefined => whyNoFault(ranges, fault, workload, nodes)
+    if (scenario.needs.length > 0) return scenario.needs.map(whyNone).find((why) => why !== undefined)
+    // A scenario without needs draws its fault.
+    const canDraw = ranges.faults(workload).names.some((fault) => !isExtra(fault) && whyNone(fault) === undefined)
+    return canDraw ? undefined : 'there is no fault for it to draw'
+  }
   const rare = scenario.needs.includes('membership')
     ? ranges.nodesForMembership
     : scenario.test?.setup === 'even'

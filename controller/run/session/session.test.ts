@@ -9,6 +9,7 @@ import { programs } from '../../../cluster/raft-kv/index.ts'
 import { Scheduler } from '../../../cluster/runtimes/sim/scheduler.ts'
 import { SimSystem } from '../../../cluster/systems/raft-kv.fixture.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
+import { triggerEventOf } from '../../../nemesis/triggers.ts'
 import { workloadOptions } from '../../../workloads/definition/options.ts'
 import { keysPerBatch } from '../../../workloads/generators/generator.ts'
 import { workloadNamed, workloads } from '../../../workloads/index.ts'
@@ -307,12 +308,30 @@ describe('after the faults, every key is read at every node', () => {
   })
 })
 
-test('a sweep kills the next leader only when the last one is back', () => {
-  const run = began({ nodes: 3, durationMs: 1_000, faults: [] }, { sweep: true })
-  run.end()
-  const lives = run.events.map(({ type }) => type).filter((type) => type === 'node-dead' || type === 'node-ready')
-  const starts = ['node-ready', 'node-ready', 'node-ready']
-  expect(lives).toEqual([...starts, ...starts.flatMap((ready) => ['node-dead', ready])])
+test.each([3, 4, 5])('a sweep of %i nodes lets each one lead, and restarts all', { tags: ['slow'] }, (nodes) => {
+  const run = began({ nodes, durationMs: 1_000, faults: [] }, { sweep: true })
+  expect(judgeOf(run.plan, run.end())).toBe('valid')
+  const leaders = run.events.flatMap((event) =>
+    event.type === 'trace' && triggerEventOf(event) === 'leader-elected' ? event.node : [],
+  )
+  const timesOf = (type: SystemEvent['type']): number => run.events.filter((event) => event.type === type).length
+  expect(new Set(leaders).size).toBe(nodes)
+  expect(timesOf('node-ready')).toBe(nodes + timesOf('node-dead'))
+})
+
+test.each([100, 600_000])('scenarios that end the main phase outweigh its estimate of %i ms', (durationMs) => {
+  const steps = [
+    { step: 'choose', as: 'one', role: 'follower', count: 1, outside: [], draw: 0 },
+    { step: 'begin', as: 'pause', fault: 'pause', target: { pick: 'these', draw: 0 }, on: 'one' },
+    { step: 'wait', failovers: 0, atLeastMs: 2_000 },
+  ] as const
+  const list = [{ id: 's1', name: 'single', steps }]
+  const scenarios = { failoverMs: 500, playsOnce: true, endsMain: true, list } as const
+  const run = began({ nodes: 3, faults: [] }, { durationMs, scenarios })
+  const result = run.end()
+  expect(result.evidence.map(({ beganUs = 0, endedUs = 0 }) => Math.round((endedUs - beganUs) / 1e6))).toEqual([2])
+  expect(run.clock.monotonicUs()).toBeLessThan(10_000_000)
+  expect(judgeOf(run.plan, result)).toBe('valid')
 })
 
 test('a failure that the system reports is part of the result, and ends the run at once', () => {

@@ -91,6 +91,23 @@ test('new findings come first, and those that need no attention come last', () =
   )
 })
 
+test('the table of a suite begins with the tests that need attention, and links a failed one to its run', () => {
+  const tests = [
+    { kind: 'fault', name: 'wipe', mode: 'sim', state: 'does not apply', why: 'it has no `members`' },
+    { kind: 'workload', name: 'append', mode: 'sim', state: 'passed' },
+    { kind: 'scenario', name: 'long-log', mode: 'sim', state: 'not reached', why: script },
+    { kind: 'fault', name: 'kill', mode: 'sim', state: 'failed', run: 'suite run 1' },
+    { kind: 'fault', name: 'pause', mode: 'real', state: 'not run' },
+  ] as const
+  const runs = [{ ...failed(stale, reportOfSize('one', 100)), id: 'suite run 1' }]
+  new SiteWriter({ dir, root }).write(summaryOf({ findings: [row(stale)], tests, runs }), [], 'ended')
+  const page = pagesFrom(join(dir, 'index.html')).get(join(dir, 'index.html'))
+  expect(page).toMatch(
+    /in simulation: 1 passed, 1 failed, 1 not reached.*fault kill.*<a [^>]*>suite run 1<.*long-log.*&lt;script.*workload append.*<code>members<.*on real processes: 1 not run.*fault pause/s,
+  )
+  expect(page).not.toContain(script)
+})
+
 test('the bars of a campaign need no inline style, which the policy of `serve` blocks', () => {
   const rows = [
     { kind: 'fault', name: 'kill', times: 8 },

@@ -1,0 +1,152 @@
+import { mkdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
+import { inState, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
+import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
+import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
+import type { CampaignRun } from '../../../results/findings/finding.ts'
+import type { PlanOptions } from '../../planning/inputs/options.ts'
+import type { PlannedRun } from '../../run/parallel/planned-run.ts'
+import { Campaign } from '../campaign.ts'
+import { openingSuite, simulatedRuns } from './planned-runs.ts'
+import { doRunsWith, passedRun } from './suite-runs.fixture.ts'
+import { SuiteRuns } from './suite-runs.ts'
+
+beforeAll(() => assumeMachine({}))
+
+const common = { isSimulated: true, nodes: 3, workload: 'register' }
+const suiteWith = (options: Partial<PlanOptions>) => new SuiteRuns({ ...common, seed: '1', ...options })
+
+function roundOf(suite: SuiteRuns): PlannedRun[] {
+  const runs: PlannedRun[] = []
+  for (let run = suite.next(); run; run = suite.next()) runs.push(run)
+  return runs
+}
+
+/** Returns the rounds. The runs of each end in the order that `ordered` gives them. */
+function play(
+  suite: SuiteRuns,
+  resultOf: (planned: PlannedRun) => CampaignRun,
+  ordered = (runs: readonly PlannedRun[]) => runs,
+): PlannedRun[][] {
+  const rounds: PlannedRun[][] = []
+  for (let round = roundOf(suite); round.length > 0; round = roundOf(suite)) {
+    rounds.push(round)
+    for (const run of ordered(round).map((each) => resultOf(each))) suite.learn({ run }, run.outcome)
+  }
+  return rounds
+}
+
+const rowOf = (suite: SuiteRuns, name: string) => suite.rows().find((row) => row.name === name)
+const statesOf = (suite: SuiteRuns, ...names: string[]) => names.map((name) => rowOf(suite, name)?.state)
+
+test('a test that reaches its aim has passed after one run', () => {
+  const suite = suiteWith({ faults: ['kill'] })
+  const titles = ['reboot', 'single', 'kill', 'register']
+  expect(statesOf(suite, ...titles, 'pause')).toEqual([...titles.map(() => 'not run'), 'does not apply'])
+  expect(play(suite, passedRun)).toHaveLength(1)
+  expect(inState(suite.rows(), 'passed').map(({ name }) => name)).toEqual(titles)
+})
+
+test.each([
+  [2, { state: 'passed' }],
+  [3, { state: 'not reached', why: 'no election in attempt 3' }],
+])('a test that misses its aim %i times runs alone with new seeds, and ends as %j', (misses, row) => {
+  const suite = suiteWith({ scenarios: ['tie', 'handover'] })
+  let attempts = 0
+  const whyMissed = (name: string) =>
+    name === 'tie' && ++attempts <= misses ? `no election in attempt ${attempts}` : undefined
+  const runs = play(suite, (run) => passedRun(run, whyMissed)).flat()
+  expect(runs.map(({ plan }) => plan.scenarios?.list.map(({ name }) => name))).toEqual([
+    ['handover', 'tie'],
+    ['tie'],
+    ['tie'],
+  ])
+  expect(new Set(runs.map(({ plan }) => plan.seed)).size).toBe(3)
+  expect([rowOf(suite, 'tie'), rowOf(suite, 'handover')]).toMatchObject([row, { state: 'passed' }])
+})
+
+test.each<[Partial<CampaignRun>, string]>([
+  [{ outcome: 'vacuous', cause: 'too few operations' }, 'its run was vacuous: too few operations'],
+  [{ outcome: 'unknown', cause: 'the checker gave up' }, 'its run was unknown: the checker gave up'],
+  [{ tally: emptyTally }, 'its run did not get to it'],
+])('a run with %j passes no test', (fields, why) => {
+  const suite = suiteWith({ scenarios: ['tie'] })
+  expect(play(suite, (run) => ({ ...passedRun(run), ...fields }))).toHaveLength(3)
+  expect(rowOf(suite, 'tie')).toMatchObject({ state: 'not reached', why })
+})
+
+test('a failed run fails the tests that it has played, and its later tests get another run', () => {
+  const suite = suiteWith({ scenarios: ['tie', 'handover'] })
+  const first = suite.next()!
+  const tally = { ...emptyTally, scenarios: { handover: { tries: 1, effects: 1 } } }
+  suite.learn({ run: { ...passedRun(first), outcome: 'illegal', tally } }, 'illegal')
+  expect(statesOf(suite, 'handover', 'tie')).toEqual(['failed', 'not run'])
+  expect(play(suite, passedRun)).toMatchObject([[{ tests: [testTitle({ kind: 'scenario', name: 'tie' })] }]])
+  expect([rowOf(suite, 'handover')?.run, rowOf(suite, 'tie')?.state]).toEqual([first.id, 'passed'])
+})
+
+test('a run that fails before its first scenario fails all its tests', () => {
+  const suite = suiteWith({ scenarios: ['tie', 'handover'] })
+  expect(play(suite, (run) => ({ ...passedRun(run), outcome: 'stuck', tally: emptyTally }))).toHaveLength(1)
+  expect(statesOf(suite, 'handover', 'tie')).toEqual(['failed', 'failed'])
+})
+
+test('the runs and the states do not depend on the order in which runs end', { tags: ['slow'] }, () => {
+  const resultOf = (run: PlannedRun): CampaignRun => {
+    const place = Number(run.id.split(' ').at(-1))
+    const passed = passedRun(run, (name) => ((name.length + place) % 3 === 0 || name === 'tie' ? run.id : undefined))
+    return { ...passed, ...(place === 2 && { outcome: 'illegal' }), ...(place > 1 && { situations: {} }) }
+  }
+  const [one, other] = [suiteWith({}), suiteWith({})]
+  expect(play(other, resultOf, (runs) => runs.toReversed())).toEqual(play(one, resultOf))
+  expect(other.rows()).toEqual(one.rows())
+  expect(new Set(one.rows().map(({ state }) => state))).toEqual(
+    new Set(['passed', 'failed', 'not reached', 'does not apply']),
+  )
+})
+
+test.each([
+  [0, { state: 'does not apply', why: 'no message between the nodes could be read as Raft' }],
+  [9, { state: 'passed' }],
+])('if the audit has read %i messages, a test that holds one ends as %j', (understood, row) => {
+  const suite = suiteWith({ scenarios: ['tie', 'late-append'] })
+  play(suite, (planned) => {
+    const run = passedRun(planned)
+    return { ...run, tally: { ...run.tally!, understood } }
+  })
+  expect(rowOf(suite, 'late-append')).toMatchObject(row)
+})
+
+test('the tests of snapshots do not apply to a store that has sent none', { tags: ['slow'] }, () => {
+  const suite = suiteWith({})
+  play(suite, (run) => ({ ...passedRun(run), situations: {} }))
+  expect(statesOf(suite, 'late-snapshot', 'late-append')).toEqual(['does not apply', 'passed'])
+})
+
+test('a campaign does the runs of its suite before its seeds, and its summary has the tests', async () => {
+  const base = freshRoot()
+  onTestFinished(() => rmSync(base, { recursive: true }))
+  const [dir, root] = [join(base, 'night'), join(base, 'runs')]
+  mkdirSync(dir)
+  const ids: string[] = []
+  const doRuns = doRunsWith((run) => {
+    ids.push(run.id)
+    return passedRun(run)
+  })
+  const { signal } = new AbortController()
+  const campaign = new Campaign({ dir, root, signal, system: 'raft-kv', bug: undefined, modes: ['sim'], doRuns })
+  const tests = openingSuite({ open: { firstSeed: '1', common, faultSets: [['kill']] } })
+  await campaign.run(simulatedRuns({ ...common, seed: '1' }, 2), { tests })
+  expect(ids.map((id) => id.replace(/ \S+$/, ''))).toEqual(['simulated suite run', 'seed', 'seed'])
+  expect(inState(campaign.close().summary.tests ?? [], 'passed')).toHaveLength(4)
+})
+
+test.each([
+  { faultSets: [['kill'], ['pause']] },
+  { workloads: ['register', 'append'] },
+  { common: { bug: 'double-vote' } },
+])('a campaign with %j has no suite', (open) => {
+  expect(openingSuite({ open: { firstSeed: '1', common, ...open } })).toBeUndefined()
+})

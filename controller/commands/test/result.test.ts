@@ -1,0 +1,112 @@
+/** @module-tag slow */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
+import { applicable, inState, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
+import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
+import { loop } from '../../campaign/loop/loop.ts'
+import type { TestResult } from '../../campaign/loop/result.ts'
+import { simulatedRuns, suiteRuns } from '../../campaign/schedule/planned-runs.ts'
+import { doRunsWith, passedRun, type WhyMissed } from '../../campaign/schedule/suite-runs.fixture.ts'
+import type { PlanOptions } from '../../planning/inputs/options.ts'
+import { definitionWith } from '../../planning/suite/suite.fixture.ts'
+import type { DoRuns } from '../../run/parallel/do-runs.ts'
+import { resultOf } from './result.ts'
+
+beforeAll(() => assumeMachine({}))
+
+interface Call extends Partial<PlanOptions> {
+  readonly system: string
+  readonly typed?: readonly string[]
+  /** Default: the runs are simulated. */
+  readonly doRuns?: DoRuns
+}
+
+async function call({ doRuns, typed = [], ...given }: Call): Promise<TestResult> {
+  const cwd = freshRoot()
+  vi.spyOn(console, 'log').mockReturnValue()
+  onTestFinished(() => {
+    vi.restoreAllMocks()
+    rmSync(cwd, { recursive: true })
+  })
+  const options = { ...given, seed: '1', isSimulated: true }
+  const root = join(cwd, 'runs')
+  const place = { dir: mkdtempSync(join(cwd, 'campaign-')), root, signal: new AbortController().signal, jobs: 1 }
+  const runs = { suite: suiteRuns(options), search: simulatedRuns(options, Number.POSITIVE_INFINITY) }
+  const looped = await loop({ ...place, ...runs, ...(doRuns && { doRuns }) })
+  return resultOf(
+    { system: given.system, root, firstSeed: '1', set: {}, typed, isWatched: false },
+    { mode: 'sim' },
+    looped,
+  )
+}
+
+const missing = (whyMissed: WhyMissed): DoRuns => doRunsWith((run) => passedRun(run, whyMissed))
+const among = (...names: string[]): DoRuns => missing((name) => (names.includes(name) ? `no ${name}` : undefined))
+const commandsIn = ({ text }: TestResult): string[] => text.match(/^ {2}npx faultline .*/gm) ?? []
+
+test('a correct store passes, and the result has each test, the seed and the flags that narrowed it', async () => {
+  const narrowed = { faults: ['kill'], nodes: 3, workload: 'register' }
+  const result = await call({ system: 'raft-kv', ...narrowed, typed: ['--faults=kill', '--jobs', '1'] })
+  expect(result).toMatchObject({ outcome: 'passed', exitCode: 0, firstSeed: '1', narrowedBy: ['--faults'] })
+  expect(applicable(result.tests)).toEqual([
+    { kind: 'scenario', name: 'reboot', mode: 'sim', state: 'passed' },
+    { kind: 'scenario', name: 'single', mode: 'sim', state: 'passed' },
+    { kind: 'fault', name: 'kill', mode: 'sim', state: 'passed' },
+    { kind: 'workload', name: 'register', mode: 'sim', state: 'passed' },
+  ])
+  const pause = { kind: 'fault', name: 'pause', mode: 'sim', state: 'does not apply', why: 'not in --faults' }
+  expect(result.tests).toContainEqual(pause)
+  expect(result.text).toMatch(
+    /^Passed: 4 of 4 tests reached their aims in 1 run. The suite was narrowed by --faults.$/m,
+  )
+  expect(readFileSync(result.page ?? '', 'utf8')).toContain('The suite in simulation: 4 passed')
+})
+
+test('a correct store passes without faults', async () => {
+  const result = await call({ system: 'raft-kv', faults: [], nodes: 3, workload: 'register' })
+  expect([result.outcome, inState(result.tests, 'not reached')]).toEqual(['passed', []])
+})
+
+test('a broken store fails the test that shows its bug, and the suite stops there', async () => {
+  const result = await call({ system: 'raft-kv', bug: 'follower-local-read', nodes: 3 })
+  expect(result).toMatchObject({ outcome: 'failed', exitCode: 1, failure: { outcome: 'illegal' } })
+  expect(new Set(inState(result.tests, 'failed').map(({ run }) => run))).toEqual(new Set(['simulated suite run 1']))
+  expect(inState(result.tests, 'not run')).not.toEqual([])
+})
+
+test('a pass with much to say has at most 15 lines, each kind of remark, and one command', async () => {
+  const missed = ['tie', 'handover', 'laggard', 'comeback', 'latecomer', 'unheard']
+  const result = await call({ system: definitionWith(), doRuns: among(...missed) })
+  expect([result.outcome, inState(result.tests, 'not reached').length]).toEqual(['passed', missed.length])
+  // The command prints one line before its runs.
+  expect(1 + `\n${result.text}`.split('\n').length).toBeLessThanOrEqual(15)
+  expect(result.text).toMatch(/^Passed: .*^not reached .*^left out .*^page .* \(\d+ more lines\)$/ms)
+  expect([result.next.length, commandsIn(result)]).toEqual([1, [expect.stringContaining('nightly --system')]])
+})
+
+test.each([
+  [['tie'], 'passed', 0],
+  [['tie', 'handover'], 'undecided', 2],
+])('with %j not reached of five tests, the outcome is %s', async (missed, outcome, exitCode) => {
+  const scenarios = ['tie', 'handover', 'laggard', 'comeback', 'latecomer']
+  expect(await call({ system: definitionWith(), scenarios, doRuns: among(...missed) })).toMatchObject({
+    outcome,
+    exitCode,
+  })
+})
+
+test('an undecided call says why, and its line for the definition makes the next call pass', async () => {
+  const doRuns = missing((name) => (name === 'disk' || name.length > 7 ? 'it had no effect' : undefined))
+  const first = await call({ system: definitionWith(), doRuns })
+  const unreached = inState(first.tests, 'not reached').map(testTitle)
+  expect(first).toMatchObject({ outcome: 'undecided', reason: expect.stringContaining('more than a fifth') })
+  expect(unreached).toContain('fault disk:full')
+  expect(first.text).toMatch(/^not reached .* and \d+ more: it had no effect$/m)
+
+  const [line] = /vary: .*/.exec(first.text) ?? []
+  const second = await call({ system: definitionWith(line), doRuns })
+  expect([second.outcome, inState(second.tests, 'not reached')]).toEqual(['passed', []])
+  expect(inState(second.tests, 'does not apply').map(testTitle)).toEqual(expect.arrayContaining(unreached))
+})
