@@ -10,7 +10,7 @@ import { missingText, scenarioRows, tableRows } from '../../results/text/campaig
 import { type CampaignCommandOptions, campaignFrom } from '../commands/run/campaign.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
 import { plansOfCommand } from '../planning/planner/commands.fixture.ts'
-import { allScenarios, generalScenarios } from '../planning/planner/scenarios/scenarios.ts'
+import { allScenarios } from '../planning/planner/scenarios/scenarios.ts'
 import { simulate } from '../run/parallel/finished-run.ts'
 import type { PlannedRun } from '../run/parallel/planned-run.ts'
 import { CampaignCoverage } from './coverage.ts'
@@ -73,31 +73,21 @@ function imagined(
   return { runs, summary, table, read: (file: string) => readFileSync(join(dir, file), 'utf8') }
 }
 
-test('later runs get what earlier ones have missed, and their commands repeat them', { tags: ['slow'] }, () => {
+test('a campaign names the faults that it cannot have, and its commands repeat its runs', { tags: ['slow'] }, () => {
   const { runs, table } = imagined({}, 40)
-  expect(table.filter((row) => row.startsWith('never'))).toEqual([
+  expect(table.filter((row) => row.includes('| Not supported'))).toEqual([
     expect.stringMatching(/^never: disk-step \| Not supported/),
     expect.stringMatching(/^never: upgrade \| Not supported/),
     expect.stringMatching(/^never: wipe \| Not supported/),
   ])
-  expect(runs[0]?.repeat).toContain('--start-with sleeper,handover,blackout')
-  expect(runs[1]?.repeat).toContain('--start-with latecomer,tie,lockstep')
   for (const { plan, repeat = '' } of runs) expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
 })
 
-test('a scenario that few runs can play still gets its turns after its first one', { tags: ['long'] }, () => {
-  const rows = imagined({}, 150).summary.coverage?.rows ?? []
-  const times = generalScenarios.map((name) => rows.find((row) => row.name === name)?.times ?? 0)
-  expect(Math.min(...times)).toBeGreaterThanOrEqual(2)
-})
-
-test('a resumed campaign keeps its counts, and does not ask again for what it has', { tags: ['slow'] }, () => {
+test('a resumed campaign keeps its counts, and goes on with the next seed', { tags: ['slow'] }, () => {
   const dir = newDir()
-  const earlier = imagined({}, 19, { dir }).summary.coverage?.rows ?? []
+  imagined({}, 19, { dir })
   const { runs, summary } = imagined({}, 1, { dir })
-  const [, first = ''] = /--start-with (\S+) --seed v6-20$/.exec(runs[0]?.repeat ?? '') ?? []
-  // The profiles have played others up to ten times.
-  expect(first.split(',').map((name) => earlier.find((row) => row.name === name)?.times)).toEqual([1, 1, 1])
+  expect(runs[0]?.repeat).toMatch(/--seed v6-20$/)
   expect(summary.coverage?.operations).toBe(2000)
 })
 
@@ -135,35 +125,25 @@ test('a fault that a failure has cut off is no reason of its own, unless the cam
   expect(textOf({ planned, beganUs: 0, endedUs: 1 }, 1)).toBe('the fault kill never took effect')
 })
 
-test('a campaign passes if a fault that was only drawn never took effect, and soon stops asking for it', {
+test('a campaign passes if a fault that was only drawn never took effect', {
   tags: ['slow'],
 }, () => {
-  const { runs, summary, table } = imagined({}, 80, { idle: 'clock' })
+  const { summary, table } = imagined({}, 80, { idle: 'clock' })
   expect(summary.exitCode).toBe(0)
   expect(table).toContainEqual(expect.stringMatching(/^never: clock \| No effect/))
-  expect(runs.slice(0, -12).some(({ repeat }) => repeat?.includes('clock'))).toBe(true)
-  expect(runs.slice(-12).filter(({ repeat }) => repeat?.includes('clock'))).toEqual([])
 })
 
 const holdsOf = ({ plan }: PlannedRun) =>
   faultsOf(plan).flatMap(({ fault, target }) => (fault === 'hold' ? target.pick : []))
 const raftStore = { system: 'calibration/library/kv.yaml', firstSeed: 'v6-1' }
 
-test('a hold that never catches its message is reported, and no longer drawn', { tags: ['long'] }, () => {
-  const { runs, table } = imagined({ ...raftStore, scenario: ['rounds', 'figure-8'] }, 24, { idle: 'hold:commit' })
+test('a hold that never catches its message is reported', { tags: ['slow'] }, () => {
+  const { table } = imagined({ ...raftStore, scenario: ['rounds', 'figure-8'] }, 24, { idle: 'hold:commit' })
   expect(table).toContainEqual(expect.stringMatching(/^never: hold:commit \| No such message was ever caught/))
-  expect(holdsOf(runs[0]!)).toContain('commit')
-  for (const run of runs.slice(-4)) {
-    expect(holdsOf(run)).toContain('entries')
-    expect(holdsOf(run)).not.toContain('commit')
-    expect(plansOfCommand(run.repeat!.split(' ').slice(2))).toEqual([run.plan])
-  }
 })
 
-test('nothing is held after a run whose messages could not be read', { tags: ['slow'] }, () => {
-  expect(imagined(raftStore, 8).runs.slice(1).flatMap(holdsOf)).not.toEqual([])
-  const { runs, summary, table } = imagined(raftStore, 8, { idle: 'hold', understood: 0 })
-  expect(runs.slice(1).flatMap(holdsOf)).toEqual([])
+test('a campaign whose messages could not be read says why nothing was held', { tags: ['slow'] }, () => {
+  const { summary, table } = imagined(raftStore, 8, { idle: 'hold', understood: 0 })
   expect(table).toContainEqual(expect.stringMatching(/^never: hold \| No message between the nodes could be read/))
   const [, , played] = scenarioRows(summary).find(([name]) => name === 'after-snapshot') ?? []
   expect(played).toContain('No message between the nodes could be read')

@@ -1,4 +1,5 @@
 /** Results for the runs of a suite, without running them. */
+import assert from 'node:assert'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import { emptyTally, type Tally } from '../../../results/analysis/coverage/tally.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'
@@ -24,12 +25,22 @@ export function passedRun({ plan, ...planned }: PlannedRun, whyMissed: WhyMissed
     workloads: { [plan.workload.name]: { tries: 1, effects: 1 } },
   }
   const situations = { 'snapshot-installed': 1 }
-  return { ...planned, outcome: 'valid', cause: '', failures: [], seconds: 1, situations, tally }
+  return {
+    ...planned,
+    workload: plan.workload.name,
+    outcome: 'valid',
+    cause: '',
+    failures: [],
+    seconds: 1,
+    situations,
+    tally,
+  }
 }
 
 /** Gives each run of a campaign the result of `resultOf`. */
 export function doRunsWith(resultOf: (planned: PlannedRun) => CampaignRun): DoRuns {
-  const outcome = validRun().outcome!
+  const { outcome } = validRun()
+  assert(outcome)
   return async ({ next, onFinished }) => {
     for (let planned = next(); planned; planned = next())
       await onFinished({ plan: planned.plan, outcome, run: resultOf(planned) })
