@@ -24,8 +24,6 @@ export interface ReproducerFacts {
   /** Of new tries of the plan. */
   readonly hits: number
   readonly tries: number
-  /** The seeds of the hits, if they were simulated and are known. */
-  readonly failedSeeds?: readonly string[]
   readonly experiments: readonly Experiment[]
   readonly branch?: BranchFacts
   /** The signatures of the failures in these rates, and of the search's other failures. Absent if unknown. */
