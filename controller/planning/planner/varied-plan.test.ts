@@ -157,7 +157,7 @@ test.each([
   ['vary: { workloadOptions: { key: [2] } }', "vary.workloadOptions gives workload option 'key'"],
   ['vary: { nodes: [] }', 'vary.nodes is an empty list'],
   ['vary: { faults: [sharks] }', "vary.faults gives fault 'sharks'"],
-  ['vary: { exclude: { kil: why } }', "vary.exclude gives workload or fault 'kil'"],
+  ['vary: { exclude: { kil: why } }', "vary.exclude gives workload, fault or scenario 'kil'"],
   ['vary: { exclude: { register: a, append: b } }', 'vary.exclude gives no workload'],
   ['vary: { exclude: [kill] }', 'vary.exclude is'],
   ['vary: { nodes: [3, 99] }', 'vary.nodes gives 99; expected'],
