@@ -1,5 +1,5 @@
 /** How far a run has come, and what it waits for. Plain data, so that it can be sent from another process. */
-import type { RunWait } from '../../nemesis/run-wait.ts'
+import type { RunWait } from '../../nemesis/recovery/run-wait.ts'
 
 export interface RunProgress {
   /** The time on the clock of the run, to which `wait` refers. In a simulation, it is the simulated time so far. */

@@ -13,7 +13,7 @@ import {
   type LivenessResult,
   livenessCheckName,
 } from '../plan/liveness-check.ts'
-import type { RunWait } from '../run-wait.ts'
+import type { RunWait } from '../recovery/run-wait.ts'
 import type { Schedule } from '../schedule.ts'
 import type { Health } from './health.ts'
 import type { Attempt, Service } from './service.ts'

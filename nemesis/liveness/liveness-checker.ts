@@ -11,7 +11,7 @@ import {
   measuredFailoverUs,
   type Task,
 } from '../plan/liveness-check.ts'
-import type { RunWait } from '../run-wait.ts'
+import type { RunWait } from '../recovery/run-wait.ts'
 import { needFollowers, prolong, restartMajorities, takeBeside, takeFromCalm } from './absences.ts'
 import { ActiveLivenessCheck, type Context } from './active.ts'
 import { catchUp, stayIdle, unconfirmedFollowers } from './catch-up.ts'

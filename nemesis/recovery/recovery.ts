@@ -15,9 +15,9 @@ import {
 } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Recovery } from '../plan/plan.ts'
-import type { RunWait } from '../run-wait.ts'
 import { type Lag, lagFields } from './lag.ts'
 import { refusalsText } from './refusals.ts'
+import type { RunWait } from './run-wait.ts'
 
 export interface RecoveryOptions {
   readonly system: System

@@ -29,7 +29,7 @@ import {
 } from '../../../nemesis/plan/liveness-check.ts'
 import { tasksOf } from '../../../nemesis/plan/plan.ts'
 import type { Baseline } from '../../../nemesis/recovery/baseline.ts'
-import type { RunWait } from '../../../nemesis/run-wait.ts'
+import type { RunWait } from '../../../nemesis/recovery/run-wait.ts'
 import type { Schedule } from '../../../nemesis/schedule.ts'
 import { reignsOf } from '../../../results/analysis/timeline/reigns.ts'
 import { matchedOperations } from '../../../results/store/operations.ts'

@@ -11,7 +11,7 @@ import type { MessageCounts, NodeStatus } from '../../../cluster/interfaces/syst
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { type Baseline, measureBaseline } from '../../../nemesis/recovery/baseline.ts'
-import type { RunWait } from '../../../nemesis/run-wait.ts'
+import type { RunWait } from '../../../nemesis/recovery/run-wait.ts'
 import type { Traffic } from '../../../results/store/outcome.ts'
 import type { History } from '../../../workloads/clients/history.ts'
 import { withGuardedClients } from '../../../workloads/definition/guard.ts'

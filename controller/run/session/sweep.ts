@@ -5,7 +5,7 @@
  */
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
 import { membersOf, type NodeId, votersOf } from '../../../cluster/interfaces/system.ts'
-import type { RunWait } from '../../../nemesis/run-wait.ts'
+import type { RunWait } from '../../../nemesis/recovery/run-wait.ts'
 import { triggerEventOf } from '../../../nemesis/triggers.ts'
 import { type FinalReads, type FinalReadsOptions, finalMs } from './final-reads.ts'
 import type { SessionState } from './state.ts'

@@ -4,7 +4,7 @@ import type { UsageFacts } from '../../../cluster/base/usage.ts'
 import type { Cutoff, EndlessLoop, Inspection, Refusal } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import type { RunWait } from '../../../nemesis/run-wait.ts'
+import type { RunWait } from '../../../nemesis/recovery/run-wait.ts'
 import type { Experiment, ExperimentResult } from '../responses/own-cluster.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 

@@ -10,7 +10,7 @@ import type { Act, Callback, Stacks } from '../../../cluster/interfaces/stacks.t
 import type { NodeMessage } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import type { RunWait } from '../../../nemesis/run-wait.ts'
+import type { RunWait } from '../../../nemesis/recovery/run-wait.ts'
 import { setupOf } from '../../../nemesis/setup.ts'
 import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
 import { partsOf, runtimeOf } from '../../planning/inputs/parts.ts'

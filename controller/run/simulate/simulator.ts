@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { scratchVariables } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { type EndlessLoop, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
-import type { RunWait } from '../../../nemesis/run-wait.ts'
+import type { RunWait } from '../../../nemesis/recovery/run-wait.ts'
 import type { Experiment, ExperimentResult } from '../responses/own-cluster.ts'
 import {
   channelFd,

@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
 import { plansOfCommand, runsOfCommand } from '../commands.fixture.ts'
-import { allScenarios } from '../scenarios/scenarios.ts'
+import { allScenarios, drawnScenarios } from '../scenarios/scenarios.ts'
 
 const plansOf = (command: string, count = 1): Plan[] => plansOfCommand(command.split(' '), count)
 const namesIn = ({ scenarios }: Plan): string[] => scenarios?.list.map(({ name }) => name) ?? []
@@ -24,7 +24,7 @@ test.each(Object.keys(allScenarios))('with --scenario %s, every seed plays only 
 })
 
 test.each(['run', 'simulate'])(
-  '%s --scenario all draws every scenario, and its command repeats it',
+  '%s --scenario all draws every scenario but those of load, and its command repeats it',
   { tags: ['slow'] },
   (command) => {
     const flags = `${command} --system calibration/library/members.yaml --nodes 5 --time 200 --scenario all`.split(' ')
@@ -35,7 +35,7 @@ test.each(['run', 'simulate'])(
     // A machine may lack the tools for the faults of disks and clocks.
     const isPortable = (name: string) =>
       command === 'simulate' || !/disk|crash-point|power|clock/.test(allScenarios[name]!.needs.join())
-    expect(Object.keys(allScenarios).filter((name) => isPortable(name) && !drawn.has(name))).toEqual([])
+    expect(Object.keys(drawnScenarios).filter((name) => isPortable(name) && !drawn.has(name))).toEqual([])
     for (const { plan, repeat } of runs.slice(0, 4)) expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
   },
 )

@@ -1,5 +1,5 @@
 /** A wait of a run for its system, as the line of progress shows it. */
-import type { NodeId } from '../cluster/interfaces/system.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 
 export interface RunWait {
   /**
