@@ -63,7 +63,7 @@ export function addSetup(command: Command, drawing: Drawing = 'never', usualSyst
     .addOption(
       durationOption(
         '--time',
-        `duration of the workload ${usually(`${defaults.durationMs / 1000}, unless set by the system or bug`, 'usually 20 or 30')}`,
+        `duration of the workload${drawing === 'always' ? ' in each random run' : ''} ${usually(`${defaults.durationMs / 1000}, unless set by the system or bug`, 'usually 20 or 30')}`,
       ),
     )
     .addOption(

@@ -46,8 +46,8 @@ interface CallSettings extends CampaignSettings {
   readonly isReal: boolean
 }
 
-/** The runs of the latest finding. A real run is far slower, and also varies without a new seed. */
-const most = { sim: { seeds: 2, nearby: 6 }, real: { seeds: 1, nearby: 2 } }
+/** The runs of the latest finding. The suite follows, so few suffice. A real run also varies without a new seed. */
+const most = { sim: { seeds: 2, nearby: 2 }, real: { seeds: 1, nearby: 2 } }
 
 /** Returns `undefined` for a finding without a plan. Throws a `UsageError` if the definition can no longer run its plans. */
 export function earlierOf(finding: Finding, { isReal, label, root, ...settings }: CallSettings): Earlier | undefined {

@@ -62,6 +62,7 @@ test.each<[Given, string[]]>([
   [{ faults: ['kill:n5'], workload: 'append' }, ['single', 'kill:n5', 'append']],
   [{ faults: [] }, ['register', 'append', '3', '5']],
   [{ scenarios: ['tie', 'long-log'] }, ['tie', 'long-log']],
+  [{ hasScenarios: false, faults: ['kill'] }, ['kill', 'register', 'append', '3', '5']],
   [{ line: 'vary: { faults: [disk:full], nodes: [3], workloads: [register] }' }, ['single', 'disk:full', 'register']],
 ])('%j narrows the suite to %j', (given, names) => {
   expect(suiteWith(given).tests.map(({ name }) => name)).toEqual(names)
@@ -72,6 +73,7 @@ test.each<[Given, string, string]>([
   [{ faults: ['kill'] }, 'sleeper', 'not in --faults'],
   [{ faults: [] }, 'single', 'there is no fault for it to draw'],
   [{ scenarios: ['tie'] }, 'sleeper', 'not in --scenario'],
+  [{ hasScenarios: false }, 'sleeper', 'not in --scenario'],
   [{ scenarios: ['tie'] }, 'kill', 'not in --scenario'],
   [{ scenarios: ['tie'] }, 'append', 'not in --scenario'],
   [{ line: 'vary: { exclude: { pause: slow } }' }, 'pause', 'vary excludes pause'],

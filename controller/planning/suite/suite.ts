@@ -97,7 +97,7 @@ function scenarioTests(basis: Basis): Candidate[] {
 }
 
 function whyLeftOut(scenario: string, { given, isExcluded }: Ranges): string | undefined {
-  if (given.scenarios) return given.scenarios.includes(scenario) ? undefined : notNamed
+  if (given.scenarios || given.hasScenarios === false) return given.scenarios?.includes(scenario) ? undefined : notNamed
   if (isExcluded(shownScenarioName(scenario))) return 'vary excludes it'
   const distorts = given.availability !== undefined && !generalScenarios.includes(scenario)
   return distorts ? 'its silent clients would distort --availability' : undefined
@@ -119,7 +119,7 @@ function faultTests(basis: Basis): Candidate[] {
         const { needs = [], ...played } = allScenarios[scenario] ?? {}
         return placed({ kind: 'fault', name, pick, scenario }, { ...played, needs: [name, ...needs] }, basis)
       }
-      const test = playedBy(tests[name] ?? 'single')
+      const test = playedBy((given.hasScenarios !== false && tests[name]) || 'single')
       // A listed fault is tested even if the list lacks another fault of its scenario.
       return 'why' in test && allows(listed, name) ? playedBy('single') : test
     })
