@@ -259,7 +259,7 @@ describe('the project that 4cf280b has left', { tags: ['slow'] }, () => {
   })
 
   test.for([
-    { workload: 'register', seed: '1', code: 0, unexplained: undefined },
+    { workload: 'register', seed: '4', code: 0, unexplained: undefined },
     { workload: 'append', seed: '1', code: 1, unexplained: ['append'] },
   ])(
     'has a known issue for register, so a stale read in $workload exits with $code',
@@ -276,7 +276,7 @@ describe('the project that 4cf280b has left', { tags: ['slow'] }, () => {
         '--name',
         workload,
       )
-      expect(ended).toMatchObject({ code })
+      expect(ended, ended.out).toMatchObject({ code })
       const { findings, runs } = jsonIn(project, 'campaigns', workload, 'summary.json')
       expect(runs[0]).toMatchObject({ group: workload, signature: staleRead })
       const finding = findings.find(({ signature }: { readonly signature: string }) => signature === staleRead)

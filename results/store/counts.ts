@@ -3,7 +3,6 @@
  * "73 operations" or "2 faults" is always an `Amounts`, and any other figure is qualified, as in "55 succeeded".
  */
 import type { Matched } from 'porcupine-ts/formats'
-import { type FaultEvidence, tookEffect } from '../../nemesis/plan/plan.ts'
 import { isTransaction, outcomeOf } from './operations.ts'
 
 export interface Amounts {
@@ -34,11 +33,6 @@ export interface FaultCounts {
   readonly planned: number
   readonly begun: number
   readonly tookEffect: number
-}
-
-export function faultCounts(evidence: readonly FaultEvidence[]): FaultCounts {
-  const begun = evidence.filter(({ beganUs }) => beganUs !== undefined)
-  return { planned: evidence.length, begun: begun.length, tookEffect: begun.filter(tookEffect).length }
 }
 
 export function countsOf(operations: readonly Matched[]): Counts {

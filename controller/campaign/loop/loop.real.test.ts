@@ -92,7 +92,7 @@ test.for(['sim', 'real'] as const)(
         finding,
         ...(mode === 'sim' && { trail: expect.arrayContaining([expect.stringContaining('store.cjs')]) }),
       },
-      earlier: [{ finding, status: 'fails', text: `still fails, with a new seed${mode === 'sim' ? unchanged : ''}` }],
+      earlier: [{ finding, status: 'fails', text: `still fails, with a new seed${unchanged}` }],
     })
     const dir = second.failure?.dir ?? ''
     expect(dir).not.toBe(first.failure?.dir)
@@ -135,7 +135,7 @@ test('a real run of the search ends its faults at its anomaly, also before a fin
   const plan = planOf({ ...options, seed: 'v6-plain-1', scenarios: ['hiccup'], durationMs: 120_000 })
   expect(plan).toMatchObject({ scenarios: expect.anything(), faults: [{ fault: 'kill' }] })
   const { failure, text } = await call('real', plan)
-  expect(text).toContain(`first run: npx faultline shrink ${failure?.finding} --root`)
+  expect(text).not.toContain('shrink')
   const { evidence, outcome } = readWithoutHistory(failure?.dir ?? '')
   expect(outcome?.outcome).toBe('illegal')
   expect(evidence.filter(({ beganUs, planned }) => planned.id === 'f1' && beganUs !== undefined)).toEqual([])

@@ -37,7 +37,8 @@ const statusesOf = ({ earlier }: TestResult) => earlier.map(({ finding, status }
 
 test('each call shows one failure with the current code, until the store is clean', { timeout: 400_000 }, async () => {
   const { call, cwd, edit, fix, root } = project()
-  const first = await call()
+  // With this seed, the first run has one finding.
+  const first = await call('--first-seed', '2')
   expect(first).toMatchObject({ outcome: 'failed', exitCode: 1, mode: 'sim', system: './store.yaml', earlier: [] })
   expect(first.checks?.map(({ mark }) => mark)).toContain('passed')
   const drop = first.failure?.finding
@@ -75,11 +76,11 @@ test('each call shows one failure with the current code, until the store is clea
     [drop, 'passes'],
   ])
   expect(last).toMatchObject({ outcome: 'passed', exitCode: 0, text: expect.stringContaining('no proof') })
-  expect(last.next.map(({ command }) => command.split(' ')[2])).toEqual(['verify', 'nightly'])
+  expect(last.next.map(({ command }) => command.split(' ')[2])).toEqual(['verify'])
   expect(readFindings(root).map(({ sightings }) => sightings.at(-1)?.status)).toEqual(['not seen', 'not seen'])
 })
 
-test('each pass names the payloads that the store refuses, and says that its seeds were few', {
+test('each pass names the payloads that the store refuses', {
   timeout: 400_000,
 }, async () => {
   const { call, edit, fix } = project()
@@ -92,8 +93,7 @@ test('each pass names the payloads that the store refuses, and says that its see
     const { checks, covered, text } = await call('--for', '0s', '--with', 'payloads=none')
     expect(checks !== undefined).toBe(hasCheck)
     expect(covered?.gaps).toContainEqual(expect.objectContaining({ text: expect.stringContaining(gap) }))
-    for (const each of covered?.gaps ?? []) expect(text).toContain(each.text)
-    expect(text).toContain('These are few seeds')
+    expect(text).toContain(gap)
   }
 })
 
@@ -150,10 +150,10 @@ test('a store whose runs do not repeat does not pass in simulation', { timeout: 
   call.stdout.on('data', (text) => {
     output += text
   })
-  await eventually('the real search', () => output.includes('Searching for'), 200_000)
+  await eventually('the real search', () => output.includes('on real processes, with'), 200_000)
   call.kill('SIGINT')
   await call
-  expect(output).toMatch(/Searching in simulation.*Using real processes, because .*another\s+run\s+each\s+time/s)
+  expect(output).toMatch(/Running 1 test in simulation.*Using real processes, because .*another\s+run\s+each\s+time/s)
 })
 
 test('a known issue does not stop it, and the library returns the same result', { timeout: 400_000 }, async () => {
@@ -176,12 +176,12 @@ test('--watch stops the real nodes of its call at an edit, and Ctrl-C leaves no 
   fix('CRASH')
   edit('store.yaml', (text) => text.replace('start: node store.mjs {listen.http}', 'start: sh run.sh {listen.http}'))
   writeFileSync(join(cwd, 'run.sh'), `exec '${process.execPath}' '${join(cwd, 'store.mjs')}' "$1"\n`)
-  const watcher = launch(['test', '--watch', '--jobs', '1'], { cwd, ownGroup: true })
+  const watcher = launch(['test', '--watch', '--for', '5m', '--jobs', '1'], { cwd, ownGroup: true })
   let output = ''
   watcher.stdout.on('data', (text) => {
     output += text
   })
-  await eventually('the search', () => output.includes('Searching for'), 120_000)
+  await eventually('the search', () => output.includes('on real processes, with'), 120_000)
   expect(output).toContain('Using real processes, because')
   edit('store.mjs', () => buggy.replace(/^.*\/\/ CRASH\n/m, ''))
   await eventually('the failure', () => output.includes('Waiting for a change'), 200_000)

@@ -194,14 +194,14 @@ function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Stan
   if (fix === undefined)
     return [
       {
-        purpose: 'Search for rarer bugs, such as each night',
+        purpose: 'A pass is no proof. Search for rarer bugs, such as each night',
         command: command('nightly', '--system', system, ...(bug ? ['--bug', bug] : [])),
       },
     ]
   return [
     hasOthers
-      ? { purpose: 'Confirm the fix', command: command('verify', fix) }
-      : { purpose: 'Confirm the fixes', command: command('verify') },
+      ? { purpose: 'A pass is no proof. Confirm the fix', command: command('verify', fix) }
+      : { purpose: 'A pass is no proof. Confirm the fixes', command: command('verify') },
   ]
 }
 

@@ -36,7 +36,7 @@ export function passLines({ earlier, ending: { dir, summary } }: Looped, { cover
     ].map((text) => labelled('finding', text)),
     byReason(inState(tests, 'not reached')).map((text) => labelled('not reached', text)),
     byReason(inState(tests, 'does not apply')).map((text) => labelled('left out', text)),
-    [...(lacksFailover ? [noFailoverText] : []), ...covered.gaps.map(({ fix, text }) => `${text} ${fix}`)].map((text) =>
+    [...(lacksFailover ? [noFailoverText] : []), ...covered.gaps.map(({ text }) => text)].map((text) =>
       labelled('not covered', text),
     ),
     hints.map((hint) => labelled('hint', hintText(hint))),

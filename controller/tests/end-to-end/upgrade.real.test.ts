@@ -4,7 +4,7 @@
  *
  * @module-tag slow
  */
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, type TestContext, test, vi } from 'vitest'
@@ -68,13 +68,6 @@ const cases: readonly Case[] = [
     releases: ['0.7.0'],
   },
   {
-    title: 'a bug that is listed as a known issue under its name of 0.7.0',
-    project: 'known-issue',
-    command: 'simulate --system ./kv.yaml --first-seed v6-plain-2 --runs 1 --jobs 1',
-    exitCode: 0,
-    releases: ['0.7.0'],
-  },
-  {
     title: 'a bug that is not listed',
     project: 'known-issue',
     command: 'simulate --system ./kv.yaml --first-seed v6-plain-2 --runs 1 --jobs 1',
@@ -123,6 +116,17 @@ for (const { title, releases, ...given } of cases) {
     }
   })
 }
+
+test('a known issue with a name of 0.7.0 applies after the line that the campaign prints', async (context) => {
+  const cwd = mkdtempSync(join(folder, 'project-'))
+  cpSync(join(import.meta.dirname, '../fixtures/projects/known-issue'), cwd, { recursive: true })
+  const simulate = () =>
+    launch('simulate --system ./kv.yaml --first-seed plain-2 --runs 1 --jobs 1'.split(' '), { cwd })
+  const [, line] = /add this line to faultline-known-issues.yaml: (.*)/.exec((await simulate()).stdout) ?? []
+  context.expect(line).toBe('kv/invariant/accepted-older-term: 123')
+  appendFileSync(join(cwd, 'faultline-known-issues.yaml'), `${line}\n`)
+  context.expect((await simulate()).exitCode).toBe(0)
+})
 
 const unpacked = new Set<string>()
 
