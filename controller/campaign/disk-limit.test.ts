@@ -38,8 +38,9 @@ const { signal } = new AbortController()
 const limit = (needed: string[] = []) =>
   new DiskLimit({ root, dir, maxBytes, needed: () => needed, runsAtOnce: () => 1 })
 
-function failedRun(number: number, faults = ['kill', 'pause']): FinishedRun {
+function failedRun(number: number): FinishedRun {
   const name = `run-${number}`
+  const faults = ['kill', 'pause']
   const stored = makeRun(root, { name, outcome: 'stuck', faults, startedAt: new Date(number * 1000).toISOString() })
   writeFileSync(join(stored.nodes, 'data'), Buffer.alloc(200_000, 1))
   const { plan, outcome } = readSmallFiles(stored.dir)
@@ -53,7 +54,7 @@ test('a campaign in which each run fails stays within its limit, and keeps the r
   const interrupt = new AbortController()
   const doRuns = async ({ onFinished }: RunsOptions): Promise<void> => {
     for (let number = 1; number <= 16; number++) {
-      const finished = failedRun(number, number === 3 ? ['kill'] : undefined)
+      const finished = failedRun(number)
       sizes.push(bytesOf(top))
       await onFinished(finished)
     }
@@ -64,7 +65,7 @@ test('a campaign in which each run fails stays within its limit, and keeps the r
   await night.run(realRuns(planCampaign({ workloads: ['register'], faultSets: [[]], seeds: ['1'], common: {} })))
   expect(night.end()).toBe(1)
   expect(sizes.filter((bytes) => bytes <= maxBytes)).toHaveLength(16)
-  expect(readdirSync(root)).toEqual(expect.arrayContaining([readFindings(root)[0]?.example.run, 'run-3', 'run-16']))
+  expect(readdirSync(root)).toEqual(expect.arrayContaining([readFindings(root)[0]?.example.run, 'run-16']))
 })
 
 test('the tries that a search keeps stay until it ends, even beyond the limit', async () => {

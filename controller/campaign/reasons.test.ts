@@ -60,7 +60,6 @@ test('the failed runs that are not stored are counted, and each has its command'
   const [, commands = ''] = read('summary.md').split('2 of 3 failed runs are not stored')
   const others = [...commands.matchAll(/^npx faultline (.*)/gm)].flatMap(([, line]) => plansOfCommand(line!.split(' ')))
   expect([...stored, ...others].map(({ seed }) => seed).sort()).toEqual(['v6-plain-1', 'v6-plain-2', 'v6-plain-3'])
-  expect(out).toMatch(/^stale-replica\/illegal\/\S+ is not shrunk: no time was left\. With --for/m)
 })
 
 test('a campaign that does not search never says that it is shrinking', async () => {

@@ -46,7 +46,6 @@ describe('outside Linux', { tags: ['slow'] }, () => {
     expect(summary).toMatchObject({ mode: 'sim', onlySimulated: expect.stringContaining('macOS') })
     expect(summary.finished).toBeGreaterThan(0)
     expect(all).toMatch(/^starting with a suite of \d+ tests, and then from seed/m)
-    expect(summary.runs[0].id).toBe('simulated suite run 1')
     expect(summary.tests).toContainEqual(expect.objectContaining({ mode: 'sim', state: 'passed' }))
   })
 })

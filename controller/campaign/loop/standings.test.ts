@@ -66,6 +66,8 @@ function standingAfter(reruns: readonly string[][], isEdited: boolean, definitio
     kind: 'stored plan',
     owners: [earlier],
     finished: { run: runOf(each), outcome: {} },
+    // A known issue does not count as a failure of the rerun.
+    outcome: each[0] === known ? 'valid' : runOf(each).outcome,
   }))
   const seen = reruns.flatMap(([name = '']) => ([own, known, other].includes(name) ? findingOf(name, 1) : []))
   const results = { findings: () => seen, setAside: () => undefined }

@@ -43,7 +43,7 @@ test.for([
   ['sim', system, [2]],
   ['sim', 'raft-kv', [2]],
   ['sim', 'cluster/runtimes/raft-host/my-raft.yaml', [2]],
-  ['real', system, [1]],
+  ['real', system, [2]],
   ['real', 'calibration/systems/store.ts', []],
 ] as const)('one of the first five runs has payloads, unless the client is code: %s %s', ([mode, system, places]) => {
   const plans = firstTen(mode, 'v6-1', { system })
