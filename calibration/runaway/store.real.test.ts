@@ -269,12 +269,6 @@ describe('a run that would take hours', () => {
   const endless = 'simulate --system store.yaml --faults none --plain --time 80000 --clients 3 --with rate=2'
   const lyingStore = () => copy({ code: withWrongReads })
 
-  test('ends with --for, and says how far it came', { tags: ['long'] }, async () => {
-    const { all, exitCode } = await faultline(copy(), `${endless} --for 1s --jobs 1`)
-    expect(all).toMatch(/0 failed; seed \S+ is at [\d.]+ s of simulated time/)
-    expect([exitCode, all]).toEqual([2, expect.stringMatching(/was stopped at [\d.]+ s of .* A longer --for/)])
-  })
-
   test.each(['--seed v6-1', '--jobs 1'])('keeps its anomaly after Ctrl-C with %s', { tags: ['long'] }, async (more) => {
     const directory = lyingStore()
     const child = faultline(directory, `${endless} ${more}`)

@@ -12,6 +12,7 @@ import { type CampaignRun, type Finding, isPlanned } from '../../results/finding
 import { type CampaignRuns, findingsOf, isSeen, statusOf } from '../../results/findings/findings.ts'
 import { findingOf, isSetupError } from '../../results/findings/grouping.ts'
 import { issueOf, type ListedIssues, unexplainedIn, withListedIssue } from '../../results/findings/known-issues.ts'
+import { runsOf } from '../../results/findings/reproducers.ts'
 import { type PassedCampaign, readPasses, recordPass } from '../../results/findings/revisions.ts'
 import { rowOf } from '../../results/findings/rows.ts'
 import { failureNamed, labelOf, systemWord } from '../../results/findings/signatures.ts'
@@ -345,6 +346,10 @@ export class CampaignResults implements Results {
 
   #lacksOneOf(faults: readonly string[]): boolean {
     return faults.some((fault) => !this.#overridden.has(nameIn(fault)))
+  }
+
+  refersTo(name: string): boolean {
+    return runsOf(this.earlier).includes(name) || this.runs().some(({ dir = '' }) => basename(dir) === name)
   }
 
   /** The earlier failures of this system that no proof has closed. */

@@ -154,7 +154,7 @@ export class WorkQueue {
     try {
       findings.record(...rateEvents(root, [finding]))
     } finally {
-      findings.record(...events)
+      this.#record(events)
     }
   }
 
@@ -184,7 +184,15 @@ export class WorkQueue {
         if (run !== undefined) events.push({ type: 'illustrated', signature, kind, run })
       }
     }
-    this.#host.findings.record(...events)
+    this.#record(events)
+  }
+
+  /** A simulated run that was stored only as a reproducer is removed when a better one replaces it. */
+  #record(events: readonly FindingEvent[]): void {
+    const { results, findings } = this.#host
+    for (const { mode, run } of events.flatMap((event) => (event.type === 'reproduced' ? event.example : [])))
+      if (mode === 'sim' && run !== undefined && !results.refersTo(run)) findings.keepWhileUsed(run)
+    findings.record(...events)
   }
 
   /** After these errors, the finding keeps the reproducer that it has. Throws all others. */

@@ -49,6 +49,8 @@ export interface Results {
   setAside(finding: Finding): SetAside | undefined
   /** Whether a plan has a fault that the definition excludes, and that no planned run has had. */
   excludes(plan: Plan): boolean
+  /** Whether the stored run of this name is a run of the campaign, or a reproducer of an earlier one. */
+  refersTo(name: string): boolean
 }
 
 /** The means of one task. */
