@@ -132,7 +132,7 @@ async function timeoutsOfSlowSystem(common: { opTimeoutMs?: number }) {
       const { id, plan, repeat } = next() ?? expect.unreachable()
       timeouts.push({ ms: plan.opTimeoutMs, isInCommand: repeat?.includes(`--op-timeout ${plan.opTimeoutMs}`) })
       const outcome = plan.opTimeoutMs < 200 ? vacuous : sample.outcome
-      onFinished({ plan, outcome, run: { ...sample.run, id, mode: 'real', outcome: outcome.outcome } })
+      await onFinished({ plan, outcome, run: { ...sample.run, id, mode: 'real', outcome: outcome.outcome } })
     }
   }
   const { signal } = new AbortController()
