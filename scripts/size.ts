@@ -25,9 +25,9 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['definitions', 6251, 'cluster/definitions', 'controller/commands/setup'],
   ['simulation of Node.js', 10280, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
   ['real processes', 11828, 'cluster/{machine,runtimes}'],
-  ['planner', 7236, 'controller/planning'],
+  ['planner', 7240, 'controller/planning'],
   ['worker', 413, 'controller/{campaign/distributed,commands/run/worker}'],
-  ['campaigns, test', 6656, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
+  ['campaigns, test', 6652, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
   [
     'verify, ledger, bisection',
     3634,

@@ -86,10 +86,10 @@ export class SuiteRuns implements TestRuns {
 
   #stateOf(test: SuiteTest, { attempts, count, failedIn }: Progress): Pick<TestRow, 'run' | 'state' | 'why'> {
     if (failedIn !== undefined) return { state: 'failed', run: failedIn }
+    if (this.#lacks.messages && needsOf(test).includes('hold'))
+      return { state: 'does not apply', why: 'no message between the nodes could be read as Raft' }
     if (count.effects > 0) return { state: 'passed' }
     if (count.isNeedless) return { state: 'does not apply', why: 'the nodes send each other no messages' }
-    if (needsHold(test) && this.#lacks.messages)
-      return { state: 'does not apply', why: 'no message between the nodes could be read as Raft' }
     if (declaredBy(test).needsSnapshots && this.#lacks.snapshots)
       return { state: 'does not apply', why: 'the store sent no snapshot to a follower that had missed many writes' }
     return attempts < mostAttempts
@@ -104,8 +104,8 @@ export class SuiteRuns implements TestRuns {
     const open = [...this.#tests].flatMap(([test, progress]) =>
       this.#stateOf(test, progress).state === 'not run' ? test : [],
     )
-    // The first round shows whether messages can be held.
-    const others = open.filter((test) => !needsHold(test))
+    // The first round shows whether the store sends snapshots.
+    const others = open.filter((test) => !declaredBy(test).needsSnapshots)
     const tests = this.#planned === 0 && others.length > 0 ? others : open
     this.#waiting = runsFor(this.#suite, tests, seedAfter(this.#firstSeed, this.#planned)).map((run) => {
       const id = `${this.#mode === 'sim' ? 'simulated' : 'real'} suite run ${++this.#planned}`
@@ -119,10 +119,6 @@ export class SuiteRuns implements TestRuns {
       }
     })
   }
-}
-
-function needsHold(test: SuiteTest): boolean {
-  return needsOf(test).includes('hold')
 }
 
 /** A workload or a size has reached its aim with any run that has a verdict. */

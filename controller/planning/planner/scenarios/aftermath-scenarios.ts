@@ -58,6 +58,7 @@ export const aftermathScenarios: Readonly<Record<string, Scenario>> = {
   'after-truncation': {
     needs,
     keepsLinks: true,
+    test: { rank: 3 },
     write(s) {
       const { node, cut } = deposedWithTail(s, 'short')
       s.write(s.choose('leader', 1, [node]), 1)

@@ -10,6 +10,7 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
   'late-append': {
     needs,
     keepsLinks: true,
+    test: { rank: 3 },
     write(s) {
       const leader = s.choose('leader', 1)
       const behind = s.choose('follower', s.minority, [leader])
@@ -73,6 +74,7 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
   'late-ack': {
     needs: [...needs, 'pause'],
     keepsLinks: true,
+    test: { rank: 3 },
     write(s) {
       const roles = chooseRoles(s)
       const { leader, voters, rivals } = roles
@@ -108,6 +110,7 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
   'figure-8': {
     needs,
     keepsLinks: true,
+    test: { rank: 3 },
     write(s) {
       const roles = chooseRoles(s)
       const { leader: old, candidate: rival, voters, rivals } = roles

@@ -5,7 +5,7 @@ import { askAfterRestart, chooseRoles, leadAgain, nominate, type Roles, settle, 
 import { writeAtSuccessor } from './late-scenarios.ts'
 import type { Scenario, Script } from './script.ts'
 
-const common = { needs: ['hold', 'partition'], keepsLinks: true, hasNoOverlap: true } as const
+const common = { needs: ['hold', 'partition'], keepsLinks: true, hasNoOverlap: true, test: { rank: 2 } } as const
 
 export const ruleScenarios: Readonly<Record<string, Scenario>> = {
   /** Like `after-vote`, but with a power cut if the run has any, and also in a cluster of three. */
