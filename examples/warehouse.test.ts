@@ -16,7 +16,7 @@ test.concurrent(
       workload: inventory,
       faults,
       // This seed compacts first, so the restart reads the compacted log. A server that is still starting cannot compact.
-      seed: 'v6-plain-2',
+      seed: 'plain-4',
       durationMs: 6_000,
       calmMs: 1_000,
       signal,

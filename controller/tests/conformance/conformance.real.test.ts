@@ -34,7 +34,7 @@ describe.concurrent.each(Object.entries(faultSets))('%s', (workload, faults) => 
     // A valid run needs 50 responses. On a busy machine, each client may get only one before the first fault.
     const settings = { durationMs: 6_000, opTimeoutMs: 3_000, clients: 80, workloadOptions: { rate: 3 } }
     // This seed plays the other faults before the node dies, so their effect does not depend on a quick restart.
-    const { outcome } = await run({ seed: '9', system: 'single-copy', workload, faults, ...settings })
+    const { outcome } = await run({ seed: 'plain-47', system: 'single-copy', workload, faults, ...settings })
     expect([outcome.verdict, outcome.outcome, outcome.cause], outcome.cause).toEqual([
       'valid',
       'valid',
