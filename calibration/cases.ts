@@ -276,13 +276,14 @@ const localhost = [
 ]
 
 /** Late requests, which only the audit of messages notices. */
-function lateTwins(flags: string): Case[] {
-  const options = `--system calibration/systems/late-requests.yaml --time 6 --with rate=5 ${flags}`
+function lateTwins(flags: string, seconds = 6): Case[] {
+  const options = `--system calibration/systems/late-requests.yaml --time ${seconds} --with rate=5 ${flags}`
   return [correct(options), breaking('acknowledged-entry-forgotten', `${options} --set bug=truncates`)]
 }
 const lateRequests = [
   ...lateTwins('--faults weather:duplicating').map(simulated),
-  ...lateTwins('--faults weather:reordering'),
+  // A mild draw holds back only a few requests, so the run needs several.
+  ...lateTwins('--faults weather:reordering --fault-length 2 --calm 0.5', 15),
   ...lateTwins('--faults hold:entries --fault-length 1 --calm 0.5').map(simulated),
 ]
 
