@@ -160,8 +160,7 @@ export function generalScenariosOption(): Option {
 }
 
 export function startWithOption(): Option {
-  const text =
-    'comma-separated scenarios and faults to play first; campaigns add it for what has not run yet (default: none)'
+  const text = 'comma-separated scenarios and faults to play first (default: none)'
   return new Option('--start-with <names>', text).argParser(namesInOrder)
 }
 

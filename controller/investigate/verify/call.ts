@@ -252,7 +252,7 @@ export class Call {
     this.#options.onTry?.(made, this.progress)
   }
 
-  /** A regression test fails at any failure of its own plan. Its other plans also reach other bugs, which do not count. */
+  /** For a saved reproducer, any failure of its own plan counts. In its other plans, only the named failure counts. */
   #judged(finished: FinishedRun, isOwn: boolean): Judgement {
     const reproducer = this.#reproducer
     return isOwn
