@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net'
 import { binding, builtin, errno } from './internals.ts'
 import { Process } from './process.ts'
+import { refuse } from './refusals.ts'
 import { type Original, replace } from './replace.ts'
 
 /** `JSStreamSocket` of Node.js. */
@@ -25,6 +26,7 @@ export function simulateHttp2(): void {
     return request.apply(this, given)
   })
   simulateRoundTrips(sessions)
+  refuseFileResponses()
   const wrappers = builtin<{ prototype: object }>('internal/js_stream_socket').prototype
   // The wrapper reads at once, and would claim to be connected.
   const read: Original = replace(wrappers, 'read', function (this: Wrapper, _self, ...given: unknown[]) {
@@ -59,5 +61,20 @@ function simulateRoundTrips(sessions: object): void {
   })
   const settings: Original = replace(sessions, 'settings', function (self, done: Original) {
     return settings.call(this, timed(self, done))
+  })
+}
+
+/** Native code would read the descriptor of a simulated file from the real system. */
+function refuseFileResponses(): void {
+  const { ServerHttp2Session } = builtin<{ ServerHttp2Session: { prototype: object } }>('internal/http2/core')
+  let isRefused = false
+  // Node.js does not export the class of a server's streams, so the first stream leads to it.
+  const emit: Original = replace(ServerHttp2Session.prototype, 'emit', function (_self, ...given: unknown[]) {
+    if (given[0] === 'stream' && !isRefused) {
+      isRefused = true
+      for (const name of ['respondWithFile', 'respondWithFD'])
+        replace(Object.getPrototypeOf(given[1]), name, (self) => refuse(self, `uses ${name} of node:http2`))
+    }
+    return emit.apply(this, given)
   })
 }

@@ -20,6 +20,8 @@ import { signalProbes } from './probes/signal.fixture.ts'
 import { socketProbes } from './probes/socket.fixture.ts'
 import { type Main, projectWith, sourceOf } from './programs.fixture.ts'
 
+const simulateScript = join(import.meta.dirname, '../self-test/simulate-script.ts')
+
 function scriptOf(method: Main): string {
   const source = sourceOf(method).replace(/^\((async )?'.*?'\(/, '($1function (')
   return join(projectWith({ 'main.cjs': source }), 'main.cjs')
@@ -45,12 +47,22 @@ async function inSimulation(...words: string[]) {
 
 /** HTTP/2 turns the real event loop, so the callbacks of a test runner would belong to the program. */
 function inOwnSimulation(script: string) {
-  return onNode(...guestFlags, '--no-warnings', join(import.meta.dirname, '../self-test/simulate-script.ts'), script)
+  return onNode(...guestFlags, '--no-warnings', simulateScript, script)
 }
 
 test.each(Object.entries({ ...processProbes, ...fileProbes, ...socketProbes }))('%s', async (_name, probe) => {
   const script = scriptOf(probe)
   expect(await inSimulation(script)).toEqual(onNode(script))
+})
+
+test.each(['respondWithFile(__filename)', 'respondWithFD(0)'])('%s of HTTP/2 is refused with its line', (call) => {
+  const main = `const http2 = require('http2')
+    const server = http2.createServer().on('stream', (stream) => stream.${call})
+    server.listen(7000, () => http2.connect('http://localhost:7000').request())`
+  const words = [...guestFlags, simulateScript, join(projectWith({ 'main.cjs': main }), 'main.cjs')]
+  expect(spawnSync(process.execPath, words, { encoding: 'utf8' }).stderr).toMatch(
+    new RegExp(`n1 uses ${call.split('(')[0]} of node:http2 at .*main.cjs:2`),
+  )
 })
 
 test.each(Object.entries(signalProbes))('%s', async (_name, probe) => {

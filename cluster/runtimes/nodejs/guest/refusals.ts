@@ -58,6 +58,8 @@ export function refuseTheRealWorld(): void {
   refuseAll('uses TLS', methods('tls_wrap', 'TLSWrap'), ['start'])
   refuseAll('watches a file', methods('fs_event_wrap', 'FSEvent'), ['start'])
   refuseAll('watches a file', methods('fs', 'StatWatcher'), ['start'])
+  // Native code would read the real file.
+  for (const name of ['openAsBlob', 'openAsBlobSync']) refuseAll(`uses fs.${name}`, builtin('node:fs'), [name])
   refuseAll('measures its memory', builtin('node:vm'), ['measureMemory'])
   refuseAll('opens a port for a debugger', binding('inspector'), ['open'])
   refuseAll('writes a diagnostic file', binding('report'), ['writeReport'])
