@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { $, which } from 'zx'
+import { oldestSimulatingVersion } from '../cluster/base/platform.ts'
 import { adminPath } from '../cluster/machine/namespaces.fixture.ts'
 import { installNode, simulatingMajors } from './node-versions.ts'
 
@@ -46,7 +47,7 @@ const tagsFilter = isAll ? [] : ['--tags-filter=!long']
 if (isAll) process.env.FAULTLINE_TEST_SEED ||= String(randomInt(2 ** 31))
 printSeed()
 
-const installation = installPackages().then(installMongodb).then(installPackageManagers)
+const installation = installAll()
 rmSync('.cache', { recursive: true, force: true })
 await packForJourneys()
 const lanes = await Promise.all([waitingSteps(), computingSteps()])
@@ -54,7 +55,7 @@ const lanes = await Promise.all([waitingSteps(), computingSteps()])
 const alone = await step(testsOf('journeys-alone'))
 printSeed()
 const merged = await sh`vitest run --merge-reports=${reports} ${tagsFilter}`
-const failed = [...lanes.flat(), alone].filter(({ ok }) => !ok)
+const failed = [...(await installation), ...lanes.flat(), alone].filter(({ ok }) => !ok)
 for (const { name } of failed) console.log(`FAILED: ${name}`)
 process.exitCode = failed.length === 0 && merged.ok ? 0 : 1
 
@@ -103,7 +104,7 @@ async function computingSteps(): Promise<Step[]> {
     await step('nice npm run lint'),
     await step('nice npm run types'),
     await step(`nice -n 7 ${testsOf('checker', 'guests')}`),
-    ...(await Promise.all(simulatingMajors.map(testSimulationOn))),
+    ...(await Promise.all([oldestSimulatingVersion, ...simulatingMajors].map(testSimulationOn))),
   ]
   await installation
   return [...early, await step(`nice -n 7 ${testsOf('others')}`)]
@@ -125,39 +126,50 @@ async function step(command: string | readonly string[]): Promise<Step> {
   return { name, ok }
 }
 
-async function installPackages(): Promise<void> {
+/** A failed installation fails CI, because the tests that need it would be skipped. */
+async function installAll(): Promise<Step[]> {
+  return [...(await installPackages()), ...(await installMongodb()), ...(await installPackageManagers())]
+}
+
+async function installPackages(): Promise<Step[]> {
   const missing = Object.entries(packages).flatMap(([program, name]) => (isInstalled(program) ? [] : name))
-  if (missing.length === 0) return
-  if (process.getuid?.() !== 0) return console.log(`Only root can install these missing packages: ${missing.join(' ')}`)
-  await sh`apt-get update -qq && apt-get install -qqy --no-install-recommends ${missing}`
+  if (missing.length === 0) return []
+  if (process.getuid?.() !== 0) {
+    console.log(`Only root can install these missing packages: ${missing.join(' ')}`)
+    return []
+  }
+  await step('apt-get update -qq')
+  return [await step(['apt-get', 'install', '-qqy', '--no-install-recommends', ...missing])]
 }
 
 /** Debian has no MongoDB. Only its server goes on PATH, as the environment also has its own openssl and other tools. */
-async function installMongodb(): Promise<void> {
-  if (isInstalled('mongod') || !isInstalled('micromamba')) return
+async function installMongodb(): Promise<Step[]> {
+  if (isInstalled('mongod') || !isInstalled('micromamba')) return []
   const folder = join(tmpdir(), 'faultline-mongodb')
   const server = join(folder, 'env/bin/mongod')
   if (!existsSync(server)) await sh`micromamba create -qy -p ${folder}/env --override-channels -c conda-forge mongodb`
-  if (!existsSync(server)) return
-  await sh`ln -sf ${server} ${folder}/mongod`
+  if (!existsSync(server)) return [{ name: 'the installation of MongoDB', ok: false }]
   process.env.PATH += delimiter + folder
+  return [await step(['ln', '-sf', server, join(folder, 'mongod')])]
 }
 
 /** Tests compare the start of a node with what these tools do. */
-async function installPackageManagers(): Promise<void> {
+async function installPackageManagers(): Promise<Step[]> {
   const folder = join(tmpdir(), 'faultline-package-managers')
-  await sh`npm install --silent --prefix ${folder} pnpm@10 yarn@1`
   process.env.PATH += delimiter + join(folder, 'node_modules/.bin')
   // Its command has the same name as that of Yarn 1, so it stays off PATH.
   const yarn4 = join(tmpdir(), 'faultline-yarn-4')
-  await sh`npm install --silent --prefix ${yarn4} @yarnpkg/cli-dist@4`
   process.env.FAULTLINE_YARN_4 = join(yarn4, 'node_modules/.bin')
+  return [
+    await step(['npm', 'install', '--silent', '--prefix', folder, 'pnpm@10', 'yarn@1']),
+    await step(['npm', 'install', '--silent', '--prefix', yarn4, '@yarnpkg/cli-dist@4']),
+  ]
 }
 
-/** The simulation uses internals of Node.js, so its tests also run on the newest release of each version. */
-async function testSimulationOn(major: number): Promise<Step> {
-  const node = await installNode(major).catch(console.log)
-  if (node === undefined) return { name: `the installation of Node.js ${major}`, ok: false }
+/** The simulation uses internals of Node.js, so its tests also run on the oldest supported release, and the newest of each version. */
+async function testSimulationOn(version: number | string): Promise<Step> {
+  const node = await installNode(version).catch(console.log)
+  if (node === undefined) return { name: `the installation of Node.js ${version}`, ok: false }
   // The slow tests repeat what the pinned Node.js has just passed.
   const filter = isAll ? [] : ['--tags-filter=!slow', ...tagsFilter]
   const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--project=guests', '--reporter=dot', ...filter]

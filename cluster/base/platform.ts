@@ -1,13 +1,11 @@
 /** Says what an operating system and a version of Node.js cannot do, and how a user gets around that. */
 import { existsSync } from 'node:fs'
-import module from 'node:module'
 
 export interface Platform {
   readonly os: string
   /** The tester finds processes and connections in `/proc`, which only Linux has. */
   readonly hasProcessTable: boolean
   readonly nodeVersion: string
-  readonly hasModuleHooks: boolean
 }
 
 export interface Obstacle {
@@ -19,13 +17,14 @@ export interface Obstacle {
 
 /** A tested release of each major version of Node.js that the simulation supports, the recommended one first. */
 const testedVersions = ['24.24.0', '26.15.1', '22.24.0']
+/** The module hooks of earlier releases fail the self-test. */
+export const oldestSimulatingVersion = '22.18.0'
 const majorOf = (version: string): number => Number.parseInt(version, 10)
 
 const thisPlatform: Platform = {
   os: process.platform,
   hasProcessTable: existsSync('/proc/self/stat'),
   nodeVersion: process.versions.node,
-  hasModuleHooks: 'registerHooks' in module,
 }
 
 const useWsl = 'run faultline in WSL 2, which `wsl --install` sets up (docs/installation.md#macos-and-windows)'
@@ -39,11 +38,12 @@ export function obstacleToProcesses({ os, hasProcessTable } = thisPlatform): Obs
 }
 
 /** Concerns only a user's programs. The built-in stores can be simulated everywhere. */
-export function obstacleToNodeSimulation({ os, nodeVersion, hasModuleHooks } = thisPlatform): Obstacle | undefined {
+export function obstacleToNodeSimulation({ os, nodeVersion } = thisPlatform): Obstacle | undefined {
   if (os === 'win32') return { why: 'Node.js programs cannot be simulated on Windows', remedy: useWsl }
-  if (testedVersions.map(majorOf).includes(majorOf(nodeVersion)) && hasModuleHooks) return undefined
+  const isTooOld = nodeVersion.localeCompare(oldestSimulatingVersion, 'en', { numeric: true }) < 0
+  if (testedVersions.map(majorOf).includes(majorOf(nodeVersion)) && !isTooOld) return undefined
   return {
-    why: `the simulation needs Node.js 22 (from 22.15), 24 or 26, and this is ${nodeVersion}`,
+    why: `the simulation needs Node.js 22 (from 22.18), 24 or 26, and this is ${nodeVersion}`,
     remedy: 'install Node.js 24 from https://nodejs.org, or with `nvm install 24`',
   }
 }
