@@ -102,8 +102,6 @@ export interface BrokenInvariant {
   readonly isFromEvents?: boolean
   /** The messages that prove it, if the audit of messages found it. */
   readonly lines?: readonly QuotedLine[]
-  /** The fields of messages that it rests on and whose roles were guessed, by role. */
-  readonly guessed?: Readonly<Record<string, string>>
 }
 
 /** A pattern that points to a bug or a bad setting, with the lines that show it and the place to look at in the code. */

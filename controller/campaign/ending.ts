@@ -90,9 +90,12 @@ function linesWithoutFindings(ending: Ending, layout: Layout): Line[] {
   const { summary, dir } = ending
   const { findings = [] } = summary
   const stillOpen = findings.find((row) => isStillOpen(row, summary))
+  // The overview has the rules that were off for whole runs.
+  const endedRules = summary.blindSpots?.filter(({ why }) => why === undefined).slice(0, 1)
   const linesWith = (gaps: number, listed: number): Line[] => [
     ...resultLines(ending, layout),
     ...overviewLines(ending, layout, gaps),
+    ...unauditedLines(ending, layout, endedRules),
     ...hintLines(summary, layout, false),
     ...findings.slice(0, listed).map((row) => layout.heading(row)),
     ...omittedLines(findings.slice(listed), summary),
@@ -257,7 +260,7 @@ function vacuousLines({ findings = [], runs, tooFewResults }: CampaignSummary, l
 }
 
 /** The rules of the audit that were off might have named the cause of a finding. */
-function unauditedLines({ isLoop, summary: { blindSpots } }: Ending, layout: Layout): Line[] {
+function unauditedLines({ isLoop, summary }: Ending, layout: Layout, blindSpots = summary.blindSpots): Line[] {
   return (isLoop ? briefBlindSpotLines(blindSpots) : blindSpotLines(blindSpots))
     .slice(0, layout.isTerminal ? 1 : maxBlindSpots)
     .map((text, at) => ({

@@ -27,7 +27,8 @@ test.each<[string, Script['entryOf'], string]>([
   replicate(s, 'n2', { ...entry13, prev: '13/2' })
   s.answer(s.ask('n1', 'n3', 3, '12/1'))
   expect(s.audit.result()).toMatchObject({
-    broken: [{ rule: 'vote-for-stale-log', guessed: { entryTerm } }],
+    broken: [{ rule: 'vote-for-stale-log' }],
+    mapping: { append: { entryTerm } },
     switchedOff: [],
   })
 })

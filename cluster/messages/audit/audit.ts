@@ -17,12 +17,11 @@ import { typeOfEntry } from '../../messages/raft/facts.ts'
 import { Participants } from '../../messages/raft/participants.ts'
 import { none, termOf } from '../../messages/raft/positions.ts'
 import { type KindSummary, type RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
-import { rolesOfKind } from '../../messages/raft/roles.ts'
 import { type SeenSituation, Situations } from '../../messages/raft/situations.ts'
 import { Adviser } from './advice/adviser.ts'
 import { type BlindSpot, blindness, blindSpots, uncertainty } from './advice/blind-spots.ts'
 import { Samples } from './advice/samples.ts'
-import { rolesOf } from './assumptions/assumptions.ts'
+import { type ConfirmedField, confirmedFields } from './assumptions/confirmed-fields.ts'
 import { Cluster, type Suspicion } from './cluster.ts'
 import { Contents } from './contents.ts'
 import { Events } from './events.ts'
@@ -44,6 +43,8 @@ export interface MessageAuditResult {
   readonly readings: readonly Reading[]
   /** The rules that were not checked in full, by reason. */
   readonly switchedOff: readonly BlindSpot[]
+  /** The rules in `audit.skip`. */
+  readonly skipped?: readonly MessageRule[]
   /** The number of messages, and of those that were read as Raft. */
   readonly messages: number
   readonly understood: number
@@ -93,6 +94,7 @@ export class MessageAudit implements WireListener {
 
   constructor(settings: AuditSettings = {}) {
     this.#settings = settings
+    for (const role of Object.keys(settings.fields ?? {})) this.#cluster.assumptions.stated.add(role)
     this.reader = new RaftReader(settings)
     this.participants = new Participants(this.reader)
     this.#understanding = new Understanding(this.#cluster, this.reader, settings)
@@ -213,7 +215,6 @@ export class MessageAudit implements WireListener {
         node: suspicion.node,
         timeUs: brokenUs(suspicion) - startUs,
         lines: suspicion.quoted.map((message) => quote(message, suspicion.indexes)),
-        guessed: this.#guessedFor(suspicion, kinds),
       }))
     const messages = kinds.reduce((sum, { count }) => sum + count, 0)
     const understood = messages - (kinds.find(({ kind }) => kind === 'other')?.count ?? 0)
@@ -247,6 +248,7 @@ export class MessageAudit implements WireListener {
       broken,
       readings,
       switchedOff,
+      ...(this.#settings.skip?.length && { skipped: this.#settings.skip }),
       messages,
       understood,
       mapping,
@@ -255,6 +257,12 @@ export class MessageAudit implements WireListener {
       ...(isCounted && { reached: { ...this.#reached.counts } }),
       ...(isCounted && isComplete && { situations: this.#situations.seen(startUs) }),
     }
+  }
+
+  /** The fields that the rules read, and whether the messages so far have confirmed them. A healthy cluster is enough for that. */
+  confirmedFields(): ConfirmedField[] {
+    this.#review()
+    return confirmedFields(this.#cluster.assumptions, this.reader.summary())
   }
 
   /** The nodes that have asked for a vote so far. */
@@ -283,20 +291,6 @@ export class MessageAudit implements WireListener {
 
   #review(): void {
     this.#understanding.review([...this.#suspicions.values()].flatMap(({ quoted }) => quoted))
-  }
-
-  /** The fields that the violation rests on, and that the definition does not name. */
-  #guessedFor({ assumes, quoted, rule }: Suspicion, kinds: readonly KindSummary[]): Record<string, string> {
-    if (this.#cluster.habits.isLibrary) return {}
-    const ofReplies = quoted.flatMap(({ isYes, kind }) => (isYes ? (rolesOfKind[kind] ?? []) : []))
-    const roles = [...[...assumptionsOf(rule), ...assumes].flatMap((each) => rolesOf[each] ?? []), ...ofReplies]
-    const given = this.reader.givenRolesSeen().filter((role) => role in (this.#settings.fields ?? {}))
-    return Object.fromEntries(
-      roles.flatMap((role) => {
-        const path = kinds.find(({ kind, fields }) => rolesOfKind[kind]?.includes(role) && role in fields)?.fields[role]
-        return path === undefined || given.includes(role) ? [] : [[role, path]]
-      }),
-    )
   }
 
   /** Sorts messages by time, and puts the request of each reply right before it. */
@@ -368,7 +362,10 @@ function brokenUs({ quoted, timeUs }: Suspicion): number {
 
 /** Besides `one-group` and `terms`, which all hints need. */
 const neededByHints: Readonly<Record<string, readonly Assumption[]>> = {
-  'commit-lags': ['commits'],
+  'commit-lags': ['positions', 'commits'],
+  'refused-old-position': ['positions'],
+  'reply-fits-no-request': ['positions'],
+  'two-entries-at-one-index': ['positions'],
   'candidate-voted-for-another': ['real-votes'],
 }
 /** The rules whose violation makes a hint redundant. */

@@ -78,6 +78,8 @@ export class Part {
   readonly asked = new Set<NodeId>()
   /** The node has asked for votes, perhaps before a wipe. */
   hasCampaigned = false
+  /** A vote was granted to it during its candidacy, which may not have arrived. */
+  hasGrant = false
   /** When the replies of a majority had reached it. */
   majorityUs: number | undefined
   /** Exists once it has asked for votes after that: the voters whose reply has reached it since. */

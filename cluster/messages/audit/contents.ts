@@ -95,7 +95,7 @@ export class Contents {
 }
 
 /** Whether a string or a number differs. Flags, and fields that only one copy has, are usually bookkeeping. */
-function differs(one: unknown, other: unknown, depth = 0): boolean {
+export function differs(one: unknown, other: unknown, depth = 0): boolean {
   if (one === other || typeof one !== typeof other || depth > depthAtMost) return false
   if (Array.isArray(one) && Array.isArray(other)) return one.some((item, at) => differs(item, other[at], depth + 1))
   if (isObject(one) && isObject(other))

@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../../interfaces/system.ts'
 import { realEntries } from '../../messages/raft/facts.ts'
-import { endOf, none, termOf } from '../../messages/raft/positions.ts'
+import { endOf, hasSnapshot, none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import { type Cluster, isPromise, pushRecent, type Term } from './cluster.ts'
 import { checkCompaction } from './compaction.ts'
@@ -62,15 +62,18 @@ export class Followers {
     const end = endOf(request)
     part.covered = Math.max(part.covered, end)
     part.firstRequestUs ??= timeUs
-    if (kind === 'snapshot' || node.lastRequestTerm !== term.election.term)
+    const isSnapshot = hasSnapshot(request)
+    if (isSnapshot || node.lastRequestTerm !== term.election.term)
       for (const { parts } of cluster.terms.values()) parts.get(wire.to)?.reach.otherDelivered()
     node.lastRequestTerm = term.election.term
-    if (kind === 'snapshot') {
-      part.reach.confirm(fields.snapshotIndex ?? Number.POSITIVE_INFINITY, request)
+    if (isSnapshot) {
       node.lastSnapshotUs = timeUs
       this.#snapshots.delivered(request)
       // A snapshot has only committed entries.
       node.knownCommit = Math.max(node.knownCommit, fields.snapshotIndex ?? cluster.node(wire.from).knownCommit)
+    }
+    if (kind === 'snapshot') {
+      part.reach.confirm(fields.snapshotIndex ?? Number.POSITIVE_INFINITY, request)
       if (fields.snapshotIndex !== undefined) return node.anyEntries.add(none, end)
       node.anyEntriesUpToTerm = Math.max(node.anyEntriesUpToTerm, term.election.term)
       const fix = { roles: ['snapshotIndex', 'snapshotTerm'] } as const
@@ -99,6 +102,7 @@ export class Followers {
   }
 
   replied(reply: RaftMessage, asked: Asked | undefined): void {
+    if (reply.request && hasSnapshot(reply.request)) this.#snapshots.replied(reply)
     this.#snapshots.appendReplied(reply)
     const term = this.#cluster.term(termOf(reply))
     this.#cluster.habits.hasAcknowledgements ||= reply.isYes === true
@@ -156,7 +160,7 @@ export class Followers {
       cluster.assumptions.weaken('matches', needing('acknowledgements'), failedAssumption)
     }
     const request = reply.request ?? this.#requestEndingAt(match, reply, leader.term)
-    if (reply.request === undefined && match !== undefined) cluster.habits.acknowledged(match, request !== undefined)
+    if (reply.request === undefined && match !== undefined) cluster.habits.matches.add(match, request !== undefined)
     // If the index is the end of a request that does not fit, the node has skipped its check of the previous entry.
     if (match !== undefined && (request === undefined || match > endOf(request))) this.#checkIndex(reply, term, match)
     const previous = request && previousOf(request)

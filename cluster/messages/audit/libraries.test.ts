@@ -11,12 +11,16 @@ function found(s: Script): (string | undefined)[] {
   return [...broken.map(({ rule }) => rule), ...readings.map(({ name }) => name)]
 }
 
-test.each(libraries)('%s: a leader that commits alone from the start is named, and nothing is guessed', (library) => {
-  const s = new EncodedScript(library)
-  s.answer(s.ask('n1', 'n2', 2, '1/1'))
-  for (const commit of [1, 2]) s.append('n1', 'n2', { term: 2, prev: '1/1', entries: [2], commit })
-  expect(s.audit.result().broken.map(({ rule, guessed }) => [rule, guessed])).toEqual([['commit-without-majority', {}]])
-})
+test.each(libraries)(
+  '%s: a leader that commits alone from the start is named, and each field is confirmed',
+  (library) => {
+    const s = new EncodedScript(library)
+    s.answer(s.ask('n1', 'n2', 2, '1/1'))
+    for (const commit of [1, 2]) s.append('n1', 'n2', { term: 2, prev: '1/1', entries: [2], commit })
+    expect(s.audit.result().broken.map(({ rule }) => rule)).toEqual(['commit-without-majority'])
+    expect(s.audit.confirmedFields().filter(({ standing }) => standing !== 'confirmed')).toEqual([])
+  },
+)
 
 test.each([
   ['etcd', 'accepts', []],

@@ -1,7 +1,7 @@
 /** Counts the hard cases of Raft that the messages show. The counts are lower bounds, and no rule depends on them. */
 
 import type { NodeId } from '../../interfaces/system.ts'
-import { none } from '../../messages/raft/positions.ts'
+import { hasSnapshot, none } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import type { Cluster } from './cluster.ts'
 import { isBehind } from './holdings.ts'
@@ -35,7 +35,7 @@ export class Reached {
     const { kind, request, wire } = message
     const { term } = (request ?? message).fields
     if (term === undefined) return
-    if (kind === 'snapshot') this.#installing.add(wire.to)
+    if (hasSnapshot(message)) this.#installing.add(wire.to)
     else if (kind === 'vote' || kind === 'pre-vote') {
       const [last, own] = [lastOf(message), this.#ends.get(wire.to)]
       if (!last || !own || !isBehind(last, own) || this.#staleTerms.get(wire.from) === term) return

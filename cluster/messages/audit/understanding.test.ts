@@ -169,13 +169,12 @@ test('a term that is a part of the id of its leader may have several leaders', (
   expect(rulesOf(s)).toEqual([])
 })
 
-test('a violation quotes the entry that differs, and names the fields that were guessed', () => {
+test('a violation quotes the entry that differs', () => {
   const s = new Script(true, { fields: { prevIndex: 'prevLogIndex' } }).begin()
   s.append('n1', 'n2', { ...entry13, entries: [1, 1, 1, 2, 2, 2] })
   s.append('n1', 'n3', { ...entry13, prev: '16/1' })
   const [broken] = s.audit.result().broken
   expect(broken?.lines?.[0]?.text).toContain('["… 3 more",{"term":2},"… 2 more"]')
-  expect(broken?.guessed).toEqual({ term: 'term', prevTerm: 'prevLogTerm', entries: 'entries', entryTerm: 'term' })
 })
 
 test('a tally does not claim a number of voters that was not seen', () => {

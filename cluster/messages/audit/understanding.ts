@@ -5,11 +5,12 @@
 
 import { type AuditSettings, type MessageKind, messageRules } from '../../interfaces/audit-settings.ts'
 import { hasFlag, unreadParts } from '../../messages/raft/kinds.ts'
-import { none, termOf } from '../../messages/raft/positions.ts'
+import { hasSnapshot, none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
 import { wholeNumber } from '../../messages/raft/roles.ts'
 import { Groups } from './assumptions/groups.ts'
 import type { Cluster } from './cluster.ts'
+import { differs } from './contents.ts'
 import type { Position } from './leader-log.ts'
 import { majorityOf } from './rules/elections.ts'
 
@@ -35,6 +36,8 @@ export class Understanding {
   /** By receiver: where its last append would end if the items were lists of entries, if that is further. */
   readonly #unpackedEnds = new Map<string, number | undefined>()
   #hasShortList = false
+  /** By link: the last append with entries, until a later one has been compared with it. */
+  readonly #lastAppends = new Map<string, RaftMessage['fields']>()
   /** By sender: where its last append with falling terms would end if it listed the newest entry first. */
   readonly #reversedEnds = new Map<string, Position>()
   /** The nodes whose first vote request in the first term came after they had followed its leader. */
@@ -62,13 +65,15 @@ export class Understanding {
     if (this.#groups && (kind === 'vote' || message.entryTerms.length > 0)) this.#comparePort(message)
     if (kind === 'append') this.#countEntries(message)
     if (kind === 'append') this.#compareOrder(message)
+    if (kind === 'append') this.#compareEntries(message)
+    this.#compareTerm(message)
     if (kind === 'append' && this.#reader.termPosition?.isMisread)
       this.#cluster.assumptions.end('positions', {
         why: 'the number that was read as the term of an entry does not fit the appends',
         fix: { roles: ['entryTerm'] },
       })
     if (kind === 'vote') this.#voteRequested(message)
-    if (kind !== 'snapshot' && (wire.status ?? 200) < 400) this.#compareOutline(message)
+    if (!hasSnapshot(message) && (wire.status ?? 200) < 400) this.#compareOutline(message)
     // openraft orders leaders by their term and their node, so a term may have several.
     if (fields.envelope !== '' && /leader_?id$/i.test(fields.envelope))
       this.#cluster.assumptions.end('terms', {
@@ -200,6 +205,39 @@ export class Understanding {
     const [term = none, last = none] = [entryTerms[0], entryTerms.at(-1)]
     if (term > last && last >= firstTerm)
       this.#reversedEnds.set(wire.from, { index: prevIndex + entryTerms.length, term })
+  }
+
+  /** A field is the term if a reply repeats it, an entry has it, or a candidate leads in it or raises it by one. */
+  #compareTerm({ entryTerms, fields: { term }, kind, wire }: RaftMessage): void {
+    const { habits, terms } = this.#cluster
+    if (habits.agreesOnTerm || term === undefined) return
+    const part = terms.get(term)?.parts.get(wire.from)
+    if (kind.endsWith('-reply'))
+      habits.agreesOnTerm = part?.firstRequestUs !== undefined || part?.voteRequests.has(wire.to) === true
+    if (kind === 'append') habits.agreesOnTerm = entryTerms.includes(term) || part?.hasCampaigned === true
+    if (kind === 'vote') habits.agreesOnTerm = this.#cluster.node(wire.from).campaigned === term - 1
+  }
+
+  /**
+   * Confirms that the entries of an append begin after its previous index. If one append has the entries 5 to 9, the next
+   * one with a higher previous index follows entry 9, or follows entry 7 and repeats 8 and 9. A leader that always sends
+   * its whole log does neither.
+   */
+  #compareEntries(append: RaftMessage): void {
+    const { habits } = this.#cluster
+    const { entries = [], prevIndex = 0, term } = append.fields
+    if (habits.continuations.isProven) return
+    const link = `${append.wire.from} ${append.wire.to}`
+    const last = this.#lastAppends.get(link)
+    const { entries: before = [], prevIndex: start = 0 } = last ?? {}
+    const isAhead = last !== undefined && last.term === term && prevIndex > start
+    if (isAhead && prevIndex <= start + before.length) {
+      const overlap = before.slice(prevIndex - start)
+      if (entries.length > 0 || overlap.length === 0) habits.continuations.add(prevIndex, !differs(overlap, entries))
+    }
+    if (isAhead && (entries.length > 0 || prevIndex >= start + before.length)) this.#lastAppends.delete(link)
+    if (entries.length > 0) this.#lastAppends.set(link, append.fields)
+    habits.hasLaterEntries ||= entries.length > 0 && prevIndex > 0
   }
 
   #comparePort({ kind, wire: { port, to } }: RaftMessage): void {

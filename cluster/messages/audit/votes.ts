@@ -82,7 +82,9 @@ export function voteReplied(cluster: Cluster, reply: RaftMessage, asked: Asked |
     return
   }
   habits.hasGrants ||= reply.isYes === true
-  if (reply.isYes && (reply.fields.term ?? Number.NaN) < (reply.request?.fields.term ?? Number.NaN)) {
+  if (reply.isYes && reply.request === undefined) confirmGrantTerm(cluster, reply)
+  const hasFormerTerm = (reply.fields.term ?? Number.NaN) < (reply.request?.fields.term ?? Number.NaN)
+  if (reply.isYes && (hasFormerTerm || habits.grantsInFormerTerm)) {
     const why = 'a node granted a vote without entering its term, so some vote requests seem to be pre-votes'
     cluster.assumptions.end('real-votes', { why, fix: { roles: ['isPre'] } })
   }
@@ -91,6 +93,10 @@ export function voteReplied(cluster: Cluster, reply: RaftMessage, asked: Asked |
   const term = cluster.term(termOf(reply))
   const request = reply.request ?? term?.of(from).voteRequests.get(to)
   if (term) term.isShown = true
+  const latest = reply.isYes ? cluster.terms.get(cluster.node(to).campaigned) : undefined
+  if (latest) latest.of(to).hasGrant = true
+  habits.hasRefusals ||= reply.isYes === false
+  habits.grantsDecide ||= (habits.hasGrants && habits.hasRefusals) || latest?.leader?.node === to
   habits.hasGrantTerms ||= reply.isYes === true && termOf(reply) !== undefined
   // A bare `success` is trusted only after it has been `false`, so the votes before that were not counted.
   habits.hasAmbiguousGrants ||= reply.isYes === undefined && reply.fields.success === true
@@ -124,6 +130,23 @@ export function voteReplied(cluster: Cluster, reply: RaftMessage, asked: Asked |
   checkCandidateLog(cluster, { request, reply, term: term.election.term })
 }
 
+/** Notes whether the term in an unpaired grant is that of its election, or the one that the voter had before. */
+function confirmGrantTerm(cluster: Cluster, grant: RaftMessage): void {
+  const { habits } = cluster
+  const { term } = grant.fields
+  if (term === undefined || (habits.hasPreVotes && !habits.marksPreVoteReplies)) return
+  const { campaigned } = cluster.node(grant.wire.to)
+  if (!wasAsked(cluster, grant, campaigned)) return
+  if (term === campaigned) habits.grantsInOwnTerm = true
+  else if (term < campaigned && !wasAsked(cluster, grant, term)) habits.grantsInFormerTerm = true
+}
+
+/** Whether a vote request of this term had reached the voter before it sent this reply. */
+function wasAsked({ terms }: Cluster, { wire }: RaftMessage, term: number): boolean {
+  const request = terms.get(term)?.parts.get(wire.from)?.voteRequests.get(wire.to)
+  return (request?.deliveredUs ?? Infinity) <= wire.sentUs
+}
+
 /** `vote-for-stale-log`. The voter acknowledged the entry in an earlier term, so it did that before it voted. */
 function checkCandidateLog(cluster: Cluster, vote: { request: RaftMessage; reply: RaftMessage; term: number }): void {
   const { request, reply, term } = vote
@@ -136,11 +159,17 @@ function checkCandidateLog(cluster: Cluster, vote: { request: RaftMessage; reply
   cluster.suspect(broken, [held.promise, request, reply], held.assumes)
 }
 
-/** Counts a reply that may grant a vote. Without a term, it counts in the receiver's latest election. */
+/**
+ * Counts a reply that may grant a vote. Without a term, it counts in the receiver's latest election. So does an unpaired
+ * one that may respond to that election, until the terms of grants are confirmed.
+ */
 export function grantDelivered(cluster: Cluster, reply: RaftMessage): void {
   const { from, to } = reply.wire
   const { campaigned } = cluster.node(to)
-  const number = termOf(reply) ?? campaigned
+  const { grantsInFormerTerm, grantsInOwnTerm, isLibrary } = cluster.habits
+  const isDated = reply.request !== undefined || isLibrary || (grantsInOwnTerm && !grantsInFormerTerm)
+  const named = termOf(reply) ?? campaigned
+  const number = !isDated && named < campaigned && wasAsked(cluster, reply, campaigned) ? campaigned : named
   const latest = cluster.terms.get(campaigned)?.parts.get(to)
   if (latest && reply.isYes && number < campaigned) latest.olderGrant = reply
   const term = cluster.term(number)
@@ -165,6 +194,7 @@ export function elected(cluster: Cluster, first: RaftMessage, term: Term): void 
   const { from } = first.wire
   const number = term.election.term
   const { candidacy, grants, olderGrant, refusal } = term.of(from)
+  cluster.habits.grantsDecide ||= term.of(from).hasGrant
   const before = cluster.terms.get(number - 1)
   const earlier = before?.leader?.node === from ? undefined : before?.parts.get(from)
   const [voters, supporters] = [cluster.members.heldBy(from, number), [from, ...grants.keys()]]

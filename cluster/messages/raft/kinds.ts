@@ -6,6 +6,9 @@ import type { Label, Topic } from './labels.ts'
 /** Without a label, the fields must be those of exactly one topic. Some stores send all fields in each message. */
 export function topicOf({ topic, isGiven, isPre }: Label, fields: Fields): Topic | undefined {
   const { commit, entries, granted, lastIndex, lastTerm, prevIndex, snapshotIndex, success, term } = fields
+  // A snapshot may take the place of the entries of an append, or come beside them.
+  const isSnapshot = Boolean(snapshotIndex) && !hasFlag(fields) && hasData(fields)
+  if (topic === 'append' && isSnapshot && prevIndex === undefined && !entries?.length) return 'snapshot'
   if (isGiven || topic === 'other') return topic === 'other' ? undefined : topic
   if (term === undefined && !hasFlag(fields)) return undefined
   if (topic === 'heartbeat' && (prevIndex !== undefined || entries?.length) && !hasFlag(fields)) return 'append'
@@ -13,6 +16,7 @@ export function topicOf({ topic, isGiven, isPre }: Label, fields: Fields): Topic
   const isAppend = prevIndex !== undefined || (entries !== undefined && commit !== undefined)
   const isVote =
     isPre || granted !== undefined || (lastIndex !== undefined && lastTerm !== undefined && !hasFlag(fields))
+  if (isSnapshot && prevIndex !== undefined && entries !== undefined && !isVote) return 'append'
   if (Number(isAppend) + Number(isVote) + Number(snapshotIndex !== undefined) > 1) return undefined
   if (isAppend || (success !== undefined && fields.match !== undefined)) return 'append'
   // A bare `{ term, success }` may respond to any request. `BareReplies` finds out to which.

@@ -65,6 +65,8 @@ export interface Covered {
   readonly faults: Readonly<Record<string, number>>
   /** What looked suspicious in them without failing a run. It may be a bug. `dir` is a run that shows it. */
   readonly hints: readonly { readonly name: string; readonly text: string; readonly dir?: string }[]
+  /** The rules of Raft that the audit of messages checked in none of them. `gaps` has the reasons. Absent without Raft. */
+  readonly uncheckedRules?: readonly string[]
   /** What they did not cover, each with its remedy. */
   readonly gaps: readonly { readonly text: string; readonly fix: string }[]
 }

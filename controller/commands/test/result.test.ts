@@ -2,8 +2,10 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { messageRules } from '../../../cluster/interfaces/audit-settings.ts'
 import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
 import { applicable, inState, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
+import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { loop } from '../../campaign/loop/loop.ts'
 import type { TestResult } from '../../campaign/loop/result.ts'
@@ -67,6 +69,17 @@ test('a correct store passes, and the result has each test, the seed and the fla
 test('a correct store passes without faults', async () => {
   const result = await call({ system: 'raft-kv', faults: [], nodes: 3, workload: 'register' })
   expect([result.outcome, inState(result.tests, 'not reached')]).toEqual(['passed', []])
+})
+
+test('a pass names the rules of Raft that no run has checked', async () => {
+  const doRuns = doRunsWith((run) => {
+    const passed = passedRun(run)
+    const checkedRules = messageRules.filter((rule) => rule !== 'two-votes')
+    return { ...passed, tally: { ...emptyTally, ...passed.tally, checkedRules } }
+  })
+  const { covered, text } = await call({ system: definitionWith(), doRuns })
+  expect(covered?.uncheckedRules).toEqual(['two-votes'])
+  expect(text).toContain('not audited 1 rule of Raft: two-votes')
 })
 
 test('a broken store fails the test that shows its bug, and the suite stops there', async () => {

@@ -20,7 +20,7 @@ import { writeReport } from '../../../results/html/write-report.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
 import { readRun } from '../../../results/store/store.ts'
-import { blindSpotGaps, gapsBesideBlindSpots } from '../../../results/text/campaign/gaps.ts'
+import { blindSpotGaps, gapsBesideBlindSpots, uncheckedRulesOf } from '../../../results/text/campaign/gaps.ts'
 import { overviewOf } from '../../../results/text/campaign/overview.ts'
 import { type Ending, endingText, openFindingsIn } from '../../campaign/ending.ts'
 import type { Looped } from '../../campaign/loop/loop.ts'
@@ -231,12 +231,14 @@ function failureOf(row: FindingRow): TestFailure {
 function coveredIn({ ending: { summary } }: Looped, { payloadGap }: Setup): Covered {
   const reruns = summary.runs.filter(({ isRerun }) => isRerun).length
   const { faults } = overviewOf(summary)
+  const uncheckedRules = uncheckedRulesOf(summary)
   const unwritten = payloadGap && summary.acceptedPayloads === undefined ? [payloadGap] : []
   return {
     reruns,
     runs: summary.finished - reruns,
     faults: Object.fromEntries(faults.map(({ times, title }) => [title, times])),
     hints: (summary.hints ?? []).map(({ dir, name, text }) => ({ name, text, ...(dir && { dir }) })),
+    ...(uncheckedRules && { uncheckedRules }),
     gaps: [...blindSpotGaps(summary.blindSpots), ...unwritten, ...gapsBesideBlindSpots(summary)],
   }
 }

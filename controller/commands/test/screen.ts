@@ -29,11 +29,15 @@ export function passLines({ earlier, ending: { dir, summary } }: Looped, { cover
   const narrowed = narrowedBy.length === 0 ? '' : ` The suite was narrowed by ${narrowedBy.join(', ')}.`
   const reached = `${count(inState(tests, 'passed').length)} of ${plural(applicable(tests).length, 'test')}`
   const known = findings.filter((row) => row.hits > 0 && !earlier.some(({ finding }) => finding === row.signature))
+  const { uncheckedRules = [] } = covered
   const groups = [
     [
       ...earlier.map(({ finding, text }) => `${finding} ${text}`),
       ...known.map((row) => `${row.signature}${issueText(row)} ${seenText(row)}`),
     ].map((text) => labelled('finding', text)),
+    uncheckedRules.length === 0
+      ? []
+      : [labelled('not audited', `${plural(uncheckedRules.length, 'rule')} of Raft: ${uncheckedRules.join(', ')}`)],
     byReason(inState(tests, 'not reached')).map((text) => labelled('not reached', text)),
     byReason(inState(tests, 'does not apply')).map((text) => labelled('left out', text)),
     [...(lacksFailover ? [noFailoverText] : []), ...covered.gaps.map(({ text }) => text)].map((text) =>

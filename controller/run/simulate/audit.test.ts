@@ -29,7 +29,6 @@ test('a bug that clients do not see is named from the messages, and the audit do
     expect.stringMatching(/^ {2}\d\.\d+ s n\d → n\d \{"type":"/),
     expect.stringMatching(/^ {2}\d\.\d+ s n\d → n\d \{"type":"append-request"/),
     expect.stringContaining('(Raft, section 5.3; rule leader-contradicts-itself)'),
-    expect.stringContaining('guessed fields (term, prevIndex: prev.index, prevTerm: prev.term, entries'),
   ])
   expect(auditPanel(outcome)?.markup).toContain(`href="#message-${outcome.invariant?.lines?.[0]?.messageId}"`)
 })

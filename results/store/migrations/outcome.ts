@@ -15,6 +15,8 @@ export interface StoredOutcome {
   readonly traits?: readonly string[]
   readonly anomaly?: StoredAnomaly
   readonly problems?: readonly StoredProblem[]
+  /** Releases up to 0.9.0 also accused on fields whose roles they had only guessed. */
+  readonly invariant?: { readonly name: string; readonly guessed?: Readonly<Record<string, string>> }
   readonly clues?: StoredClues
   readonly recovery?: Recovery
   readonly examinations?: readonly LivenessResult[]
@@ -77,7 +79,7 @@ export function migratedOutcome<Stored extends StoredOutcome>(stored: Stored): S
       examinations: livenessResults.map((each) => (each.idle ? { ...each, idle: withLagging(each.idle) } : each)),
     }),
     ...(rewinds && { rewinds: undefined }),
-    notes: [...notes, ...new Set(allClues.flatMap(clueNotes)), ...rewindNotes(rewinds ?? [])],
+    notes: [...notes, ...new Set(allClues.flatMap(clueNotes)), ...rewindNotes(rewinds ?? []), ...guessNotes(outcome)],
   }
 }
 
@@ -89,6 +91,14 @@ export function withFormerLeaders<Stored extends StoredOutcome>(outcome: Stored,
     return origin ? { ...problem, origin: { ...origin, facts } } : problem
   })
   return { ...outcome, problems }
+}
+
+function guessNotes({ invariant, notes }: StoredOutcome): string[] {
+  const fields = Object.entries(invariant?.guessed ?? {}).map(([role, path]) =>
+    role === path ? role : `${role}: ${path}`,
+  )
+  const note = `the broken rule rests on guessed fields (${fields.join(', ')})`
+  return fields.length === 0 || notes.includes(note) ? [] : [note]
 }
 
 function withTraits<Stored extends StoredOutcome>(stored: Stored): Stored {

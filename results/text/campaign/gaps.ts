@@ -65,6 +65,12 @@ export function gapsBesideBlindSpots(summary: CampaignSummary): Gap[] {
   return gapsOf(summary).filter(({ text }) => text !== repeated?.text)
 }
 
+/** The rules that no run has checked. `undefined` unless the system uses Raft. */
+export function uncheckedRulesOf({ coverage, situations: coveragePoints = [] }: CampaignSummary): string[] | undefined {
+  const isRaft = coverage?.checkedRules !== undefined || coveragePoints.some(({ name }) => isOfRaft(name))
+  return isRaft ? messageRules.filter((rule) => !coverage?.checkedRules?.includes(rule)) : undefined
+}
+
 const list = new Intl.ListFormat('en-GB')
 const alternatives = new Intl.ListFormat('en-GB', { type: 'disjunction' })
 
@@ -104,9 +110,7 @@ function auditGap({ blindSpots = [] }: CampaignSummary, checked: string): Gap {
 }
 
 function noAudit(summary: CampaignSummary): Gap | undefined {
-  const { coverage, situations: coveragePoints = [] } = summary
-  const isAudited = coverage?.checkedRules !== undefined || coveragePoints.some(({ name }) => isOfRaft(name))
-  if (isAudited || !isDefinitionFile(summary.system ?? '')) return undefined
+  if (uncheckedRulesOf(summary) !== undefined || !isDefinitionFile(summary.system ?? '')) return undefined
   return {
     text: 'Only the clients were checked, not the messages between the nodes.',
     fix: 'If the store uses Raft, add `protocol: raft`',

@@ -45,7 +45,7 @@ export function logErrorText({ count, node, text, timeUs }: LogError): string {
 }
 
 export function violations({ cause, invariant, invariants = invariant ? [invariant] : [] }: Audited): Entry[] {
-  return invariants.flatMap(({ guessed = {}, lines, rule: name, sentence, timeUs }) => {
+  return invariants.flatMap(({ lines, rule: name, sentence, timeUs }) => {
     const rule = ruleNamed(name)
     if (rule === undefined || lines === undefined) return []
     return {
@@ -54,18 +54,9 @@ export function violations({ cause, invariant, invariants = invariant ? [invaria
       advice: [
         `${rule.demand} (Raft, section ${rule.section}; rule ${name}).`,
         ...(name === 'term-went-back' ? [inMemory] : []),
-        ...guessText(guessed),
       ],
     }
   })
-}
-
-function guessText(guessed: Readonly<Record<string, string>>): string[] {
-  const fields = Object.entries(guessed).map(([role, path]) => (role === path ? role : `${role}: ${path}`))
-  if (fields.length === 0) return []
-  return [
-    `This rests on guessed fields (${fields.join(', ')}). If one means something else, correct it in \`audit.fields\`.`,
-  ]
 }
 
 export function hints({ logErrors = [], readings = [] }: Audited): Entry[] {

@@ -32,8 +32,30 @@ export interface FailedAssumption {
   readonly fix?: Fix
 }
 
-/** After so many fitting acknowledgements, wrong ones are the store's mistake, however often a stall repeats them. */
+/** After so many fitting messages, wrong ones are the store's mistake, however often a stall repeats them. */
 const provingFits = 10
+
+/** Counts the messages that fit the supposed meaning of a field, and those that contradict it. */
+export class Fits {
+  fits = 0
+  #misfits = 0
+  /** The first different indexes that fitted, until one did not. */
+  readonly #first = new Set<number>()
+
+  add(index: number, isFit: boolean): void {
+    if (isFit) this.fits++
+    else this.#misfits++
+    if (this.#misfits === 0 && !this.isProven) this.#first.add(index)
+  }
+
+  get isProven(): boolean {
+    return this.#first.size >= provingFits
+  }
+
+  get isRefuted(): boolean {
+    return !this.isProven && 4 * this.#misfits > this.fits
+  }
+}
 
 /** What the traffic has shown of the store's habits. */
 export class Habits {
@@ -42,7 +64,15 @@ export class Habits {
   rivals: ReadonlyMap<FieldRole, readonly string[]> = new Map()
   /** A follower of the first term has asked for a vote in that term and got it, with an empty log and before any fault. */
   beginsTwice = false
+  /** Two messages, or an append and its entry, have confirmed the field of the term. */
+  agreesOnTerm = false
   hasAppends = false
+  /** A candidate with a granted vote has led that term, or voters have both granted and refused. */
+  grantsDecide = false
+  hasRefusals = false
+  /** An unpaired grant had the term of the last request that had reached its voter, and one had the term of no such request. */
+  grantsInOwnTerm = false
+  grantsInFormerTerm = false
   hasGrants = false
   /** A granted vote had a term or a request. */
   hasGrantTerms = false
@@ -61,6 +91,8 @@ export class Habits {
   preVotesBehind = 0
   hasPrevious = false
   hasEntries = false
+  /** An append had entries that did not begin the log. */
+  hasLaterEntries = false
   hasEntryTerms = false
   /** One of several entries had no term. A single one may be the placeholder of a heartbeat. */
   lacksEntryTerms = false
@@ -81,11 +113,10 @@ export class Habits {
   hasAcknowledgements = false
   /** A process has sent more replies to a node than it had received requests. */
   repliesTwice = false
-  /** The acknowledged indexes at which a request ended, and the others. */
-  fits = 0
-  misfits = 0
-  /** The first different indexes that fitted, until one did not. Enough of them prove what the field means. */
-  readonly firstFits = new Set<number>()
+  /** An acknowledged index fits if a request ended there. */
+  readonly matches = new Fits()
+  /** An append fits if it continues or repeats the entries of the one before. */
+  readonly continuations = new Fits()
   /** The new commit indexes that were exactly what the acknowledgements allowed. */
   exactCommits = 0
   /** One of the first commit indexes was higher by one, as if it counted entries whose indexes start at 0. */
@@ -95,11 +126,6 @@ export class Habits {
   installsLater = false
   /** The messages are those of a known library, so the traffic need not confirm their meaning. */
   isLibrary = false
-
-  acknowledged(index: number, isFit: boolean): void {
-    this[isFit ? 'fits' : 'misfits']++
-    if (this.misfits === 0 && this.firstFits.size < provingFits) this.firstFits.add(index)
-  }
 
   /** Sets the habits that etcd-io/raft and hashicorp/raft share. */
   adoptLibrary(): void {
@@ -116,6 +142,8 @@ export class Habits {
 
 export class Assumptions {
   readonly habits = new Habits()
+  /** The roles whose fields the definition names. */
+  readonly stated = new Set<string>()
   readonly #ended = new Map<Assumption, FailedAssumption>()
   /** The first failed assumption of each cause that leaves rules on, but hides some of their violations. */
   readonly weakened = new Map<
@@ -161,9 +189,14 @@ export class Assumptions {
     if (habits.isLibrary && assumption !== 'one-group' && assumption !== 'single-replies') return undefined
     const unless = (holds: boolean, why: string, ...roles: FieldRole[]): FailedAssumption | undefined =>
       holds ? undefined : { why, ...(roles.length > 0 && { fix: { roles } }) }
+    // The definition can replace a missing confirmation, but it cannot overrule a contradiction.
+    const unlessStated: typeof unless = (holds, why, ...roles) =>
+      unless(holds || roles.every((role) => this.stated.has(role)), why, ...roles)
     switch (assumption) {
       case 'one-group':
         return failedForGroups(habits)
+      case 'terms':
+        return unlessStated(habits.agreesOnTerm, 'no other message confirmed the term of a request', 'term')
       case 'appends':
         return unless(habits.hasAppends, 'no append was recognized', 'prevIndex', 'prevTerm', 'entries')
       case 'real-votes':
@@ -176,14 +209,24 @@ export class Assumptions {
           ) ?? unless(habits.hasGrantTerms || !habits.hasGrants, 'no granted vote named its term or its request')
         )
       case 'grants':
-        return unless(habits.hasGrants, 'no granted vote was recognized', 'granted')
+        return (
+          unless(habits.hasGrants, 'no granted vote was recognized', 'granted') ??
+          unlessStated(habits.grantsDecide, 'no candidate with a granted vote has led', 'granted')
+        )
       case 'positions':
         return (
           this.#unconfirmed('appends') ??
           unless(habits.hasPrevious, 'no previous position was recognized', 'prevIndex', 'prevTerm') ??
           unless(habits.hasEntries || habits.hasLog, 'no leader sent an entry') ??
           unless(habits.hasEntries, 'no entry was recognized', 'entries') ??
-          unless(habits.omitsPreviousEntry, 'each append seems to begin with a copy of its previous entry')
+          unless(habits.omitsPreviousEntry, 'each append seems to begin with a copy of its previous entry') ??
+          unless(!habits.continuations.isRefuted, 'the entries of appends do not begin after their previous index') ??
+          unlessStated(
+            habits.continuations.fits > 0 || !habits.hasLaterEntries,
+            'no append continued the entries of an earlier one',
+            'prevIndex',
+            'entries',
+          )
         )
       case 'last-position':
         return unless(
@@ -197,11 +240,7 @@ export class Assumptions {
       case 'acknowledgements':
         return (
           unless(habits.hasAcknowledgements, 'no reply surely accepted an append', 'success') ??
-          unless(
-            habits.firstFits.size >= provingFits || 4 * habits.misfits <= habits.fits,
-            'the acknowledged indexes do not fit the requests',
-            'match',
-          )
+          unless(!habits.matches.isRefuted, 'the acknowledged indexes do not fit the requests', 'match')
         )
       case 'commits':
         return unless(

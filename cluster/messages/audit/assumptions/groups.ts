@@ -29,6 +29,7 @@ interface Samples {
 
 const maxTerms = 200
 const maxSamples = 200
+const firstAppends = 8
 const ofSenders = /from|sender|source|src|origin|leader|candidate|node|peer|server|addr|\bid\b/i
 const usualHeaders = /^(content-|accept|connection|transfer-|user-agent|date|host|grpc-)/i
 
@@ -39,6 +40,12 @@ export class Groups {
   #isIncomplete = false
   /** The places that are known to name no group. */
   readonly #cleared = new Set<string>()
+  /**
+   * The places in vote requests and in the first appends of the run. Each request of a group has its name, so a place that
+   * appears only later, such as a key in a snapshot, is the store's data.
+   */
+  readonly #places = new Set<string>()
+  #appends = 0
 
   constructor(reader: RaftReader) {
     this.#reader = reader
@@ -55,7 +62,11 @@ export class Groups {
       if (count > 8 && !Number.isInteger(Math.cbrt(count))) return
     }
     const samples = kind === 'vote' ? votes : appends
-    if (samples.length < maxSamples) samples.push(this.#sampleOf(message))
+    if (samples.length >= maxSamples) return
+    const sample = this.#sampleOf(message)
+    samples.push(sample)
+    if (kind === 'vote' || this.#appends++ < firstAppends)
+      for (const place of sample.marks.keys()) this.#places.add(place)
   }
 
   /** Vote requests may be missing from now on, so the lack of one proves nothing. */
@@ -70,7 +81,7 @@ export class Groups {
       ...[...this.#terms.values()].flatMap(({ votes, appends }) => [...votes, ...appends]),
       ...more.filter(({ kind }) => kind === 'vote' || kind === 'append').map((each) => this.#sampleOf(each)),
     ]
-    const places = [...new Set(samples.flatMap(({ marks }) => [...marks.keys()]))]
+    const places = [...this.#places]
     for (const place of this.#isIncomplete ? [] : places)
       if (samples.some((each) => this.#lacksElection(each, place))) this.#cleared.add(place)
     return places.find((place) => !this.#cleared.has(place) && varies(samples, place) && !this.#counts(place))

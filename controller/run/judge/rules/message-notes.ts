@@ -7,7 +7,15 @@ import type { MessageAuditResult } from '../../../../cluster/messages/audit/audi
 import { moment } from '../../../../results/format/figures.ts'
 import type { AuditCoverage } from '../../../../results/store/outcome.ts'
 
-export function coverageOf({ mapping, messages, reached, understood, switchedOff }: MessageAuditResult): AuditCoverage {
+export function coverageOf(result: MessageAuditResult): AuditCoverage {
+  const { mapping, messages, reached, skipped, understood } = result
+  const ofSkipped = skipped && {
+    why: 'the definition has `audit.skip`',
+    advice: 'Remove the rules that the store promises',
+    rules: skipped,
+    weakened: [],
+  }
+  const switchedOff: readonly BlindSpot[] = [...result.switchedOff, ...(ofSkipped ? [ofSkipped] : [])]
   const limits = switchedOff
     .filter(({ fromUs = 0 }) => fromUs <= 0)
     .map((spot) => ({
