@@ -187,7 +187,10 @@ function* awaitMajority(
   const hasChanged = (): boolean => health.changesOf(majority.nodes) !== changes
   const [attempt, sinceUs] = [liveness.ask(nodes), liveness.context.clock.monotonicUs()]
   const soFar = (): Absence => ({ ...majority, fromUs, toUs: liveness.nowUs, ...attempt.result() })
-  const limitMs = (): number => timeLimits.majorityMs(majority, { isExempt: exemptionFor(soFar()) !== undefined })
+  const limitMs = (): number => {
+    const exemption = exemptionFor(soFar())
+    return timeLimits.majorityMs(majority, { isExempt: exemption !== undefined && !exemption.remedy })
+  }
   // The limit grows if an exemption no longer holds, for example because all nodes have stood for election by now.
   for (let waitedMs = 0, untilMs = limitMs(); waitedMs < untilMs; waitedMs = untilMs, untilMs = limitMs()) {
     const served = polling(() => attempt.isOver || hasChanged(), untilMs - waitedMs)
@@ -196,9 +199,9 @@ function* awaitMajority(
   attempt.stop()
   const isServed = attempt.servedBy !== undefined
   if (!isServed && hasChanged()) return undefined
-  const exemption = isServed
-    ? undefined
-    : (exemptionFor(soFar()) ?? timeLimits.exemption ?? slowFollower(liveness, soFar()))
+  const exemptions = isServed ? [] : [exemptionFor(soFar()), timeLimits.exemption, slowFollower(liveness, soFar())]
+  // Unknown voters matter only if nothing else explains the stall.
+  const exemption = exemptions.find((each) => each && !each.remedy) ?? exemptions[0]
   const absence = { ...soFar(), ...(exemption && { excuse: exemption }) }
   liveness.absences.push(absence)
   timeLimits.learn(absence)

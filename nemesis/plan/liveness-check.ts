@@ -95,6 +95,8 @@ export interface Exemption {
   readonly text: string
   /** The same absence on a calm cluster would decide it. */
   readonly needsCalm?: boolean
+  /** The voters are unknown, so a stall leaves the run undecided. A sentence with the line of the definition that decides it. */
+  readonly remedy?: string
 }
 
 /** A period without faults and requests. */

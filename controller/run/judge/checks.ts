@@ -108,7 +108,7 @@ function availability({ available }: Facts): Reason[] {
 }
 
 function liveness(facts: Facts): readonly Reason[] {
-  return facts.liveness.problems
+  return [...facts.liveness.problems, ...facts.liveness.undecided]
 }
 
 function misreadResponses({ conditions, misread, result }: Facts): Reason[] {

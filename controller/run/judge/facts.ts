@@ -98,7 +98,7 @@ export function factsOf(plan: Plan, workload: Workload, result: SessionResult, c
     liveness:
       kind && !isInterrupted
         ? livenessOf({ ...result, plan, changes, lagMs, endUs: mainEndUs(plan, result) }, kind)
-        : { problems: [], warnings: [] },
+        : { problems: [], undecided: [], warnings: [] },
   }
 }
 

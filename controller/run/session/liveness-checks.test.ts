@@ -2,6 +2,8 @@
 import { describe, expect, test } from 'vitest'
 import { contactOf } from '../../../cluster/definitions/clients/client-errors.ts'
 import { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
+import { Participants } from '../../../cluster/messages/raft/participants.ts'
+import { RaftReader } from '../../../cluster/messages/raft/reader.ts'
 import { historyTimeUs, type LivenessCheck, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { explanationOf } from '../../../results/headline/headline.ts'
@@ -38,6 +40,36 @@ function verdictOf(run: ModelRun): string {
 const noProgress = 'illegal, no progress'
 const withoutFailover: Model = { electionMs: (node) => (node === 'n1' ? 800 : Infinity) }
 const withPriorities: Model = { electionMs: (node) => (node === 'n1' ? 800 : 45_000) }
+
+describe('five nodes, whose commits need four, lose two followers', () => {
+  /** n1 has sent appends to all others. These voters have elected it, before or after all nodes had started. */
+  function participantsWith(voters: readonly string[], running: readonly string[]): Participants {
+    const participants = new Participants(new RaftReader())
+    let id = 0
+    const send = (from: string, to: string, body: object) =>
+      participants.sent({ id: id++, from, to, body, sentUs: 0, openedUs: 0 })
+    for (const node of running) participants.observe({ type: 'node-started', node, timeUs: 0 })
+    for (const voter of voters) send('n1', voter, { term: 1, lastLogIndex: 0, lastLogTerm: 0 })
+    for (const voter of voters) send(voter, 'n1', { term: 1, voteGranted: true })
+    for (const node of others) send('n1', node, { term: 1, prevLogIndex: 0, prevLogTerm: 0, entries: [] })
+    return participants
+  }
+  const others = ['n2', 'n3', 'n4', 'n5']
+  const promising = { protocol: 'raft', promises: { progress: 'clean-partitions' } } as const
+
+  test.each<[string, string[], string[], ModelRun, RegExp]>([
+    ['all have voted', others, others, {}, /^illegal, no progress$/],
+    ['no election has shown the voters', [], others, {}, /^unknown$/],
+    ['the same if progress is promised', [], others, { kind: promising }, /^illegal, no progress$/],
+    ['the same if commits need only three', [], others, { model: {} }, /^valid$/],
+    ['the remaining ones had not started at the election', ['n2', 'n3'], ['n2', 'n3'], {}, /^unknown$/],
+    ['the remaining ones are learners', ['n2', 'n3'], others, {}, /^valid, .*no-progress$/],
+  ])('%s', (_name, voters, running, run, expected) => {
+    const examination = [{ ...away('followers-away'), nodes: ['n2', 'n3'] }]
+    const given = { model: { toCommit: 4 }, nodes: 5, plan: { ...checked, examination } }
+    expect(verdictOf({ ...given, participants: participantsWith(voters, running), ...run })).toMatch(expected)
+  })
+})
 
 describe('the calm cluster loses its largest minority', () => {
   test.each<[string, ModelRun, string]>([

@@ -202,7 +202,7 @@ export class LivenessChecks {
     const { fromUs, toUs: _toUs, ...majority } = stall
     const exemption = this.#exemptionFor({ ...stall, refusals: [] })
     if (exemption?.needsCalm) this.#undecided ??= majority
-    return exemption === undefined ? { majority, fromUs } : undefined
+    return exemption === undefined || exemption.remedy ? { majority, fromUs } : undefined
   }
 
   #exemptionFor(absence: Absence): Exemption | undefined {
@@ -216,11 +216,17 @@ export class LivenessChecks {
     const hasChangedMembers = changes.length > 0
     const has = (state: MemberState): boolean => changes.some((each) => each.state === state)
     // A removed node has voted, and a new one may not have yet. The member list says which nodes are learners.
-    const { lacksElection = false, members = [], voters = [] } = (!hasChangedMembers && participants) || {}
+    const {
+      lacksElection = false,
+      members = [],
+      voters = [],
+      witnesses = [],
+    } = (!hasChangedMembers && participants) || {}
     return exemptionFor(absence, {
       kind,
       members,
       voters,
+      witnesses,
       lacksElection,
       candidates: [...(audit?.candidates() ?? []), ...reported],
       mayHideLearners: system.controls.members?.promote !== undefined && has('joining') && !has('learner'),

@@ -37,7 +37,7 @@ export interface Model {
   readonly isBare?: boolean
 }
 
-export interface ModelRun extends Pick<SessionOptions, 'ending' | 'isSimulated' | 'audit'> {
+export interface ModelRun extends Pick<SessionOptions, 'ending' | 'isSimulated' | 'audit' | 'participants'> {
   readonly model?: Model
   readonly plan?: Partial<Plan>
   readonly workloadOptions?: Readonly<Record<string, number>>

@@ -371,6 +371,7 @@ export class Session {
   #onSystemEvent(event: SystemEvent): void {
     this.leaders.observe(event)
     this.#options.audit?.observe(event)
+    this.#options.participants?.observe(event)
     this.#log.add(event)
     this.#failFast?.observeSystem(event)
     if (event.type === 'node-dead' && event.cause === 'runaway') return this.abort()

@@ -50,7 +50,13 @@ test.each<[string, Partial<Absence>, Partial<Known>, string]>([
     { kind: { promises: { progress: 'partial-partitions' } } },
     'no exemption',
   ],
-  ['with a learner', { isCalm: true }, { voters: ['n1', 'n3'], candidates: ['n1'] }, 'learners'],
+  ['with a learner', { isCalm: true }, { voters: ['n1', 'n3'], candidates: ['n1'], witnesses: nodes }, 'never voted'],
+  [
+    'with a node that missed the election',
+    { isCalm: true },
+    { voters: ['n1', 'n3'], candidates: ['n1'] },
+    'parallel: true',
+  ],
   ['with nodes that never joined', ofFive, founded, 'n4, n5 never exchanged a message of Raft'],
   ['the same against a promise', ofFive, { ...founded, kind: promising }, 'vary: { nodes: [3] }'],
   [
@@ -61,7 +67,7 @@ test.each<[string, Partial<Absence>, Partial<Known>, string]>([
   ],
   ['without the founder of three', { isCalm: true }, founded, 'no exemption'],
   ['without two of five members that never voted', ofFive, { ...founded, members: five }, 'no election has shown'],
-  ['the same with a lone candidate', ofFive, { ...founded, members: five, voters: ['n2'] }, 'learners'],
+  ['the same with a lone candidate', ofFive, { ...founded, members: five, voters: ['n2'] }, 'are learners'],
   ['the same if progress is promised', ofFive, { ...founded, members: five, kind: promising }, 'no exemption'],
   [
     'with a founder that never voted',
@@ -83,7 +89,8 @@ test.each<[string, Partial<Absence>, Partial<Known>, string]>([
   ['to hasty clients', { leader: 'n2' }, writes('info'), 'n2 may only have been slower'],
   ['to clients with long timeouts', { leader: 'n2' }, writes('info', { takes: 5 }), 'no exemption'],
 ])('a majority acknowledges no write %s', (_name, circumstances, facts, expected) => {
-  expect(exemptionFor({ ...absence, ...circumstances }, { ...known, ...facts })?.text ?? 'no exemption').toContain(
-    expected,
-  )
+  const { remedy = '', text = 'no exemption' } =
+    exemptionFor({ ...absence, ...circumstances }, { ...known, ...facts }) ?? {}
+  expect(`${text} ${remedy}`).toContain(expected)
+  expect(remedy !== '', 'is undecided').toBe(/parallel|no election|are learners|isLearner/.test(expected))
 })

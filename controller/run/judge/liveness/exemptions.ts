@@ -17,6 +17,8 @@ export interface Known {
   readonly members: readonly NodeId[]
   /** The nodes that have asked for a vote or granted one. Empty if the messages are not understood. */
   readonly voters: readonly NodeId[]
+  /** The nodes that were running during an election. Default: none. */
+  readonly witnesses?: readonly NodeId[]
   /** The messages are understood, but show no election. Default: false. */
   readonly lacksElection?: boolean
   /** The nodes that have stood for election, or led. */
@@ -33,9 +35,9 @@ export function exemptionFor(absence: Absence, known: Known): Exemption | undefi
   const text =
     whyUnpromised(absence, known.kind) ??
     lacksMembers(absence, known) ??
-    lacksVoters(absence, known) ??
+    hasLearners(absence, known) ??
     blamesClients(absence, known)
-  return text === undefined ? unequalLogs(absence, known) : { text }
+  return text === undefined ? (unequalLogs(absence, known) ?? unknownVoters(absence, known)) : { text }
 }
 
 export function whyUnpromised({ isPartial }: Pick<Majority, 'isPartial'>, kind: Promising): string | undefined {
@@ -53,19 +55,41 @@ function lacksMembers({ nodes }: Majority, { members }: Known): string | undefin
   return `${strangers.join(', ')} never exchanged a message of Raft, so ${they}. To run without ${them}, write \`vary: { nodes: [${members.length}] }\``
 }
 
+/** A node that has run during an election without a vote is a learner, so it does not count toward the majority. */
+function hasLearners({ nodes }: Majority, known: Known): string | undefined {
+  const { candidates, lacksElection, voters, witnesses = [] } = known
+  const learners = witnesses.filter((node) => !voters.includes(node) && !candidates.includes(node))
+  const others = nodes.filter((node) => !learners.includes(node))
+  if (lacksElection || others.length === nodes.length) return undefined
+  return haveMajority(others, [...new Set([...voters, ...candidates, ...others])])
+    ? undefined
+    : 'some of these nodes never voted, and may be learners'
+}
+
 /**
  * Only an election shows which members are learners. Without one, as under a founder that leads the first term, the
  * cluster is taken to have at least three voters, so it must survive the loss of one member.
  */
-function lacksVoters({ absent, nodes }: Majority, known: Known): string | undefined {
+function unknownVoters({ absent, nodes }: Majority, known: Known): Exemption | undefined {
   const { candidates, kind, lacksElection, mayHideLearners, members, voters } = known
   if (mayHideLearners)
-    return 'a new member may still be a learner, as no list has marked one. Check `members.list.isLearner`'
-  if (voters.length > 0 && !haveMajority(nodes, [...new Set([...voters, ...candidates])]))
-    return 'some of these nodes never voted, and may be learners'
+    return {
+      text: 'a new member may still be a learner, as no list has marked one',
+      remedy: 'Check `members.list.isLearner` in the definition',
+    }
+  const lacksVoters = voters.length > 0 && !haveMajority(nodes, [...new Set([...voters, ...candidates])])
+  if (lacksVoters && !lacksElection)
+    return {
+      text: 'some of these nodes did not run during any election, and may be learners',
+      remedy: 'Add `parallel: true` to the definition, so that all nodes start before the first election',
+    }
   const lost = absent.filter((node) => members.includes(node))
-  if (!lacksElection || lost.length <= 1 || kind.promises?.progress) return undefined
-  return 'no election has shown which nodes are voters, and the definition has no `promises: { progress: clean-partitions }`'
+  if (!lacksElection || (lost.length <= 1 && !lacksVoters) || kind.promises?.progress) return undefined
+  return {
+    text: 'no election has shown which nodes are voters',
+    remedy:
+      'If all nodes vote, add `promises: { progress: clean-partitions }` to the definition. If some are learners, add `promises: { progress: false }`',
+  }
 }
 
 function haveMajority(nodes: readonly NodeId[], all: readonly NodeId[]): boolean {

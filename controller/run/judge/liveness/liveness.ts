@@ -1,26 +1,31 @@
 /** Judges what a system did while its faults lasted. A broken promise is a failure, and anything less is a warning. */
 import { moment } from '../../../../results/format/figures.ts'
 import { noticeableLagMs, type Problem, type Warning } from '../../../../results/store/outcome.ts'
-import { anomalyProblem } from '../../../../results/store/problems.ts'
+import { anomalyProblem, type Reason } from '../../../../results/store/problems.ts'
 import type { Promising } from './exemptions.ts'
 import { judgeIdleElections, judgeIdleLag } from './idleness.ts'
 import { type NeedlessElection, needlessElectionsIn } from './needless-elections.ts'
 import { isSharded, type LivenessRun, periodsOfRun, type RunPeriods } from './periods.ts'
-import { judgeProgress } from './progress.ts'
+import { judgeProgress, undecidedProgress } from './progress.ts'
 
 export interface Liveness {
   readonly problems: readonly Problem[]
+  readonly undecided: readonly Reason[]
   readonly warnings: readonly Warning[]
 }
 
 export function livenessOf(run: LivenessRun, kind: Promising): Liveness {
   const periods = periodsOfRun(run)
-  if (isSharded(periods.reigns)) return { problems: [], warnings: [] }
+  if (isSharded(periods.reigns)) return { problems: [], undecided: [], warnings: [] }
   // A run has one result about elections, and a failure comes before a warning.
   const elections = [...judgeIdleElections(periods, kind), ...judgeElections(periods, kind)]
   const election = elections.find((each) => 'type' in each) ?? elections[0] ?? []
   const found = [judgeProgress(periods, kind), judgeIdleLag(periods, kind), election].flat()
-  return { problems: found.filter((each) => 'type' in each), warnings: found.filter((each) => 'kind' in each) }
+  return {
+    problems: found.filter((each) => 'type' in each),
+    undecided: undecidedProgress(periods),
+    warnings: found.filter((each) => 'kind' in each),
+  }
 }
 
 function judgeElections(periods: RunPeriods, { promises = {}, protocol }: Promising): (Problem | Warning)[] {

@@ -1,11 +1,12 @@
-/** Judges whether a connected majority served. Only a liveness check can fail the run, and a stall alone is a warning. */
+/** Judges whether a connected majority served. Only a liveness check can fail the run or leave it undecided, and a stall alone is a warning. */
 import { type Absence, hasFailed } from '../../../../nemesis/plan/liveness-check.ts'
 import { refusalsText } from '../../../../nemesis/recovery/refusals.ts'
 import { overlap } from '../../../../results/analysis/timeline/timeline.ts'
 import { duration, moment } from '../../../../results/format/figures.ts'
 import { shownOperation } from '../../../../results/store/operations.ts'
 import type { Problem, StallKind, Warning } from '../../../../results/store/outcome.ts'
-import { anomalyProblem } from '../../../../results/store/problems.ts'
+import { anomalyProblem, type Reason } from '../../../../results/store/problems.ts'
+import { reasonFor } from '../reasons.ts'
 import { type Promising, whyUnpromised } from './exemptions.ts'
 import type { RunPeriods } from './periods.ts'
 import { type Stall, stallsIn } from './stalls.ts'
@@ -33,6 +34,14 @@ export function judgeProgress(periods: RunPeriods, kind: Promising): (Problem | 
       isPartial: first.isPartial === true,
     },
   ]
+}
+
+/** A majority has stalled for the whole bound, but may have consisted of learners. */
+export function undecidedProgress(periods: RunPeriods): Reason[] {
+  const absence = periods.absences.find(({ excuse }) => excuse?.remedy)
+  if (absence?.excuse === undefined) return []
+  const cause = `${stallText(absence, periods)} This may be a failure, but ${absence.excuse.text}. ${absence.excuse.remedy}`
+  return [reasonFor('unknown', cause, 'a majority made no progress')]
 }
 
 function whyUndecided({ absent }: Stall, absences: readonly Absence[]): string {
