@@ -3,6 +3,7 @@ import { inspect } from 'node:util'
 import { Command, CommanderError } from 'commander'
 import pc from 'picocolors'
 import { asOneCommand } from '../cluster/base/scratch.ts'
+import { maskInheritedSecrets } from '../cluster/base/secrets.ts'
 import { type Usage, UsageError } from '../cluster/base/usage.ts'
 import { WaitInterrupted } from '../cluster/definitions/project/turns/wait-limit.ts'
 import { noteRedirections } from '../cluster/runtimes/code/output-notes.ts'
@@ -24,6 +25,7 @@ const exitUsage = 254
 const exitCrash = 255
 
 allowUserModules()
+maskInheritedSecrets()
 
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   // A closed output pipe, as with `| head`, must not change the exit code.

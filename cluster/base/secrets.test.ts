@@ -6,6 +6,7 @@ import {
   masked,
   maskedBytes,
   maskedDefinition,
+  maskInheritedSecrets,
   maskSecretVariables,
   storedOption,
 } from './secrets.ts'
@@ -149,6 +150,14 @@ test.each([
 ])('%s has no secret', (command) => {
   maskAssignedSecrets(command, 'a test')
   expect([masked(command), maskedDefinition(`start: ${command}`)]).toEqual([command, `start: ${command}`])
+})
+
+test('an inherited variable with the name of a secret is masked, unless it is a word of the directory', () => {
+  const variables = { BACKUP_KEY: 'MadeUpOtter', BACKUP_HOST: 'MadeUpHost', PGPASSWORD: 'otterdb', PWD: '/src/otterdb' }
+  for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value)
+  maskInheritedSecrets()
+  vi.unstubAllEnvs()
+  expect(masked('MadeUpOtter MadeUpHost otterdb')).toBe('{env.BACKUP_KEY} MadeUpHost otterdb')
 })
 
 test('an option that fills a secret variable stays in the plan', () => {

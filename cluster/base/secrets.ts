@@ -1,7 +1,8 @@
 /**
  * Keeps secrets out of what the tester stores and prints. A secret is the value of an environment variable that was used
- * as `{env.NAME}`, or a password in a URL or after a flag such as `--token`. Plans and commands hold the placeholder. In all other strings, the value is
- * masked. A secret that the user wrote out is first moved into a variable of this process, so it is handled in the same way.
+ * as `{env.NAME}` or has a name such as `API_TOKEN`, or a password in a URL or after a flag such as `--token`. Plans and
+ * commands hold the placeholder. In all other strings, the value is masked. A secret that the user wrote out is first
+ * moved into a variable of this process, so it is handled in the same way.
  */
 import { unescape as unescapeUrl } from 'node:querystring'
 import { quote } from 'shlex'
@@ -61,6 +62,16 @@ export function addSecret(value: string, placeholder: string): void {
 export function maskSecretVariables(variables: Readonly<Record<string, string | undefined>>, source: string): void {
   for (const [name, value = ''] of Object.entries(variables))
     if (isSecretVariable(name)) addSecret(value, `{${name} in ${source}}`)
+}
+
+/**
+ * The same for the variables that nodes inherit from this process. With `PGPASSWORD=postgres` and `--system postgres`,
+ * masking would garble names and paths, so a plain word that the command line or its directory shows is no secret.
+ */
+export function maskInheritedSecrets(): void {
+  const shown = [process.env.PWD ?? '', ...process.argv].flatMap((text) => text.split(/[^a-z]+/))
+  for (const [name, value = ''] of Object.entries(process.env))
+    if (isSecretVariable(name) && !shown.includes(value)) addSecret(value, `{env.${name}}`)
 }
 
 /** The same for each `NAME=VALUE` in a command, or in a line for a shell. */

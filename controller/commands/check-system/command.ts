@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
+import { removeAfterExit } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { System } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
@@ -106,6 +107,7 @@ async function checkProcesses(
   if (runtime.network) checklist.pass(runtime.network([]))
   await requireConsent(name, runtime.consent?.(plan.system.options), { isGiven: yes, mayAsk: true })
   const logDirectory = mkdtempSync(join(tmpdir(), 'faultline-check-'))
+  const dismissRemover = removeAfterExit(logDirectory) // The logs may have secrets until they are cleaned.
   const { directory, remove } = createNodeDirectory(root)
   const clock = realClock()
   const audit = new MessageAudit(kind.audit || {})
@@ -149,6 +151,7 @@ async function checkProcesses(
     remove()
     if (hasPassed) rmSync(logDirectory, { recursive: true, force: true })
     cleanDirectory(logDirectory)
+    dismissRemover()
     if (!hasPassed) console.log(`The node logs are in ${logDirectory}`)
   }
 }

@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path'
 import { DefinitionError } from '../../../cluster/base/definition-error.ts'
 import { obstacleToNodeSimulation, obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import { isObject } from '../../../cluster/base/schema.ts'
-import { masked } from '../../../cluster/base/secrets.ts'
+import { masked, maskInheritedSecrets } from '../../../cluster/base/secrets.ts'
 import { lookUp, UsageError } from '../../../cluster/base/usage.ts'
 import { collectingWarnings, warn } from '../../../cluster/base/warnings.ts'
 import { realPathOf } from '../../../cluster/definitions/project/list-files.ts'
@@ -61,6 +61,7 @@ export const inlineSystem = 'inline'
 export function partsOf(plan: Plan, inline: Inline = {}): Parts {
   requireObjects(plan, inline)
   const system = systemNamed(plan.system.name, inline)
+  maskInheritedSecrets() // A definition, or the caller of the library, may have set more.
   return { system, workload: workloadFor(system, plan.workload.name, inline), faults: faultsFor(system, inline) }
 }
 

@@ -3,6 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { removeAfterExit } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { WaitInterrupted } from '../../../cluster/definitions/project/turns/wait-limit.ts'
 import { type EndlessLoop, type Mode, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
@@ -63,6 +64,7 @@ async function onProcesses(
 ): Promise<ExperimentResult> {
   const { faults, system: kind, workload } = parts
   const logDirectory = mkdtempSync(join(tmpdir(), 'faultline-check-'))
+  const dismissRemover = removeAfterExit(logDirectory) // The logs may have secrets until they are cleaned.
   const { directory, remove } = createNodeDirectory(root)
   const clock = realClock()
   const aborted = new Promise<ExperimentResult>((done) => signal?.addEventListener('abort', () => done(noResult)))
@@ -81,6 +83,7 @@ async function onProcesses(
   } finally {
     remove()
     rmSync(logDirectory, { recursive: true, force: true })
+    dismissRemover()
   }
 }
 
