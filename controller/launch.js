@@ -2,6 +2,9 @@
 /**
  * Starts the command line. The npm package contains compiled code, but a clone runs from its sources. An older Node.js,
  * which cannot run TypeScript, starts the newer one that npm has installed in the clone.
+ *
+ * With `--json`, the command runs in a child whose standard output is our standard error, because a definition and its
+ * child processes may print to descriptor 1. The child writes its object to another descriptor (`terminal/json-output.ts`).
  */
 import { fork } from 'node:child_process'
 import { existsSync, readFileSync, readlinkSync } from 'node:fs'
@@ -10,33 +13,62 @@ import { fileURLToPath } from 'node:url'
 
 const isClone = existsSync(new URL('./cli.ts', import.meta.url))
 
-if (!isClone || process.features.typescript) {
-  if (process.env.npm_command !== undefined) endWithNpm()
-  if (process.connected) endWithLauncher()
+const canRun = !isClone || process.features.typescript
+const words = process.argv.slice(2)
+// `--watch` starts a launcher for each call.
+const needsJsonOutput = words.includes('--json') && !words.includes('--watch') && !process.env.FAULTLINE_JSON_FD
+
+if (process.env.npm_command !== undefined) endWithNpm()
+if (process.connected) endWithLauncher()
+if (canRun && !needsJsonOutput) {
   module.enableCompileCache?.() // Saves two thirds of the start-up time.
   await import(isClone ? './cli.ts' : '../dist/controller/cli.js')
 } else {
-  startWithNewerNode()
+  startChild(canRun ? process.execPath : newerNode())
 }
 
-function startWithNewerNode() {
+function newerNode() {
   const name = `node-${process.platform}-${process.arch}`
   try {
-    const execPath = module.createRequire(import.meta.url).resolve(`${name}/bin/node`)
-    const child = fork(fileURLToPath(import.meta.url), process.argv.slice(2), { execPath })
-    // `kill -INT` reaches only this process. Ctrl-C also reaches the child directly, which ignores the second signal.
-    for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => child.kill(signal))
-    child.on('exit', (code, signal) => {
-      if (signal !== null) console.error(`faultline was killed by ${signal}`)
-      process.exitCode = code ?? 255
-    })
+    return module.createRequire(import.meta.url).resolve(`${name}/bin/node`)
   } catch {
     console.error(
       `a clone of faultline needs Node.js 22.18 or later; this is ${process.version}, and npm has not installed ${name}. ` +
         'Install Node.js from https://nodejs.org, or run `npm install --include=optional`.',
     )
-    process.exitCode = 254
+    process.exit(254)
   }
+}
+
+function startChild(execPath) {
+  const stdio = [0, needsJsonOutput ? 2 : 1, 2]
+  // A shell passes `<(command)` as an open file.
+  for (const word of words) {
+    const file = Number(/(?:^|=)\/(?:dev|proc\/self)\/fd\/(\d{1,4})$/.exec(word)?.[1])
+    if (file > 2 && existsSync(`/dev/fd/${file}`)) stdio[file] = file
+  }
+  const jsonFd = stdio.push('ipc', 'pipe') - 1
+  const child = fork(fileURLToPath(import.meta.url), words, {
+    execPath,
+    stdio: Array.from(stdio, (each) => each ?? 'ignore'),
+    env: { ...process.env, ...(needsJsonOutput && { FAULTLINE_JSON_FD: String(jsonFd) }) },
+  })
+  child.stdio[jsonFd].on('data', (json) => process.stdout.write(json))
+  child.on('message', (message) => process.send?.(message))
+  process.stdout.on('error', (error) => {
+    // A closed output pipe, as with `| head`, must not change the exit code.
+    if (error.code === 'EPIPE' || error.code === 'ECONNRESET') return
+    console.error(`harness: the output could not be written: ${error.message}`)
+    process.once('exit', () => {
+      if ([0, 2].includes(process.exitCode)) process.exitCode = 3
+    })
+  })
+  // `kill -INT` reaches only this process. Ctrl-C also reaches the child directly, which ignores the second signal.
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => child.kill(signal))
+  child.on('exit', (code, signal) => {
+    process.exitCode = code ?? 255
+    if (signal !== null) process.removeAllListeners(signal).kill(process.pid, signal)
+  })
 }
 
 /** Ends when the launcher is killed, whose end closes the channel between both. */

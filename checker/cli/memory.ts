@@ -60,11 +60,11 @@ export function isOutOfMemory(error: unknown): boolean {
  * Runs the command of this process in a child process, and returns its exit code. Returns `undefined` if the caller
  * should do the work itself, because it is that child, or because these arguments leave enough memory.
  */
-export async function runWatched(words: readonly string[], command: string): Promise<number | undefined> {
+export async function runWatched(words: readonly string[], command: string, outputFd = 1): Promise<number | undefined> {
   if (isWatched() || !(await mayRunOut(words))) return undefined
   // Most commands do not need this module, and start sooner without it.
   const { spawn } = await import('node:child_process')
-  const stdio: ('inherit' | 'pipe' | 'ignore')[] = ['inherit', 'inherit', 'pipe']
+  const stdio: ('inherit' | 'pipe' | 'ignore' | number)[] = ['inherit', outputFd, 'pipe']
   // A shell passes `<(command)` as an open file.
   for (const word of words) {
     const file = Number(/(?:^|=)\/(?:dev|proc\/self)\/fd\/(\d{1,4})$/.exec(word)?.[1])

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { sharedProcess } from '../tests/fixtures/launch.ts'
+import { launch, sharedProcess } from '../tests/fixtures/launch.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'faultline-json-'))
 const shell = sharedProcess(cwd)
@@ -44,6 +44,20 @@ test.each([
   const error = { given: expect.stringContaining(given), expected: expect.any(String), try: advice }
   expect(await printed(words)).toEqual({ error, exitCode: 254 })
 })
+
+test.each(['test', 'check-system', 'simulate'])(
+  '%s keeps what a definition prints out of its object',
+  slow,
+  async (command) => {
+    const definition = `import { execSync } from 'node:child_process'
+    console.log('loading'); execSync('echo building', { stdio: 'inherit' })
+    export default {}`
+    writeFileSync(join(cwd, 'noisy.mjs'), definition)
+    const { exitCode, stderr, stdout } = await launch([command, './noisy.mjs', '--json'], { cwd })
+    expect(JSON.parse(stdout)).toMatchObject({ exitCode })
+    expect(stderr).toMatch(/loading.*building/s)
+  },
+)
 
 test('results that cannot be written give an object too', slow, async () => {
   writeFileSync(join(cwd, 'kv.yaml'), readFileSync(join(import.meta.dirname, 'test/fixtures/store.yaml')))

@@ -1,17 +1,26 @@
 /** `--json`: standard output has exactly one object, and all that a command prints for people goes to standard error. */
+import { writeFileSync } from 'node:fs'
 import { masked } from '../../cluster/base/secrets.ts'
 import type { Usage } from '../../cluster/base/usage.ts'
+import { escapeWorkflowCommands } from '../../results/format/html.ts'
 import { safeJson } from './safe-output.ts'
-import { divertOutput } from './streams.ts'
 
 /** Wrong input, or any other reason why a command has no result. */
 export type JsonError =
   | { readonly given: string; readonly expected: string; readonly try?: string | undefined }
   | { readonly message: string }
 
-/** Ends the diversion of a command that is at work. */
-let restore: (() => void) | undefined
+/** The descriptor that leads to the user's standard output. With `--json`, `launch.js` has made descriptor 1 standard error. */
+export const resultFd: number = Number(process.env.FAULTLINE_JSON_FD ?? 1)
+delete process.env.FAULTLINE_JSON_FD // A child process does not inherit the descriptor.
+
 let isDue = false
+
+/** Prints the result of a command to the user's standard output, with or without `--json`. */
+export function printResult(text: string): void {
+  if (resultFd === 1) process.stdout.write(text)
+  else writeFileSync(resultFd, escapeWorkflowCommands(text))
+}
 
 /** The command line has `--json`, so it owes a result or an error. */
 export function expectJson(isJson: boolean): void {
@@ -22,7 +31,6 @@ export function expectJson(isJson: boolean): void {
 export async function withJson<Result extends object>(isJson: boolean, work: () => Promise<Result>): Promise<Result> {
   if (!isJson) return work()
   const onExit = (code: number): void => printJsonError('faultline has exited before it had a result', code)
-  restore = divertOutput()
   process.once('exit', onExit)
   try {
     const result = await work()
@@ -30,7 +38,6 @@ export async function withJson<Result extends object>(isJson: boolean, work: () 
     return result
   } finally {
     process.off('exit', onExit)
-    endDiversion()
   }
 }
 
@@ -44,12 +51,6 @@ export function printJsonError(cause: Usage | string, exitCode: number): void {
 function print(value: object): void {
   if (!isDue) return
   isDue = false
-  endDiversion()
   const maskedStrings = (_name: string, each: unknown): unknown => (typeof each === 'string' ? masked(each) : each)
-  process.stdout.write(`${safeJson(JSON.stringify(value, maskedStrings, 2))}\n`)
-}
-
-function endDiversion(): void {
-  restore?.()
-  restore = undefined
+  printResult(`${safeJson(JSON.stringify(value, maskedStrings, 2))}\n`)
 }

@@ -22,20 +22,6 @@ export function guardStream(stream: Pick<NodeJS.WritableStream, 'write'>): void 
   }
 }
 
-/** Sends standard output to standard error, until the returned function is called. */
-export function divertOutput(): () => void {
-  const { write } = process.stdout
-  process.stdout.write = process.stderr.write.bind(process.stderr)
-  childOutput = 2
-  return () => {
-    process.stdout.write = write
-    childOutput = 1
-  }
-}
-
-/** The file descriptor to which a child process prints. */
-export let childOutput: 1 | 2 = 1
-
 /** Prints one of faultline's own workflow commands. `data` must not have line breaks. */
 export function printWorkflowCommand(name: string, data: string): void {
   isOwnCommand = true

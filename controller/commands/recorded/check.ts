@@ -8,6 +8,7 @@ import { beginShortCheck, endShortCheck, isWorkloadName, main, type Output, runW
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { defaultRoot, latest } from '../../../results/store/run.ts'
 import { checkWithoutWorkload, workloadModels } from '../../run/judge/check-without-workload.ts'
+import { printResult, resultFd } from '../../terminal/json-output.ts'
 import { beginHeartbeat } from '../waiting.ts'
 
 type Runs = typeof import('./check-runs.ts')
@@ -30,11 +31,11 @@ export function checkCommand(): Command {
     .allowUnknownOption()
     .action(async () => {
       const words = process.argv.slice(3)
-      process.exitCode = await runWatched(words, 'faultline check')
+      process.exitCode = await runWatched(words, 'faultline check', resultFd)
       if (process.exitCode !== undefined) return
       beginShortCheck(beginHeartbeat)
       const output: Output = {
-        out: (text) => process.stdout.write(text),
+        out: printResult,
         err: (text) => process.stderr.write(text),
         hasColour: pc.isColorSupported,
       }

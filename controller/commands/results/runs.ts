@@ -15,6 +15,7 @@ import { visible } from '../../../results/format/html.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
 import { readJudgedRows } from '../../run/judge/judge-interrupted.ts'
+import { printResult } from '../../terminal/json-output.ts'
 import { safeJson } from '../../terminal/safe-output.ts'
 import { duration, someNames, whole } from '../options.ts'
 
@@ -32,7 +33,7 @@ const widest = 36
 const names = [...Object.keys(outcomes), 'open', 'damaged']
 
 /** `print` receives the list as text. */
-export function runsCommand(print: (text: string) => void = (text) => process.stdout.write(text)): Command {
+export function runsCommand(print: (text: string) => void = printResult): Command {
   return new Command('runs')
     .description('List stored runs, newest first.')
     .argument('[words...]', 'only runs with all these words in their name, cause, seed or other columns')

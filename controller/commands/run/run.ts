@@ -9,6 +9,7 @@ import type { EndedRun } from '../../run/run.ts'
 import { annotateRun, endOfRunText } from '../../terminal/display.ts'
 import { withoutHeartbeat } from '../../terminal/heartbeat.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
+import { printResult } from '../../terminal/json-output.ts'
 import { safeJson } from '../../terminal/safe-output.ts'
 import { printStep, stepAfterRun } from '../next-step.ts'
 import {
@@ -88,7 +89,7 @@ async function runInTerminal(options: RunCommandOptions): Promise<number> {
   const given = plan === undefined ? planOptionsFrom(options) : undefined
   const settings = given ?? { plan, without: options.without, systemOptions: options.set }
   const onEnded = async (ended: EndedRun, played: Plan): Promise<void> => {
-    if (json) return void process.stdout.write(safeJson(`${JSON.stringify(ended.summary, undefined, 2)}\n`))
+    if (json) return printResult(safeJson(`${JSON.stringify(ended.summary, undefined, 2)}\n`))
     console.log(`\n${endOfRunText(ended.paragraphs, ended.outcome.outcome)}`)
     annotateRun(ended.outcome)
     if (outcomes[ended.outcome.outcome].exitCode === 1) printStep(stepAfterRun(played, { given, mode: 'real', root }))

@@ -13,7 +13,6 @@ import { warn } from '../../../cluster/base/warnings.ts'
 import { StoreError } from '../../../results/store/disk.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
-import { childOutput } from '../../terminal/streams.ts'
 import { mayLackOnlyTime } from '../judge/reasons.ts'
 import type { RunOptions } from '../prepare.ts'
 import type { RunProgress } from '../progress.ts'
@@ -156,7 +155,7 @@ function startChild(): ChildProcess {
     execArgv: process.execArgv.filter((flag) => !flag.startsWith('--inspect')),
     env: { ...process.env, ...scratchVariables() },
     serialization: 'advanced',
-    stdio: ['ignore', childOutput, 'inherit', 'ipc'],
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })
   child.unref()
   return child.once('exit', () => idleChildren.delete(child))
