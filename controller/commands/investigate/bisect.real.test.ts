@@ -23,6 +23,11 @@ test("the commands of a finding's page find its commit, and change no results", 
   expect(await exitCodeOf('sh .git/bisect.sh false'), 'a failed build').toBe(125)
   expect(await exitCodeOf('sh .git/bisect.sh rm journal.yaml'), 'no definition').toBe(125)
   expect(await exitCodeOf('sed s/bisect-step/removed/ .git/bisect.sh | sh'), 'no faultline').toBe(255)
+
+  const save = `npx faultline save journal/illegal/phantom .git/bisect.sh --root ../results/runs`
+  const refused = await typedIn(cwd, `git worktree add -q linked; cd linked; ${save}`)
+  expect(refused).toMatchObject({ exitCode: 254, all: expect.stringContaining('.git is a file') })
+  expect(await exitCodeOf(`cd linked; ${refused.all.split('try:')[1]}`), 'the advice in a worktree').toBe(0)
 })
 
 describe('a store that is built, and older than its definition', { tags: ['slow'], timeout: 600_000 }, () => {

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { Command, Option } from 'commander'
 import { masked, storedOptions } from '../../../cluster/base/secrets.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
+import { systems } from '../../../cluster/systems/index.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import { failuresOf, type RunFailure } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
@@ -100,18 +100,9 @@ async function print(finding: Finding | undefined, stored: LoadedRun, named?: Wa
   const whole = mayAddTrail(stored) ? await replayForTrail(stored) : stored
   const run = named ? headedBy(named, whole) : whole
   const { name, options } = run.plan.system
-  const text = issueText(finding, run, optionsOf(name))
+  // Loading a definition would execute it, so only a built-in system has its options explained.
+  const text = issueText(finding, run, Object.hasOwn(systems, name) ? systemNamed(name).options : {})
   // A stored plan may have a password in plain text.
   const hasPasswords = !isDeepStrictEqual(storedOptions(options), options)
   process.stdout.write(safeJson(hasPasswords ? masked(text) : text))
-}
-
-/** None if the definition is on another machine. */
-function optionsOf(system: string): SystemKind['options'] {
-  try {
-    return systemNamed(system).options
-  } catch (error) {
-    if (error instanceof UsageError) return {}
-    throw error
-  }
 }

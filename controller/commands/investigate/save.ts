@@ -1,5 +1,5 @@
 /** `faultline save FINDING|RUN FILE`: writes a reproducer as a regression test, or as a script for `git bisect run`. */
-import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { Command } from 'commander'
 import { makeDirectory } from '../../../cluster/base/make-directory.ts'
@@ -56,6 +56,14 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
       expected: 'the name of a YAML file, or of a .sh file for `git bisect run`',
       type: `${file}.yaml`,
     })
+  const folder = dirname(file)
+  if (basename(folder) === '.git' && existsSync(folder) && statSync(folder).isFile()) {
+    throw new UsageError({
+      given: `the file ${file}, but ${folder} is a file, as in a linked worktree or a submodule`,
+      expected: 'a file in the directory of git',
+      type: `${commandOn('save', given, root)} "$(git rev-parse --git-dir)"/${quoted(basename(file))}`,
+    })
+  }
   // The definition of the system is a YAML file too.
   const old = existsSync(file) ? wrapStoreError(file, () => readFileSync(file, 'utf8')) : ''
   if (old !== '' && !isReproducerText(old)) {
@@ -80,7 +88,7 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
   const saved = { ...reproducer, plan: runnable(plan), otherPlans: isScript ? [] : otherPlans.map(runnable), rate }
   const text = isScript ? bisectScript(reproducerText(saved, basename(file))) : reproducerText(saved, file)
   wrapStoreError(file, () => {
-    makeDirectory(dirname(file))
+    makeDirectory(folder)
     writeFileSync(file, text)
     if (isScript) chmodSync(file, 0o755)
   })

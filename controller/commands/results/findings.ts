@@ -1,4 +1,4 @@
-/** `faultline findings`: lists the open findings as they are stored. It starts no node and no build. */
+/** `faultline findings`: lists the open findings as they are stored. It loads no definition, and starts no node and no build. */
 import { join } from 'node:path'
 import { Command } from 'commander'
 import pc from 'picocolors'
@@ -9,13 +9,14 @@ import { readIssues } from '../../../results/findings/issues-file.ts'
 import { withListedIssue } from '../../../results/findings/known-issues.ts'
 import { type FindingRow, retestText, rowOf, seenText, shownDir, statusText } from '../../../results/findings/rows.ts'
 import { storedRun } from '../../../results/findings/shown-run.ts'
+import { failureNamed } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
-import { defaultRoot, files } from '../../../results/store/run.ts'
+import { campaignsRootOf, defaultRoot, files } from '../../../results/store/run.ts'
 import { excludedText } from '../../../results/text/campaign/caveats.ts'
-import { setAside } from '../../investigate/verify/set-aside.ts'
+import { lastCampaignOf } from '../../../results/text/campaign/earlier.ts'
 import { withJson } from '../../terminal/json-output.ts'
 import { printStep } from '../next-step.ts'
 import { jsonOption } from '../options.ts'
@@ -67,7 +68,8 @@ function listed(finding: Finding, root: string): ListedFinding {
   const dir = shownDir(row)
   const facts = { ...row, ...(dir !== undefined && storedRun(dir) && { report: join(dir, files.page) }) }
   if (row.issue !== undefined && row.unexplained === undefined) return { ...facts, standing: 'known issue', next: [] }
-  const aside = setAside(finding, root)
+  const { setAside = [] } = lastCampaignOf(campaignsRootOf(root), failureNamed(finding).system) ?? {}
+  const aside = setAside.find(({ signature }) => signature === finding.signature)
   if (aside) return { ...facts, standing: 'set aside', excludedFaults: aside.faults, next: [] }
   const standing = row.hits > 0 || row.status === 'known' ? 'fails' : row.hasSameCode ? 'same code' : 'passes'
   return { ...facts, standing, next: nextSteps(row, root) }

@@ -34,6 +34,18 @@ test('a finding is set aside for as long as the definition excludes its fault', 
   expect(await typedIn(cwd, `${simulate} --faults kill`)).toMatchObject({ exitCode: 1 })
   for (const command of [`${exclude}; ${simulate} --faults none --keep-going`, 'npx faultline verify'])
     expect(await typedIn(cwd, command)).toMatchObject({ exitCode: 0, all: expect.stringContaining(reason) })
+  expect((await typedIn(cwd, 'npx faultline findings')).all).toMatch(/set aside +it needs kill/)
   const { all } = await typedIn(cwd, `sed -i '$d' kv.yaml; ${simulate} --faults none`)
   expect(all).toContain('1 earlier finding is still open')
+})
+
+test('findings and issue do not execute the definition', { tags: ['slow'], timeout: 300_000 }, async () => {
+  const cwd = projectWith({ 'kv.yaml': definition, 'kv.mjs': store })
+  expect(await typedIn(cwd, `${simulate} --faults kill`)).toMatchObject({ exitCode: 1 })
+  const { all, exitCode } = await typedIn(
+    cwd,
+    `echo 'console.log("executed")' > kv.js; sed -i s/kv.yaml/kv.js/g results/runs/findings.json results/runs/*/plan.json
+    npx faultline findings; npx faultline issue kv/illegal/missing-write`,
+  )
+  expect([exitCode, all]).toEqual([0, expect.not.stringContaining('executed')])
 })

@@ -15,7 +15,7 @@ const mostRead = 40
 /** The campaigns beside the one in `dir`, the oldest first. */
 export function earlierCampaigns(dir: string, own: CampaignOrigin): BriefCampaign[] {
   const found: BriefCampaign[] = []
-  for (const other of newestBeside(dir).slice(0, mostRead)) {
+  for (const other of newestIn(dirname(dir), basename(dir))) {
     const summary = isLocked(other) ? undefined : readCampaign(other)
     if (!summary?.finished || !hasSameSystem(summary, own) || commandIn(summary) !== commandIn(own)) continue
     found.unshift(...(summary.earlier ?? []), ...briefIfWhole(summary))
@@ -24,18 +24,27 @@ export function earlierCampaigns(dir: string, own: CampaignOrigin): BriefCampaig
   return found.slice(-mostEarlier)
 }
 
+/** The latest campaign in `parent` that has tested the system with this label. */
+export function lastCampaignOf(parent: string, label: string): CampaignSummary | undefined {
+  for (const dir of newestIn(parent)) {
+    const summary = readCampaign(dir)
+    if (summary?.label === label) return summary
+  }
+  return undefined
+}
+
 function hasSameSystem(other: CampaignOrigin, own: CampaignOrigin): boolean {
   if (other.label !== undefined && own.label !== undefined) return other.label === own.label
   return normalize(other.system ?? '') === normalize(own.system ?? '')
 }
 
-function newestBeside(dir: string): string[] {
-  const parent = dirname(dir)
+function newestIn(parent: string, except?: string): string[] {
   return (existsSync(parent) ? readdirSync(parent, { withFileTypes: true }) : [])
-    .filter((entry) => entry.isDirectory() && entry.name !== basename(dir))
+    .filter((entry) => entry.isDirectory() && entry.name !== except)
     .map(({ name }) => join(parent, name))
     .map((other) => ({ other, ms: writtenMs(other) }))
     .sort((a, b) => b.ms - a.ms || (a.other < b.other ? 1 : -1))
+    .slice(0, mostRead)
     .map(({ other }) => other)
 }
 
