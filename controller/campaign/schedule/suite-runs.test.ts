@@ -125,6 +125,19 @@ test('the tests of snapshots do not apply to a store that has sent none', { tags
   expect(statesOf(suite, 'late-snapshot', 'late-append')).toEqual(['does not apply', 'passed'])
 })
 
+test('once a store has sent no snapshot, no drawn scenario waits for one', { tags: ['slow'] }, () => {
+  const whyMissed = (name: string) => (['rounds', 'long-reign'].includes(name) ? 'no message' : undefined)
+  const laterHolds = (fields: Partial<CampaignRun>) =>
+    ['1', '2', '3']
+      .flatMap((seed) => play(suiteWith({ seed }), (run) => ({ ...passedRun(run, whyMissed), ...fields })).slice(1))
+      .flat()
+      .flatMap(({ plan }) => plan.scenarios?.list.filter(({ name }) => whyMissed(name)) ?? [])
+      .flatMap(({ steps }) => steps.flatMap((step) => (step.step === 'begin' ? step.target.pick : [])))
+      .filter((pick) => ['snapshot', 'installed'].includes(pick))
+  expect(laterHolds({})).not.toEqual([])
+  expect(laterHolds({ situations: {} })).toEqual([])
+})
+
 test('a campaign does the runs of its suite before its seeds, and its summary has the tests', async () => {
   const base = freshRoot()
   onTestFinished(() => rmSync(base, { recursive: true }))

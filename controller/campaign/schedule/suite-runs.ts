@@ -107,7 +107,8 @@ export class SuiteRuns implements TestRuns {
     // The first round shows whether the store sends snapshots.
     const others = open.filter((test) => !declaredBy(test).needsSnapshots)
     const tests = this.#planned === 0 && others.length > 0 ? others : open
-    this.#waiting = runsFor(this.#suite, tests, seedAfter(this.#firstSeed, this.#planned)).map((run) => {
+    const suite = { ...this.#suite, lacksSnapshots: this.#lacks.snapshots === true }
+    this.#waiting = runsFor(suite, tests, seedAfter(this.#firstSeed, this.#planned)).map((run) => {
       const id = `${this.#mode === 'sim' ? 'simulated' : 'real'} suite run ${++this.#planned}`
       this.#open.set(id, run)
       return {

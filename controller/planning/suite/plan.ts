@@ -79,7 +79,7 @@ export function planFor(suite: Suite, tests: readonly SuiteTest[], place: Place)
   const mayTrace = tests.flatMap(needsOf).some((fault) => isTraced(fault, suite))
   const isUsable = (fault: string): boolean =>
     whyNoFault(ranges, fault, workload, place.nodes) === undefined && (mayTrace || !isTraced(fault, suite))
-  const list = scenariosOf(tests, { ranges, settings, isUsable })
+  const list = scenariosOf(tests, { suite, ranges, settings, isUsable })
   const plan: Plan = {
     ...settings,
     ...drawClients(ranges, settings, pick),
@@ -137,13 +137,16 @@ function rangesFor({ ranges, workloads }: Suite, test: SuiteTest | undefined, { 
 }
 
 interface ScenarioOptions {
+  readonly suite: Suite
   readonly ranges: Ranges
   readonly settings: Plan
   readonly isUsable: (fault: string) => boolean
 }
 
-function scenariosOf(tests: readonly SuiteTest[], { isUsable, ranges, settings }: ScenarioOptions): PlannedScenario[] {
+function scenariosOf(tests: readonly SuiteTest[], options: ScenarioOptions): PlannedScenario[] {
+  const { isUsable, ranges, settings, suite } = options
   const { subject } = ranges
+  const unsent = suite.lacksSnapshots ? ['hold:snapshot', 'hold:installed'] : []
   const { seed, system, workload } = settings
   const { names } = ranges.faults(workloadFor(subject.kind, workload.name, subject.inline))
   const general = names.filter((fault) => !isExtra(fault) && isUsable(fault))
@@ -159,7 +162,7 @@ function scenariosOf(tests: readonly SuiteTest[], { isUsable, ranges, settings }
       known: subject.known,
       names: nodeNames(system),
       nodes: system.nodes,
-      without: unsupportedTargets(subject, faults, supportOf(subject, system)),
+      without: [...unsupportedTargets(subject, faults, supportOf(subject, system)), ...unsent],
       random: seededRandom(seed).fork('scenarios'),
       slowShare: 0.3,
     })

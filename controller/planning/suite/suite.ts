@@ -37,6 +37,8 @@ export interface Suite {
   readonly workloads: readonly string[]
   readonly tests: readonly SuiteTest[]
   readonly inapplicable: readonly InapplicableTest[]
+  /** Earlier runs have shown that the store sends no snapshots, so no drawn step waits for one. */
+  readonly lacksSnapshots?: boolean
 }
 
 type Basis = Pick<Suite, 'ranges' | 'workloads'>
