@@ -14,18 +14,21 @@ import { Interrupted, runSimulated } from '../../controller/run/simulate/simulat
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { cpuSeconds } from './cpu-time.ts'
 
-const mutantsEach = 15
+const mutantsInAll = 60
 /** A run usually takes a second. One that takes this long is a storm of messages. */
 const stormCpuS = 10
 
 const [seed] = process.argv.slice(2)
 assert(seed !== undefined, 'expected a seed')
 const known = sets.flatMap(mutantsOf)
+const names = Object.keys(stores) as StoreName[]
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-mutants-'))
 try {
   const drawn: Mutant[] = []
-  for (const store of Object.keys(stores) as StoreName[]) drawn.push(...(await draw(store)))
+  // The small stores come first. If one runs out of mutations, the larger ones make up for it.
+  for (const [at, store] of names.entries())
+    drawn.push(...(await draw(store, Math.ceil((mutantsInAll - drawn.length) / (names.length - at)))))
   save('tuning', known)
   save('held-out', drawn)
 } finally {
@@ -36,7 +39,7 @@ function save(set: SetName, mutants: readonly Mutant[]): void {
   writeFileSync(fileOf(set), `${JSON.stringify(mutants, null, 2)}\n`)
 }
 
-async function draw(store: StoreName): Promise<Mutant[]> {
+async function draw(store: StoreName, count: number): Promise<Mutant[]> {
   const correct = join(root, store)
   stores[store].write(correct)
   assert(await passesWithoutFaults(correct), `the store ${store} must pass without a mutation`)
@@ -52,7 +55,7 @@ async function draw(store: StoreName): Promise<Mutant[]> {
     const project = join(root, `${store}-${at}`)
     writeMutant(mutant, project)
     if (await passesWithoutFaults(project)) drawn.push(mutant)
-    if (drawn.length < mutantsEach) continue
+    if (drawn.length < count) continue
     console.log(`${store}: ${drawn.length} of the first ${at + 1} of ${edits.length} mutants pass without faults`)
     break
   }
