@@ -151,7 +151,7 @@ const stories: Readonly<Record<(typeof proposalForms)[number], (s: Script) => un
   other: (s) => [s.begin(), ...['/a', '/`b`: {c} #', '/é'].map((path) => s.send('n1', 'n2', { term: 1 }, { path }))],
   kind: (s) => [
     call(s, '/rv', { term: 1, from: 'n1' }, { voteGranted: true }),
-    s.append('n1', 'n2', { term: 1, prev: '0/0' }),
+    s.answer(s.append('n1', 'n2', { term: 1, prev: '0/0' })),
   ],
   'plain-kind': (s) => s.begin().send('n1', 'n2', { ...append, type: 'append', load: { cpu: 1 } }),
 }

@@ -75,11 +75,11 @@ test('a pass names the rules of Raft that no run has checked', async () => {
   const doRuns = doRunsWith((run) => {
     const passed = passedRun(run)
     const checkedRules = messageRules.filter((rule) => rule !== 'two-votes')
-    return { ...passed, tally: { ...emptyTally, ...passed.tally, checkedRules } }
+    return { ...passed, seedNumber: 1, tally: { ...emptyTally, ...passed.tally, checkedRules } }
   })
   const { covered, text } = await call({ system: definitionWith(), doRuns })
-  expect(covered?.uncheckedRules).toEqual(['two-votes'])
   expect(text).toContain('not audited 1 rule of Raft: two-votes')
+  expect(covered?.uncheckedRules).toEqual(['two-votes'])
 })
 
 test('a broken store fails the test that shows its bug, and the suite stops there', async () => {

@@ -108,7 +108,8 @@ function availability({ available }: Facts): Reason[] {
 }
 
 function liveness(facts: Facts): readonly Reason[] {
-  return [...facts.liveness.problems, ...facts.liveness.undecided]
+  const { problems, undecided } = facts.liveness
+  return [...problems, ...undecided.map((cause) => reasonFor('unknown', cause, 'a majority made no progress'))]
 }
 
 function misreadResponses({ conditions, misread, result }: Facts): Reason[] {

@@ -1,7 +1,7 @@
 /** Judges what a system did while its faults lasted. A broken promise is a failure, and anything less is a warning. */
 import { moment } from '../../../../results/format/figures.ts'
 import { noticeableLagMs, type Problem, type Warning } from '../../../../results/store/outcome.ts'
-import { anomalyProblem, type Reason } from '../../../../results/store/problems.ts'
+import { anomalyProblem } from '../../../../results/store/problems.ts'
 import type { Promising } from './exemptions.ts'
 import { judgeIdleElections, judgeIdleLag } from './idleness.ts'
 import { type NeedlessElection, needlessElectionsIn } from './needless-elections.ts'
@@ -10,7 +10,8 @@ import { judgeProgress, undecidedProgress } from './progress.ts'
 
 export interface Liveness {
   readonly problems: readonly Problem[]
-  readonly undecided: readonly Reason[]
+  /** The causes of the outcome `unknown`. */
+  readonly undecided: readonly string[]
   readonly warnings: readonly Warning[]
 }
 

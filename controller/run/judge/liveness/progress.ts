@@ -5,8 +5,7 @@ import { overlap } from '../../../../results/analysis/timeline/timeline.ts'
 import { duration, moment } from '../../../../results/format/figures.ts'
 import { shownOperation } from '../../../../results/store/operations.ts'
 import type { Problem, StallKind, Warning } from '../../../../results/store/outcome.ts'
-import { anomalyProblem, type Reason } from '../../../../results/store/problems.ts'
-import { reasonFor } from '../reasons.ts'
+import { anomalyProblem } from '../../../../results/store/problems.ts'
 import { type Promising, whyUnpromised } from './exemptions.ts'
 import type { RunPeriods } from './periods.ts'
 import { type Stall, stallsIn } from './stalls.ts'
@@ -37,11 +36,10 @@ export function judgeProgress(periods: RunPeriods, kind: Promising): (Problem | 
 }
 
 /** A majority has stalled for the whole bound, but may have consisted of learners. */
-export function undecidedProgress(periods: RunPeriods): Reason[] {
+export function undecidedProgress(periods: RunPeriods): string[] {
   const absence = periods.absences.find(({ excuse }) => excuse?.remedy)
   if (absence?.excuse === undefined) return []
-  const cause = `${stallText(absence, periods)} This may be a failure, but ${absence.excuse.text}. ${absence.excuse.remedy}`
-  return [reasonFor('unknown', cause, 'a majority made no progress')]
+  return [`${stallText(absence, periods)} This may be a failure, but ${absence.excuse.text}. ${absence.excuse.remedy}`]
 }
 
 function whyUndecided({ absent }: Stall, absences: readonly Absence[]): string {
