@@ -217,6 +217,15 @@ describe('after a burst of faults', () => {
   })
 
   test.each([
+    [{}, 'valid'],
+    [{ catchesUpIdle: true }, 'stuck'],
+  ])('with the promises %j, a follower that never applies an entry is %s', (promises, expected) => {
+    const model: Model = { follows: (node) => node !== 'n3' }
+    const plan = { examination: [catchUp] }
+    expect(runModel({ model, plan, kind: { protocol: 'raft', promises } }).outcome.outcome).toBe(expected)
+  })
+
+  test.each([
     [300, 0.75, 1.2],
     [2000, 5, 6],
   ])('a real cluster that elects in %i ms is idle for %d to %d s', (ms, least, most) => {

@@ -245,7 +245,9 @@ export class Session {
       }
       const startMs = (clock.monotonicUs() - this.#state.startUs) / 1000
       if (!kind.isBlackBox) return next({ startMs })
-      const done = (baseline: Baseline): void => next({ startMs, baseline })
+      // A lag before any fault exempts the nodes from catching up, but not from a promise to do so.
+      const done = (baseline: Baseline): void =>
+        next({ startMs, baseline: kind.promises?.catchesUpIdle ? { ...baseline, behind: [] } : baseline })
       this.#state.cancelWait = measureBaseline({ system, clock, ...probesFor(this.#options), done })
     })
   }
