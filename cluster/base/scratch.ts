@@ -2,7 +2,7 @@
  * A private directory that all processes of one faultline command share. The records of scripts are kept there, so a build
  * runs once, however many runs, nodes and child processes follow. The next command starts with an empty directory.
  */
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { createHash, randomUUID } from 'node:crypto'
 import { accessSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -98,7 +98,7 @@ export function writeWhole(file: string, content: string): void {
   renameSync(temporary, file)
 }
 
-/** If this process dies first, a shell sees its input end, and removes the folder. Returns a function that dismisses the shell. */
+/** Removes the folder when this process exits. If it is killed, a shell sees its input end, and does so. Returns a function that cancels both. */
 export function removeAfterExit(folder: string): () => void {
   const script = 'trap "" HUP INT TERM; read -r _; command -p rm -rf "$1"; command -p sleep 1; command -p rm -rf "$1"'
   const remover = spawn('/bin/sh', ['-c', script, 'faultline-remover', folder], {
@@ -107,7 +107,10 @@ export function removeAfterExit(folder: string): () => void {
     stdio: ['pipe', 'ignore', 'ignore'],
   })
   remover.on('error', () => undefined).unref() // This process usually removes the folder itself.
+  const remove = (): void => void spawnSync('/bin/sh', ['-c', 'command -p rm -rf "$0"', folder], { stdio: 'ignore' })
+  process.once('exit', remove)
   return () => {
+    process.off('exit', remove)
     remover.kill('SIGKILL')
     remover.stdin?.destroy()
   }

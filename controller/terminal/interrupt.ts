@@ -3,6 +3,7 @@
  * still checks its history.
  */
 import { once } from 'node:events'
+import { constants } from 'node:os'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
 export interface Interrupt {
@@ -68,6 +69,11 @@ export async function unlessInterrupted<Result>(work: () => Promise<Result>): Pr
   await nextTurn()
   await nextTurn()
   return hasSignal ? undefined : first
+}
+
+/** Lets Ctrl-C and SIGTERM end the process with their usual exit codes, but only after its listeners of `exit` have run. */
+export function exitOnSignals(): void {
+  for (const signal of signals) process.once(signal, () => process.exit(128 + constants.signals[signal]))
 }
 
 export function isInterrupted(): boolean {

@@ -24,6 +24,7 @@ import { inProjectTurn } from '../../run/project-turn.ts'
 import { createNodeDirectory } from '../../run/responses/node-directory.ts'
 import { wireTo } from '../../run/wire.ts'
 import { requireConsent } from '../../terminal/consent.ts'
+import { exitOnSignals } from '../../terminal/interrupt.ts'
 import { withJson } from '../../terminal/json-output.ts'
 import {
   addSystemArgument,
@@ -54,6 +55,7 @@ export function checkSystemCommand(): Command {
     .addOption(jsonOption('the lines'))
   return addSystemArgument(addYes(command)).action(
     async (_system: unknown, options: SetupOptions & { readonly yes: boolean; readonly json: boolean }) => {
+      exitOnSignals() // The logs of the nodes may have secrets, and are removed at the exit.
       const { exitCode } = await withJson(options.json, async () => {
         const { system } = options
         if (system === undefined)

@@ -51,5 +51,5 @@ test('an interrupted check leaves no log with it', async () => {
   await expect.poll(() => filesWithSecret(cwd), { timeout: 60_000 }).toContain('n1.log')
   check.kill('SIGTERM')
   await check
-  await expect.poll(() => filesWithSecret(cwd), { timeout: 30_000 }).toBe('')
+  expect(await filesWithSecret(cwd)).toBe('')
 }, 120_000)
