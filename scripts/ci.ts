@@ -132,14 +132,14 @@ async function installAll(): Promise<Step[]> {
 }
 
 async function installPackages(): Promise<Step[]> {
-  const missing = Object.entries(packages).flatMap(([program, name]) => (isInstalled(program) ? [] : name))
-  if (missing.length === 0) return []
+  const missing = (): string[] => Object.entries(packages).flatMap(([file, name]) => (isInstalled(file) ? [] : name))
+  if (missing().length === 0) return []
   if (process.getuid?.() !== 0) {
-    console.log(`Only root can install these missing packages: ${missing.join(' ')}`)
+    console.log(`Only root can install these missing packages: ${missing().join(' ')}`)
     return []
   }
-  await step('apt-get update -qq')
-  return [await step(['apt-get', 'install', '-qqy', '--no-install-recommends', ...missing])]
+  await sh`apt-get update -qq && apt-get install -qqy --no-install-recommends ${missing()}`
+  return missing().map((name) => ({ name: `the installation of ${name}`, ok: false }))
 }
 
 /** Debian has no MongoDB. Only its server goes on PATH, as the environment also has its own openssl and other tools. */
