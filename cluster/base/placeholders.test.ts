@@ -27,3 +27,18 @@ test('a context has the placeholders of its node and of the request, and suggest
   expect(() => fill('{peers}', context)).toThrow('{peers} is unknown; see docs/definitions.md#placeholders')
   expect(() => fill('{keys}', context)).toThrow('did you mean {key}?')
 })
+
+test.each([
+  ['Value: 973', 'Value: *', 973],
+  ['Value: 7003xz', 'Value: *', '7003xz'],
+  ['Value: null', 'Value: *', null],
+  ['k1=973\n', '{key}=*\n', 973],
+  ['not the leader', 'Value: *', 'not the leader'],
+  ['ab', 'ab*b', 'ab'],
+])('the filter match reads %j with the pattern %j as %j', (text, pattern, expected) => {
+  expect(extract({ text }, `text|match:${pattern}`, { key: 'k1' })).toEqual(expected)
+})
+
+test('the pattern of the filter match needs one star', () => {
+  expect(() => extract('Value: 1', '|match:Value:')).toThrow('expected one *')
+})

@@ -185,7 +185,9 @@ export function extract(value: unknown, given: string, context?: object): unknow
     else if (typeof found !== 'object' || found === null || !(name in found)) return undefined
     else found = found[name as keyof typeof found]
   }
-  return found === undefined || found === null ? found : applyFilters(found, names)
+  return found === undefined || found === null
+    ? found
+    : applyFilters(found, context ? names.map((name) => fillName(name, context)) : names)
 }
 
 /** Matches a `|` outside of placeholders. */
@@ -209,7 +211,7 @@ function membersOf(owner: unknown, paths: readonly string[], context?: object): 
   return Array.isArray(owner) ? owner.map(of) : of(owner)
 }
 
-const filters: Readonly<Record<string, (value: unknown) => unknown>> = {
+const filters: Readonly<Record<string, (value: unknown, argument: string) => unknown>> = {
   json: (value) => stringifyExact(value),
   unjson: (value) =>
     Array.isArray(value) ? value.map((each) => parsedExactly(String(each))) : parsedExactly(String(value)),
@@ -217,18 +219,30 @@ const filters: Readonly<Record<string, (value: unknown) => unknown>> = {
     String(value)
       .split('\n')
       .filter((line) => line !== ''),
+  match: matched,
   not: (value) => value === false,
   base64: (value) => Buffer.from(String(value)).toString('base64'),
   unbase64: (value) => Buffer.from(String(value), 'base64').toString(),
 }
 
 function applyFilters(value: unknown, names: readonly string[]): unknown {
-  return names.reduce((current, name) => {
+  return names.reduce((current, given) => {
+    const [name = ''] = given.split(':', 1)
     const filter = filters[name]
     if (filter === undefined)
       throw new DefinitionError(`the filter '${name}' is not one of ${Object.keys(filters).join(', ')}`)
-    return filter(current)
+    return filter(current, given.slice(name.length + 1))
   }, value)
+}
+
+/** With the pattern `Value: *`, the text `Value: 973` gives the number 973. A value that does not fit stays as it is. */
+function matched(value: unknown, pattern: string): unknown {
+  const [before = '', after, ...others] = pattern.split('*')
+  if (after === undefined || others.length > 0)
+    throw new DefinitionError(`the filter match has the pattern '${pattern}'; expected one *, as in 'match:Value: *'`)
+  if (typeof value !== 'string' || !value.startsWith(before) || !value.slice(before.length).endsWith(after))
+    return value
+  return parsedExactly(value.slice(before.length, value.length - after.length))
 }
 
 /** The value of a JSON text; any other text as it is. So is `1.2 `, as the workload `append` writes such texts. */
