@@ -19,7 +19,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   [
     'check-system, probes, advice',
     4541,
-    'controller/{commands/check-system,campaign/first-anomaly,run/{responses,payload-,simulate/{payload-,prob,trial}}}',
+    'controller/{commands/check-system,campaign/first-anomaly,run/{probe,payload-,simulate/{payload-,prob,trial}}}',
     'cluster/definitions/clients/{trial,advice,yaml-advice,raw-responses}',
   ],
   ['definitions', 6251, 'cluster/definitions', 'controller/commands/setup'],

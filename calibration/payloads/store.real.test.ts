@@ -18,7 +18,7 @@ const outcomeOf = async (plan: Plan) => (await runSimulated(plan, { repeats: 'ne
 test.for([
   ['any', /^the clients wrote payloads \(letters, unicode, quotes, newlines, empty, large\)/],
   ['numbers', /no strings as values \(a write failed with status 400/],
-  ['one-word', /no values with spaces.*no values with line breaks \(a read returned another value\)\.$/],
+  ['one-word', /no values with spaces.*no values with line breaks \(a write failed with status 400.*\)\.$/],
   ['1kB', /no values above 800 bytes \(a write failed with status 413/],
   ['ascii', /^Runs write no values outside ASCII \([^(]*\)\.$/],
 ] as const)('a correct store that takes %s passes, with a note', async ([takes, note]) => {
@@ -30,6 +30,7 @@ test.for([
 test.for([
   ['split-character', /^damaged value: .* From byte [\d,]+ on, it has "\ufffd/],
   ['raw-newline', /^damaged value: .* it has nothing in place of "\\n/],
+  ['first-word', /^damaged value: .* it has nothing in place of /],
   ['empty-dropped', /absent/],
   ['character-length', /^lost acknowledged write/],
   ['skipped-entry', /^lost acknowledged write|^(stale|non-monotonic) read/],

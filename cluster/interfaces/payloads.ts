@@ -53,13 +53,15 @@ export interface AcceptedPayloads {
   readonly bytes: number
   /** A clause on each kind that it does not take. `large` has one too if only the largest sizes have failed. */
   readonly refused: { readonly [kind in PayloadKind]?: string }
-  /** The samples that have broken the cluster of the probe. Runs write them too, so that they fail. Default: none. */
+  /** The samples that have broken the cluster of the probe, or came back changed. Runs write them too, so that they fail. Default: none. */
   readonly fatal?: readonly FatalSample[]
   /** That of the definition. */
   readonly limit?: PayloadLimit
 }
 
 export interface FatalSample extends PayloadSample {
+  /** What was written and what a read returned, as a clause. Absent if the sample has broken the cluster. */
+  readonly damage?: string
   /** The node that exited. Absent if the cluster stopped serving without a crash. */
   readonly crashed?: string
   /** A new cluster has survived this sample alone, so the cause may be another, such as the number of writes. */

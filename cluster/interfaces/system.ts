@@ -150,6 +150,14 @@ export interface FaultCommands {
   observed(fault: CommandedFault): Observation | undefined
 }
 
+export interface LeaderClaim {
+  readonly node: NodeId
+  readonly leads: boolean
+  readonly group?: string | number | undefined
+  /** What `leads` has returned for which response, or the error. */
+  readonly text: string
+}
+
 /** How the faults of users reach the nodes. */
 export interface NodeAccess {
   readonly nodes: readonly DefinedNode[]
@@ -160,8 +168,8 @@ export interface NodeAccess {
    * rejects with `SimulationRefused`, and the simulation goes on.
    */
   readonly guard?: <Result>(run: () => Promise<Result>) => Promise<Result>
-  /** What the node responds to the question `leads`, or the error. Absent if the definition has no `leads`. */
-  leadsResponse?(node: DefinedNode): Promise<string>
+  /** Asks a node `leads`. Absent if the definition has no `leads`. */
+  claimOf?(node: DefinedNode): Promise<LeaderClaim>
   /**
    * Exists if the nodes outlive the tester. Must be called before a fault begins on a node, and the returned function
    * when it has ended.

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { readFindings } from '../../results/findings/store.ts'
 import { planOf } from '../planning/planner/planner.ts'
-import { realProber } from '../run/responses/own-cluster.ts'
+import { realProber } from '../run/probe/cluster.ts'
 import { closeIdleProcesses, runSimulated } from '../run/simulate/simulate.ts'
 import { storeSimulated } from '../run/simulate/store-simulated.ts'
 import { Campaign } from './campaign.ts'
@@ -79,8 +79,8 @@ test('a store that drops writes keeps its anomaly, and the test changes no run',
 })
 
 test('real processes show the misread refusal too', { tags: ['slow'] }, async () => {
-  const { findings } = await realProber.run({ plan: planOf(optionsOf('refuses')) })
-  expect(findings).toMatchObject([{ isEvident: true }])
+  const { responses } = await realProber.run({ plan: planOf(optionsOf('refuses')) })
+  expect(responses).toMatchObject([{ isEvident: true }])
 })
 
 test('a malformed response is an anomaly that quotes it', { tags: ['slow'] }, async () => {

@@ -1,5 +1,5 @@
 /**
- * Tests a definition before its first anomaly is reported. A failed test may also show a bug of the store, such as a
+ * Reads the facts of the probe before the first anomaly, or a second leader, is reported. A failed test may also show a bug of the store, such as a
  * compare-and-set that ignores its condition. So an anomaly is withheld only if a response itself shows the mistake.
  */
 
@@ -15,9 +15,9 @@ import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { DamagedRunError, StoreError, writeOutcome } from '../../results/store/store.ts'
 import { systemNamed } from '../planning/inputs/parts.ts'
 import { misreadNotes } from '../run/judge/notes.ts'
-import { inProjectTurn } from '../run/project-turn.ts'
-import { isObstacle } from '../run/responses/own-cluster.ts'
-import { type Finding, firstMisread } from '../run/responses/verdicts.ts'
+import type { ProbeFacts } from '../run/probe/facts.ts'
+import { probe } from '../run/probe/probe.ts'
+import { type Finding, firstMisread, judgeLeaders } from '../run/probe/verdicts.ts'
 import { probers } from '../run/simulate/probers.ts'
 
 interface Judged {
@@ -32,7 +32,7 @@ export class ResponseTests {
   mistake: { readonly text: string; readonly exitCode: number } | undefined
   readonly #signal: AbortSignal | undefined
   /** By workload, as each has other operations. */
-  readonly #misreads = new Map<string, Promise<Finding | undefined>>()
+  readonly #facts = new Map<string, Promise<ProbeFacts>>()
 
   constructor(signal?: AbortSignal) {
     this.#signal = signal
@@ -50,18 +50,23 @@ export class ResponseTests {
   async discredits({ plan, outcome, run }: Judged, mode: Mode, print = console.log): Promise<boolean> {
     // The judge has already left out the anomalies that depend on these responses.
     if (outcome.misreadResponses) return false
-    const problems = outcome.problems
-    if (!problems.some(({ type }) => type === 'anomaly') || !isTestable(plan.system.name)) return false
-    const earlier = this.#misreads.get(plan.workload.name)
-    const test = earlier ?? this.#test(plan, mode, run?.dir && dirname(run.dir)).then(firstMisread)
-    this.#misreads.set(plan.workload.name, test)
-    const misread = await test
+    const { problems } = outcome
+    const hasAnomaly = problems.some(({ type }) => type === 'anomaly')
+    const hasRivals = problems.some(({ name }) => name === 'election-safety')
+    if (!(hasAnomaly || hasRivals) || !isTestable(plan.system.name)) return false
+    const earlier = this.#facts.get(plan.workload.name)
+    const facts =
+      earlier ?? probe({ plan }, { prober: probers[mode], root: run?.dir && dirname(run.dir), signal: this.#signal })
+    this.#facts.set(plan.workload.name, facts)
+    const { leaders, responses } = await facts
+    const ofLeaders = hasRivals ? firstMisread(judgeLeaders(leaders)) : undefined
+    const misread = ofLeaders ?? (hasAnomaly ? firstMisread(responses) : undefined)
     if (misread && run?.dir !== undefined) noteSuspicion(run.dir, misread)
     if (!misread?.isEvident) {
       if (misread && !earlier) print(pc.yellow(masked(`In a test of the definition, ${misread.text}`)))
       return false
     }
-    const others = problems.filter(({ type }) => type !== 'anomaly')
+    const others = problems.filter(({ type }) => type !== (ofLeaders ? 'rule' : 'anomaly'))
     const text = masked(
       [
         withheld(plan),
@@ -71,18 +76,6 @@ export class ResponseTests {
     )
     this.mistake ??= { text, exitCode: outcomes[others[0]?.outcome ?? 'harness'].exitCode }
     return true
-  }
-
-  async #test(plan: Plan, mode: Mode, root: string | undefined): Promise<readonly Finding[]> {
-    const signal = this.#signal
-    if (signal?.aborted) return []
-    try {
-      return (await inProjectTurn(plan, { signal }, () => probers[mode].run({ plan }, { root, signal }))).findings
-    } catch (error) {
-      // A test that cannot run must not cost the finding.
-      if (isObstacle(error)) return []
-      throw error
-    }
   }
 }
 

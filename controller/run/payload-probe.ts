@@ -1,7 +1,8 @@
 /**
  * Finds the payloads that a store takes, so that no run accuses it for the limits of its API. One accepted value can block
  * replication for good, so the probe starts its own clusters, without faults. A refused value is a limit.
- * A value that breaks the cluster is *fatal*: the runs write it too, and so give the failure a report and a reproducer.
+ * A value that breaks the cluster, or that is acknowledged and comes back changed, is *fatal*. The runs write it too, and so
+ * give the failure a report and a reproducer.
  */
 import {
   type AcceptedPayloads,
@@ -17,14 +18,8 @@ import { askedKinds } from '../../workloads/payloads/payload.ts'
 import { shareOfAccepted } from '../../workloads/payloads/wrapper.ts'
 import { partsOf } from '../planning/inputs/parts.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
-import { codeFingerprintOf } from './code-fingerprint.ts'
-import { inProjectTurn } from './project-turn.ts'
-import { isObstacle, type OwnClusterOptions, type Prober } from './responses/own-cluster.ts'
-import { endsProbe, type Sample, type TriedSample } from './responses/payload-samples.ts'
-
-export interface ProbeOptions extends OwnClusterOptions {
-  readonly prober: Prober
-}
+import { endsProbe, isFatal, type Sample, type TriedSample } from './probe/payload-samples.ts'
+import { type ProbeOptions, probe } from './probe/probe.ts'
 
 /** The last one fits into the 100 kB that many servers accept. */
 const largeBytes = [200, 400, 800, 1500, 3000, 6000, 12_000, 24_000, 48_000, 90_000]
@@ -32,14 +27,11 @@ const shortestTimeoutMs = 2000
 const longestWatchMs = 3000
 const ruledOut = 'the definition rules them out'
 
-/** The results for each version of the code and its settings. */
-const probed = new Map<string, readonly TriedSample[]>()
-
 /** Adds `acceptedPayloads` to a plan that asks for payloads. A stored plan keeps its own, within today's limit. */
 export async function withProbedPayloads(plan: Plan, options: ProbeOptions): Promise<Plan> {
   if (askedKinds(plan.workload).length === 0) return plan
   const { limit } = (options.parts ?? partsOf(plan)).system.payloads ?? {}
-  const accepted = plan.acceptedPayloads ?? acceptedOf(await probe(plan, options))
+  const accepted = plan.acceptedPayloads ?? acceptedOf(await probePayloads(plan, options))
   return { ...plan, acceptedPayloads: limit === undefined ? accepted : within(limit, accepted) }
 }
 
@@ -48,7 +40,7 @@ export async function newlyRefused(plan: Plan, options: ProbeOptions): Promise<s
   const used = payloadsOf(plan)
   if (used === undefined) return undefined
   const { limit } = (options.parts ?? partsOf(plan)).system.payloads ?? {}
-  const { bytes, kinds } = acceptedOf(await probe(plan, options))
+  const { bytes, kinds } = acceptedOf(await probePayloads(plan, options))
   const lost = used.kinds.find((kind) => {
     // An error in place of a crash is a fix, but a limit in the definition is not.
     const fatal = used.fatal?.find((each) => each.kind === kind)
@@ -58,8 +50,8 @@ export async function newlyRefused(plan: Plan, options: ProbeOptions): Promise<s
   return lost && payloadNouns[lost]
 }
 
-export async function probe(plan: Plan, options: ProbeOptions): Promise<readonly TriedSample[]> {
-  const { parts = partsOf(plan), signal } = options
+export async function probePayloads(plan: Plan, options: ProbeOptions): Promise<readonly TriedSample[]> {
+  const { parts = partsOf(plan) } = options
   const { mode } = options.prober
   const { payloads: { limit, unescapedIn } = {}, runtimes, source } = parts.system
   const all = askedKinds(plan.workload).flatMap((kind) =>
@@ -81,18 +73,7 @@ export async function probe(plan: Plan, options: ProbeOptions): Promise<readonly
   // A client that was written for numbers may throw anywhere.
   const stopIgnoring = onUncaught(() => undefined)
   try {
-    return await inProjectTurn(plan, { kind: parts.system, signal }, async () => {
-      const code = codeFingerprintOf(plan.system, mode, parts.system)
-      const key = JSON.stringify([mode, code, plan.system, calm.opTimeoutMs, plan.workload.options.cas === 0, samples])
-      const tried = probed.get(key) ?? (await tryAll(calm, samples, { ...options, parts }))
-      // An interrupt looks like a cluster that has stopped serving.
-      if (signal?.aborted) return untried(samples)
-      if (plan.inline === undefined) probed.set(key, tried)
-      return [...tried, ...unsent]
-    })
-  } catch (error) {
-    if (!isObstacle(error)) throw error
-    return untried(samples)
+    return [...(await tryAll(calm, samples, { ...options, parts })), ...unsent]
   } finally {
     stopIgnoring()
   }
@@ -100,12 +81,12 @@ export async function probe(plan: Plan, options: ProbeOptions): Promise<readonly
 
 export function acceptedOf(tried: readonly TriedSample[]): AcceptedPayloads {
   const written = tried.filter(({ refusal }) => refusal === undefined)
-  const fatal = tried.filter(({ breakdown }) => breakdown).map(fatalOf)
+  const fatal = tried.filter(isFatal).map(fatalOf)
   // Without letters, there is no need to name the other kinds.
   const refused = written.length === 0 ? tried.slice(0, 1) : tried.filter((sample) => !written.includes(sample))
   return {
     kinds: [...new Set<PayloadKind>(written.map(({ kind }) => kind))],
-    bytes: Math.max(0, ...written.map(({ breakdown, bytes }) => (breakdown ? 0 : bytes))),
+    bytes: Math.max(0, ...written.map((sample) => (isFatal(sample) ? 0 : sample.bytes))),
     // The smallest size that has failed gives the reason.
     refused: Object.fromEntries(
       [...Map.groupBy(refused, ({ kind }) => kind)].map(([kind, [first]]) => [kind, first?.refusal]),
@@ -114,14 +95,20 @@ export function acceptedOf(tried: readonly TriedSample[]): AcceptedPayloads {
   }
 }
 
-export function fatalOf({ breakdown, bytes, kind }: TriedSample): FatalSample {
+export function fatalOf({ breakdown, bytes, damage, kind }: TriedSample): FatalSample {
   const { crash, isUnconfirmed } = breakdown ?? {}
-  return { kind, bytes, ...(crash && { crashed: crash.node }), ...(isUnconfirmed && { isUnconfirmed }) }
+  return {
+    kind,
+    bytes,
+    ...(crash && { crashed: crash.node }),
+    ...(isUnconfirmed && { isUnconfirmed }),
+    ...(damage && { damage }),
+  }
 }
 
 /** Starts a new cluster after each sample that has broken one. */
 async function tryAll(plan: Plan, samples: readonly Sample[], options: ProbeOptions): Promise<TriedSample[]> {
-  const { tried: first } = await options.prober.run({ plan, samples }, options)
+  const { payloads: first } = await probe({ plan, samples }, options)
   if (first.length === 0) return untried(samples)
   const tried = await withCulprit(plan, first, options)
   const left = tried.some(endsProbe) ? [] : samples.slice(tried.length)
@@ -141,12 +128,12 @@ async function withCulprit(
   if (breakdown === undefined || tried.length === 1) return tried
   const watchMs = Math.min(longestWatchMs, breakdown.afterMs * 1.5)
   const samples = tried.map(({ bytes, kind }) => ({ kind, bytes, watchMs }))
-  const { tried: again } = await options.prober.run({ plan, samples }, options)
+  const { payloads: again } = await probe({ plan, samples }, options)
   const found = again.at(-1)?.breakdown ? again : tried
   const last = found.at(-1)
   if (last?.breakdown === undefined || found.length === 1) return found
   const only = [{ kind: last.kind, bytes: last.bytes, watchMs }]
-  const [alone] = (await options.prober.run({ plan, samples: only }, options)).tried
+  const [alone] = (await probe({ plan, samples: only }, options)).payloads
   return alone?.breakdown ? found : found.with(-1, { ...last, breakdown: { ...last.breakdown, isUnconfirmed: true } })
 }
 

@@ -148,6 +148,7 @@ const plan = object({
           object({
             kind: oneOf(payloadKinds),
             bytes: payloadBytes,
+            damage: v.optional(v.string()),
             crashed: v.optional(v.string()),
             isUnconfirmed: v.optional(v.boolean()),
           }),

@@ -15,17 +15,8 @@ const lockMs = 10_000
 const testedSchema = v.object({
   /** The start of the last call, in ISO 8601. */
   at: v.string(),
-  /** The last check of the definition: a hash of its fields and options, the runtime that was checked, and the result. `begun`: its first steps have passed. */
-  checked: v.optional(
-    v.object({
-      definition: v.string(),
-      mode: v.picklist(['sim', 'real']),
-      result: v.picklist(['begun', 'failed', 'passed']),
-    }),
-  ),
-  /** What the latest probe of payloads has ruled out. A short search may draw no plan with payloads, and so have no probe. */
-  payloadGap: v.optional(v.object({ text: v.string(), fix: v.string() })),
-  /** The first seed that no simulated search has used. */
+  /** The definition that last passed its check: a hash of its fields and options, and the runtime. */
+  passed: v.optional(v.object({ definition: v.string(), mode: v.picklist(['sim', 'real']) })),
 })
 
 const entrySchema = v.object({

@@ -30,8 +30,9 @@ export function payloadLines({ payloadNeed, reproducer }: Pick<Outcome, 'payload
 }
 
 /** A clause such as `n1 exited after a write of 200 bytes`. */
-export function fatalText({ bytes, crashed, isUnconfirmed, kind }: FatalSample): string {
+export function fatalText({ bytes, crashed, damage, isUnconfirmed, kind }: FatalSample): string {
   const what = kind === 'large' ? `a write of ${count(bytes)} bytes` : `writes of ${nameOf(kind)}`
+  if (damage !== undefined) return `the store acknowledged ${what}, but ${damage}`
   return `${crashed === undefined ? 'the cluster stopped serving' : `${crashed} exited`} after ${what}${isUnconfirmed ? ', but not when a new cluster got only that' : ''}`
 }
 

@@ -49,6 +49,11 @@ export const advice = {
     inCode(at, 'must return JSON.parse(text), and writes must send JSON.stringify(value)') ??
     inOperation(at, { value: decoded(resultPathOf(at)) }),
 
+  /** The operation returns a string with the value in place of the `*` in the pattern. */
+  embeddedValue: (at: Place, pattern: string) =>
+    inCode(at, `must return only the value in ${JSON.stringify(pattern)}, with the type that was written`) ??
+    inOperation(at, { value: textOf(`${resultPathOf(at)}|match:${pattern}`) }),
+
   /** The store accepts only strings as values. */
   encodedValues({ written }: Definition): string {
     const [write, cas, read] = ['write', 'cas', 'read'].map((f) => ({ written, request: { f } })) as [
@@ -87,22 +92,8 @@ export const advice = {
     inCode(at, `must throw SurelyFailed if the response matches ${condition}`) ??
     withRefusals(at, extended(refusalsOf(at), condition)),
 
-  /** Replaces the conditions of `surelyFailed`, and keeps its statuses. */
-  narrowerRefusal(at: Place, condition: string): string {
-    const statuses = [refusalsOf(at) ?? []].flat().filter((each) => !isObject(each))
-    return (
-      inCode(at, `must throw SurelyFailed only if the response matches ${condition}`) ??
-      withRefusals(at, extended(statuses, condition))
-    )
-  },
-
   follow: (at: Place) =>
     inCode(at, 'must follow the redirect, or throw SurelyFailed') ?? edit(at, [], { follow: 'true' }),
-
-  role: (at: Definition, condition: string) =>
-    at.written?.format === 'TypeScript'
-      ? `In TypeScript, leads must return whether the response matches ${condition}`
-      : edit(at, ['leads'], { when: condition }, ['value']),
 
   decodedCount: (at: Definition) =>
     at.written?.format === 'TypeScript'
@@ -112,36 +103,11 @@ export const advice = {
   defaults: (at: Definition, values: Readonly<Record<string, number | boolean | undefined>>) =>
     edit(at, ['defaults'], Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value)]))),
 
-  noProgress: (at: Definition) => edit(at, ['promises'], { progress: 'false' }),
-
-  excludedFault: (at: Definition, fault: string) =>
-    edit(at, ['vary', 'exclude'], { [nameText(fault)]: textOf('the cluster does not recover from it') }),
-
-  /** The node listens at its own `shown` address of these ports. */
-  ownAddress(at: Definition, ports: readonly string[]): string {
-    const [port] = ports
-    if (at.written?.format === 'TypeScript')
-      return `In TypeScript, start must give a node listen.${port} in place of its own shown.${port}, also in a list of all nodes`
-    const name = `(Port)?(?=\\.(?:${ports.join('|')})[|}])`
-    const inLists = (text: string): string =>
-      text.replace(new RegExp(`(?<=\\{(?:all|members)\\.(?:\\d+\\.)?)shown${name}`, 'g'), 'seen$1')
-    const own = new RegExp(`(?<=\\{)shown${name}`, 'g')
-    const inText = (text: string): string => inLists(text).replace(own, (_all, isPort) => (isPort ? 'port' : 'listen'))
-    const changed = (fields: unknown, change: (text: string) => string): Lines =>
-      Object.fromEntries(
-        Object.entries(Object(fields)).flatMap(([field, value]) =>
-          change(textOf(value)) === textOf(value) ? [] : [[field, change(textOf(value))]],
-        ),
-      )
-    const edits = [
-      { path: [], lines: changed({ start: fieldAt(at, ['start']) ?? '' }, inText) },
-      { path: ['lists'], lines: changed(fieldAt(at, ['lists']), (text) => inLists(text).replace(own, 'seen$1')) },
-      { path: ['files'], lines: changed(fieldAt(at, ['files']), inText) },
-    ].flatMap(({ lines, path }) => (Object.keys(lines).length > 0 ? edit(at, path, lines) : []))
-    return (
-      edits.join('\n  ') || `A node must listen at {listen.${port}}. In a list of all nodes, write {all.seen.${port}}`
-    )
-  },
+  /** The node listens at its own `shown` address of this port. */
+  ownAddress: (at: Definition, port: string) =>
+    at.written?.format === 'TypeScript'
+      ? `In TypeScript, start must give a node listen.${port} in place of its own shown.${port}, also in a list of all nodes`
+      : `A node must listen at {listen.${port}}. In a list of all nodes, write \`seen\` in place of \`shown\`, as in {all.seen.${port}}`,
 
   raft: (at: Definition) => edit(at, [], { protocol: "'raft'" }),
 

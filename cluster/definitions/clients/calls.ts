@@ -1,5 +1,6 @@
 /** Requests with their responses. The trial and the tests of responses collect them, and derive their advice from them. */
 import {
+  type Delivery,
   type Json,
   type NodeId,
   type Received,
@@ -8,6 +9,7 @@ import {
   type Response,
   resultOf,
 } from '../../interfaces/operation.ts'
+import type { Connection } from '../../interfaces/system.ts'
 import type { Written } from '../../interfaces/system-kind.ts'
 import { looksRefused } from './yaml-advice.ts'
 
@@ -22,6 +24,17 @@ export interface Sent {
 
 export interface Call extends Sent {
   readonly node: NodeId
+}
+
+export function callOn(
+  connection: Connection,
+  asked: Pick<Call, 'node' | 'request' | 'written'>,
+  timeoutMs: number,
+  delivery?: Delivery,
+): Promise<Call> {
+  return new Promise((resolve) =>
+    connection.call(asked.request, timeoutMs, (reply, response) => resolve({ ...asked, reply, response }), delivery),
+  )
 }
 
 export function resultIn({ reply }: Sent): Json | undefined {

@@ -1,6 +1,7 @@
-/** Lets the faults of users, and `check-system`, open clients of a definition. */
+/** Lets the faults of users, and the probe, open clients of a definition. */
 
-import type { NodeAccess } from '../../interfaces/system.ts'
+import type { LeaderClaim, NodeAccess } from '../../interfaces/system.ts'
+import { describeValue } from '../../interfaces/user-code.ts'
 import { readable } from '../../machine/processes/program-output.ts'
 import type { DefinedNode, SystemDefinition } from '../definition.ts'
 import { closeClient } from './client-connection.ts'
@@ -12,11 +13,19 @@ export function nodeAccess(definition: SystemDefinition, nodes: readonly Defined
     const client = Promise.resolve(node).then((each) => definition.connect(each))
     return { client, close: () => closeClient(definition, client) }
   }
-  const leadsResponse = async (node: DefinedNode): Promise<string> => {
+  const claimOf = async (node: DefinedNode): Promise<LeaderClaim> => {
     const { client, close } = open(node)
     const responses = new RawResponses(node)
-    const asked = responses.during(async () => definition.leads?.(await client, node))
-    return asked.then(() => readable(responses.texts.at(-1) ?? 'nothing'), textOf).finally(close)
+    try {
+      const answer = await responses.observe(async () => definition.leads?.(await client, node))
+      const text = [`leads returned ${describeValue(answer)}`, ...responses.texts.slice(-1)].join(' for ')
+      const group = await definition.group?.(await client, node)
+      return { node: node.id, leads: answer !== undefined && answer !== false, group, text: readable(text.trim()) }
+    } catch (error) {
+      return { node: node.id, leads: false, text: textOf(error) }
+    } finally {
+      close()
+    }
   }
-  return { nodes, open, ...(definition.leads && { leadsResponse }) }
+  return { nodes, open, ...(definition.leads && { claimOf }) }
 }

@@ -1,5 +1,5 @@
 import { createServer } from 'node:http'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { workload as base } from '../../interfaces/workload.fixture.ts'
 import { definedNodes } from '../nodes.ts'
 import { listening } from '../yaml/client.fixture.ts'
@@ -36,21 +36,6 @@ test.each<[string, Call[], string[]]>([
   expect(unwrittenAdvice(reads)?.match(/(surelyFailed:|ok:|absent:) [[{].*[}\]]/g)).toEqual(lines)
 })
 
-test('the trial waits for a leader before it advises on a refusal with the status 200', async () => {
-  let requests = 0
-  const server = (leads: () => boolean) =>
-    listening(createServer((_request, response) => response.end(JSON.stringify(leads() ? absent : refused))))
-  const ports = { n1: { api: await server(() => false) }, n2: { api: await server(() => ++requests > 1) } }
-  const definition = templateDefinition(
-    'ports: { api: both }\nstart: store\noperations: { read: { request: GET /, value: result } }',
-  )
-  const nodes = definedNodes({ definition, directory: '/', ports, shared: {}, options: {} })
-  const workload = { ...base, trial: () => [{ request, expected: [null] }] }
-  await expect(prepareSystem({ definition, workload }, nodes)).rejects.toThrow(
-    /read at n1 ← .*"success":false.*read at n2 ← .*"success":true.*give operations.read this line:\s+surelyFailed: \{ success: false \}/s,
-  )
-})
-
 function failed(node: string, body: object, { status = 200, isSurelyFailed = true } = {}): Call {
   return {
     node,
@@ -60,48 +45,32 @@ function failed(node: string, body: object, { status = 200, isSurelyFailed = tru
   }
 }
 
-test.each<[string, Call[], RegExp]>([
-  [
-    'matches a success too',
-    [failed('n1', refused), failed('n2', absent)],
-    /all nodes\. That of n2 does not .* `success` tells them apart.*\s+surelyFailed: \{ success: false \}\s+It must not match/,
-  ],
-  [
-    'matches only the success',
-    [failed('n1', refused, { isSurelyFailed: false }), failed('n2', absent)],
-    /responses of n2\. .*\s+surelyFailed: \{ success: false \}\s+It must not match/,
-  ],
-  [
-    'matches only refusals',
-    [failed('n1', refused), failed('n2', {}, { status: 409 })],
-    /all nodes\. Read the nodes' logs, and check the peers .* 15 s, raise defaults.recoveryMs$/,
-  ],
-  [
-    'matches a follower with the status 400',
-    [failed('n1', { error: 'not the leader' }, { status: 400 })],
-    /recoveryMs$/,
-  ],
-  [
-    'matches nothing',
-    [failed('n1', refused, { isSurelyFailed: false }), failed('n2', {}, { status: 307 })],
-    /^\s+The last request to n1 was:\n.*\n.*$/,
-  ],
-])('if no node completes the trial, the advice says that surelyFailed %s', (_title, failures, advice) => {
-  expect(failuresAdvice(failures, 15_000)).toMatch(advice)
+test.each([true, false])('a refused request is quoted once for all nodes (surelyFailed: %s)', (isSurelyFailed) => {
+  const failures = ['n1', 'n2'].map((node) => failed(node, refused, { status: 400, isSurelyFailed }))
+  const advice = failuresAdvice(failures, 15_000)
+  expect(advice.match(/read at n\d [→←]/g)).toEqual(['read at n2 →', 'read at n2 ←'])
+  expect(/check the peers .* 15 s, raise defaults.recoveryMs$/.test(advice)).toBe(isSurelyFailed)
 })
 
-test.each([true, false])(
-  'a rejected request is quoted, without advice to wait (surelyFailed: %s)',
-  (isSurelyFailed) => {
-    const last = { status: 400, body: 'not valid JSON' }
-    const bad = { ...failed('n2', {}), response: { last, texts: ['400 not valid JSON'], isSurelyFailed } }
-    const advice = failuresAdvice([failed('n1', { error: 'not the leader' }, { status: 400 }), bad], 15_000)
-    expect(advice).toMatch(
-      /^\s+n2 rejects the request itself\. .*\s+read at n2 → .*\s+read at n2 ← 400 not valid JSON$/,
-    )
-  },
-)
+test('a store without a leader gets no advice about absent keys, whatever its error says', {
+  tags: ['slow'],
+}, async () => {
+  const server = createServer((_request, response) => response.writeHead(503).end('{"error":"Leader not found"}'))
+  const port = { api: await listening(server) }
+  const definition = templateDefinition(
+    'ports: { api: both }\nstart: store\noperations: { read: { request: GET / }, write: { request: PUT / } }',
+  )
+  const nodes = definedNodes({ definition, directory: '/', ports: { n1: port, n2: port }, shared: {}, options: {} })
+  const workload = { ...base, trial: () => [{ request }, { request: { ...request, f: 'write', value: 5 } }] }
+  // Skips the rest of the wait for an election.
+  const now = performance.now.bind(performance)
+  const onRefusal = () => void vi.spyOn(performance, 'now').mockImplementation(() => now() + 60_000)
+  const error = await prepareSystem({ definition, workload, onRefusal }, nodes).catch(String)
+  vi.restoreAllMocks()
+  expect(error).toContain('Leader not found')
+  expect(error).not.toContain('absent')
+})
 
 test('a value for an unused key that no field shows still leads to `absent`', () => {
-  expect(unwrittenValue([{ ...read({}), reply: read(absent).reply }])).toContain('a condition in `absent:`')
+  expect(unwrittenValue({ ...read({}), reply: read(absent).reply })).toContain('a condition in `absent:`')
 })

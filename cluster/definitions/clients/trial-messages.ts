@@ -1,62 +1,47 @@
 /** The messages of the trial before a run. They quote the response, and show the line of YAML that would read it rightly. */
 import { isObject } from '../../base/schema.ts'
-import type { NodeId, Received } from '../../interfaces/operation.ts'
 import type { Written } from '../../interfaces/system-kind.ts'
 import { readable } from '../../machine/processes/program-output.ts'
-import { advice, hasClient, operationOf, resultPathOf, withClientType } from './advice.ts'
-import { type Call, isRefusal, namesOf, responsesOf, resultIn, type Sent } from './calls.ts'
+import { advice, hasClient, operationOf, resultPathOf } from './advice.ts'
+import { type Call, isRefusal, responsesOf, resultIn, type Sent } from './calls.ts'
 import { plainPath } from './conditions.ts'
-import { exchangeOf, isAboutNode, isBadRequest } from './trial-refusals.ts'
-import {
-  absentCondition,
-  acknowledgedCondition,
-  conditionOn,
-  onlyIfCertain,
-  otherProtocolAdvice,
-  pathTo,
-  refusalCondition,
-} from './yaml-advice.ts'
+import { exchangeOf } from './trial-refusals.ts'
+import { acknowledgedCondition, conditionOn, otherProtocolAdvice, pathTo, refusalCondition } from './yaml-advice.ts'
 
 /** A line with the last response, beginning with a newline. It is empty if the client has noted no response of a node. */
-export function quoted({ request, response }: Sent, node?: NodeId): string {
+export function quoted({ request, response }: Sent): string {
   const text = response?.last && response.texts?.at(-1)
-  return text === undefined
-    ? ''
-    : `\n    ${request.f}${node === undefined ? '' : ` at ${node}`} ← ${readable(text).trim()}`
+  return text === undefined ? '' : `\n    ${request.f} ← ${readable(text).trim()}`
 }
 
 export function missingValue(
   written: unknown,
   afterMs: number,
   { change, read }: { readonly change: Sent | undefined; readonly read: Sent },
-): string {
+): { readonly text: string; readonly remedy: string } {
   const what = `${JSON.stringify(written)} was written, but ${afterMs / 1000} s later a read still finds nothing.`
   const responses = [change, read].map((each) => (each ? quoted(each) : '')).join('')
   const last = read.response?.last
   const [plain, encoded] = [written, String(written)].map((value) => last && pathTo(last, value))
   const path = plain ?? (encoded && `${encoded}|unjson`)
   if (path !== undefined && valuePath(path, read) !== resultPathOf(read))
-    return `${what}${responses}\n  ${advice.valuePath(read, valuePath(path, read))}`
-  return (
-    `${what}${responses}\n  Check that \`read\` uses the right path to the value, that a value does not count as absent, ` +
-    'and that a refusal does not count as a success. The store may also be at fault'
-  )
+    return { text: `${what}${responses}`, remedy: advice.valuePath(read, valuePath(path, read)) }
+  const remedy =
+    'Check that `read` uses the right path to the value, that a value does not count as absent, and that a refusal does not count as a success. The store may also be at fault'
+  return { text: `${what}${responses}`, remedy }
 }
 
-/** `reads` are of a key that was never written, at all nodes. The first one has returned a value. Every run writes `values` there. */
-export function unwrittenValue(reads: readonly [Call, ...Call[]], values: readonly number[] = []): string {
-  const [first] = reads
-  const other = reads.find((read) => read.reply.type === 'ok' && isRefusal(read) !== isRefusal(first))
-  const responses = other ? [first, other].map((read) => quoted(read, read.node)).join('') : quoted(first)
-  const isLeftOver = values.some((value) => String(value) === String(resultIn(first)))
+/** `read` has returned a value for a key that was never written. Every run writes `values` there. */
+export function unwrittenValue(read: Sent, values: readonly number[] = []): string {
+  const isLeftOver = values.some((value) => String(value) === String(resultIn(read)))
   const leftOver = 'An earlier run wrote this value, so the store keeps data outside its node. Give it {dir} in `start`'
   const remedy =
     (isLeftOver ? leftOver : undefined) ??
-    unwrittenAdvice(reads) ??
-    `If this stands for an absent key, return null for it. In YAML, give operations.${first.request.f} a condition in \`absent:\``
+    unwrittenAdvice([read]) ??
+    `If this stands for an absent key, return null for it. In YAML, give operations.${read.request.f} a condition in \`absent:\``
   return (
-    `read returned ${JSON.stringify(resultIn(first))} for a key that was never written. It must return null, and each run must ` +
-    `begin with an empty store${responses}\n  ${remedy}`
+    `read returned ${JSON.stringify(resultIn(read))} for a key that was never written. It must return null, and each run must ` +
+    `begin with an empty store${quoted(read)}\n  ${remedy}`
   )
 }
 
@@ -85,43 +70,28 @@ export function unwrittenAdvice(unwritten: readonly Sent[], served: readonly Sen
 
 /** Follows the last errors of all nodes, none of which has completed the trial within `limitMs`. */
 export function failuresAdvice(failures: readonly Call[], limitMs: number): string {
-  const isRedirect = (call: Call): boolean => /^3\d\d$/.test(String(call.response?.last?.status))
-  const matched = failures.filter((call) => call.response?.isSurelyFailed && call.response.last && !isRedirect(call))
-  const served = matched.filter((call) => hasSuccessStatus(call) && !isRefusal(call))
-  const refusals = failures.filter((call) => call.response?.last && !served.includes(call))
-  const matches = `\n  surelyFailed matches the responses of ${matched.length === failures.length ? 'all nodes' : namesOf(matched)}.`
-  const slow = `Read the nodes' logs, and check the peers that each was given. If the first election takes longer than ${limitMs / 1000} s, raise defaults.recoveryMs`
-  const [first] = served
-  if (first === undefined) {
-    const isWaiting = matched.length > 0 && !failures.some(isBadRequest)
-    return `${refusedRequest(failures)}${isWaiting ? `${matched.some(hasClient) ? '\n ' : matches} ${slow}` : ''}`
-  }
-  const condition = refusalCondition(responsesOf(refusals), responsesOf(served))
-  const suspicion = `${exchangeOf(first)}${matches} That of ${namesOf(served)} does not look like a refusal`
-  return condition === undefined
-    ? `${suspicion}. surelyFailed must match only refusals`
-    : `${suspicion}, and \`${/[^{ :]+/.exec(condition)}\` tells them apart. ${advice.narrowerRefusal(first, condition)}\n  ${onlyIfCertain}`
+  const isWaiting = failures.every(({ response }) => response?.isSurelyFailed && response.last)
+  const waiting = `\n  All of these count as surely failed. If they are refusals, check the peers that each node was given. If the first election takes longer than ${limitMs / 1000} s, raise defaults.recoveryMs`
+  return `${refusedRequest(failures)}${isWaiting ? waiting : ''}`
 }
 
-/** Quotes the failure that says most about the request. Begins with a newline. */
+/** Quotes one request for each operation and status that has a response. Begins with a newline. */
 export function refusedRequest(failures: readonly Call[]): string {
   const answered = failures.filter(({ response }) => response?.last)
-  const call = [...answered.filter(isBadRequest), ...failures.filter((each) => !isAboutNode(each)), ...answered][0]
-  if (call === undefined) return ''
-  const { node, request } = call
-  const what = isBadRequest(call)
-    ? `${node} rejects the request itself. Check the method, path, headers and body of operations.${request.f}`
-    : `The last request to ${node} was:`
-  return `\n  ${what}${exchangeOf(call)}`
+  const kinds = new Map(answered.map((call) => [`${call.request.f} ${call.response?.last?.status}`, exchangeOf(call)]))
+  return kinds.size === 0 ? '' : `\n  Check the requests that were refused:${[...kinds.values()].join('')}`
 }
 
 export function changedValue(read: unknown, written: unknown, sent: Sent): string {
   const isOtherType = String(read) === String(written)
   const shown = (value: unknown): string => `${JSON.stringify(value)}${isOtherType ? ` (a ${typeof value})` : ''}`
+  const pattern = typeof read === 'string' ? patternAround(String(written), read, sent) : undefined
   const remedy =
     isOtherType && typeof read === 'string'
       ? advice.decodedValue(sent)
-      : 'A read must return exactly what was written, or the checker would report a false anomaly'
+      : pattern !== undefined
+        ? advice.embeddedValue(sent, pattern)
+        : 'A read must return exactly what was written, or the checker would report a false anomaly'
   return `read returned ${shown(read)} after ${shown(written)} was written.${quoted(sent)}\n  ${remedy}`
 }
 
@@ -134,23 +104,13 @@ export function wrongForm(sent: Sent): string {
   return `${quoted(sent)}${isObject(response.last.body) ? '\n  In YAML, `value` is the path to the result in the response' : ''}`
 }
 
-/** Follows an error that may have another meaning. */
-export function unreadError(sent: Sent): string {
-  const { reply, request, response } = sent
-  if (reply.type !== 'ok' && reply.error.includes('does not match the HTTP/1.1 protocol'))
-    return `\n  ${otherProtocolAdvice}`
-  const condition = response?.last && ['read', 'delete'].includes(request.f) && absentCondition(response.last)
-  if (!condition) return ''
-  return `\n  This may stand for an absent key. ${advice.absent(sent, withClientType(sent, response?.last, condition))}`
+export function otherProtocol(error: string): string | undefined {
+  return error.includes('does not match the HTTP/1.1 protocol') ? otherProtocolAdvice : undefined
 }
 
-export function wrongRole(role: unknown, response: Received | undefined, written: Written): string {
+export function wrongRole(role: unknown, { format }: Written): string {
   const what = readable(`leads returned ${JSON.stringify(role)}, not true, false or { term }`)
-  if (response === undefined) return what
-  const isRole = typeof role === 'string' && /^(leader|follower|candidate)$/i.test(role.trim())
-  const condition = isRole ? conditionOn(response, role, { expected: leaderSpelledLike(role) }) : undefined
-  if (condition !== undefined) return `${what}. ${advice.role({ written }, condition)}`
-  if (written.format === 'TypeScript') return what
+  if (format === 'TypeScript') return what
   return `${what}. In YAML, replace its \`value\` by a condition, as in when: { role: LEADER } or when: { leaderId: '{id}' }`
 }
 
@@ -183,16 +143,13 @@ function encodingsOf(value: unknown): unknown[] {
   return [...(typeof value === 'string' ? [value, once] : [once, value]), JSON.stringify(once)]
 }
 
-/** A line over TCP has no status, and that of a command is its exit code. */
-function hasSuccessStatus({ response }: Sent): boolean {
-  return /^(0|2\d\d|OK)$/.test(String(response?.last?.status ?? 0))
+/** For `973` in `Value: 973`, the pattern `Value: *` of the filter `match`. Absent if the text has a sign of that filter. */
+function patternAround(value: string, text: string, { request }: Sent): string | undefined {
+  const parts = text.replaceAll(request.key, '{key}').split(value)
+  return parts.length === 2 && !/[*|]/.test(text) ? parts.join('*') : undefined
 }
 
 /** The path as a definition writes it, so that it fits the responses for other keys too. */
 function valuePath(path: string, { request }: Sent): string {
   return path.replace('$body', '').replace(request.key, (key) => (key.startsWith('faultline') ? '{key}' : key))
-}
-
-function leaderSpelledLike(role: string): string {
-  return role === role.toUpperCase() ? 'LEADER' : role === role.toLowerCase() ? 'leader' : 'Leader'
 }

@@ -33,29 +33,27 @@ test('a store that keeps strings is recognized in the first attempt', async () =
   expect(requests).toBe(17)
 })
 
-test('so is one that names the wrong type before it has a leader', async () => {
-  const { error } = await tried((value) => (typeof value === 'string' ? [503, ''] : [400, 'cannot unmarshal number']))
+test('so is one that has no leader at first', async () => {
+  const { error } = await tried((value, count) =>
+    typeof value === 'string' ? [count < 4 ? 503 : 200, ''] : [400, 'cannot unmarshal number'],
+  )
   expect(error).toContain("body: { value: '{value|json}' }")
 })
 
-test('a request that the store cannot decode ends the trial after one attempt', async () => {
-  const { error, requests } = await tried(() => [400, 'json: unknown field "value"'])
-  expect(error).toMatch(/n1 rejects the request itself.*→ PUT \/k \{"value":5\}\n.*← status 400 json: unknown/s)
-  expect(requests).toBe(2)
-})
-
 test.each([1, 2, 3, 4, 5, 6])('a store that sends a bare 400 to the first %i requests passes', async (refused) => {
-  const { error, shown } = await tried((_value, count) => (count > refused ? [200, ''] : [400, '']))
-  expect([error, shown]).toEqual([
-    undefined,
-    [expect.stringMatching(/^waiting up to 15 s for an election.*n1: write: .*400.*$/)],
-  ])
+  const { error } = await tried((_value, count) => (count > refused ? [200, ''] : [400, '']))
+  expect(error).toBeUndefined()
 })
 
-test('a refusal that names the election is neither shown at once nor final', async () => {
-  const refusal = [400, 'cannot parse the address of the leader'] as const
-  expect(await tried((_value, count) => (count > 1 ? [200, ''] : refusal))).toEqual({ requests: 2, shown: [] })
-})
+test.each(['cannot parse the address of the leader', 'json: unknown field "term"'])(
+  'the refusal "%s" is neither shown at once nor final',
+  async (text) => {
+    expect(await tried((_value, count) => (count > 2 ? [200, ''] : [400, text]))).toEqual({
+      requests: expect.any(Number),
+      shown: [],
+    })
+  },
+)
 
 test('a node that cannot parse the address to which it forwards gets more time', async () => {
   const { error } = await tried((_value, count) => (count > 4 ? [200, ''] : [400, 'parse "http://": no host']))

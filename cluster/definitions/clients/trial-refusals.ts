@@ -1,42 +1,12 @@
 /**
- * Tells the requests that a store will never accept from those that it refuses while it elects a leader. A status alone
- * proves nothing, because some stores send a bare 400 or 404 until they have a leader.
+ * Experiments that tell the requests which a store will never accept from those that it refuses while it elects a leader.
+ * Neither a status nor a wording proves that, because a store may send any error until it has a leader.
  */
 import type { Request } from '../../interfaces/operation.ts'
 import { readable } from '../../machine/processes/program-output.ts'
 import { advice, withClientType } from './advice.ts'
-import { type Call, responsesOf, type Sent } from './calls.ts'
+import { type Call, responsesOf } from './calls.ts'
 import { absentCondition, refusalCondition } from './yaml-advice.ts'
-
-const aboutNode =
-  /leader|primary|master|follower|candidate|elect|quorum|ready|starting|initiali[sz]|bootstrap|sealed|unavailable|retry|again|time.?.?out|ECONNREFUSED/i
-/** The words with which decoders and validators describe a request. */
-const aboutRequest =
-  /unmarshal|deseriali[sz]|decod|pars(e|ing)|malformed|(invalid|not valid|bad) (json|(request )?body)|missing (\w+ )?(field|param|argument|key|value)|(field|param\w*|key|value)\W+(is )?required|must be an? (string|number|object)|unknown field/i
-/** A node without a leader may fail to parse the address to which it would forward, or the response from there. */
-const aboutForwarding = /url|https?:|address|host|port\b|dial|connect|forward|proxy|upstream|response/i
-
-/** Whether the error may come from the role or state of the node, so that more time may help. */
-export function isAboutNode(call: Sent): boolean {
-  const status = String(call.response?.last?.status)
-  return /^(3\d\d|409|421|429|503|UNAVAILABLE|FAILED_PRECONDITION)$/.test(status) || aboutNode.test(wordsOf(call))
-}
-
-/** Whether the node seems to object to the request itself. */
-export function isBadRequest(call: Sent): boolean {
-  const status = String(call.response?.last?.status)
-  return /^(4(00|01|04|05|06|11|13|14|15|22)|INVALID_ARGUMENT|UNIMPLEMENTED)$/.test(status) && !isAboutNode(call)
-}
-
-/** Whether the node says that it cannot read the request. No election changes that. */
-export function isUnreadable(call: Sent): boolean {
-  const status = String(call.response?.last?.status)
-  const mayExplain =
-    /^(400|422|INVALID_ARGUMENT)$/.test(status) &&
-    aboutRequest.test(wordsOf(call)) &&
-    !aboutForwarding.test(wordsOf(call))
-  return isBadRequest(call) && (mayExplain || /^41[1345]$/.test(status))
-}
 
 /** The request and its response, on lines that begin with a newline. */
 export function exchangeOf({ node, reply, request, response }: Call): string {
@@ -57,15 +27,17 @@ export async function whyOnlyStrings(
   send: (request: Request) => Promise<Call>,
 ): Promise<string | undefined> {
   const { f, key, value } = refused.request
-  if (f !== 'write' || typeof value !== 'number' || isAboutNode(refused)) return undefined
-  const isExplained = isUnreadable(refused)
-  // A node without a leader decodes the string, and then refuses it for another reason.
-  const isDecoded = (call: Call): boolean =>
-    call.reply.type === 'ok' || (isExplained && !isBadRequest(call) && !aboutRequest.test(wordsOf(call)))
+  if (
+    f !== 'write' ||
+    typeof value !== 'number' ||
+    refused.reply.type === 'ok' ||
+    refused.reply.contact === 'timed-out'
+  )
+    return undefined
   let last = refused
-  for (const [at, isString] of (isExplained ? [true] : probes).entries()) {
+  for (const [at, isString] of probes.entries()) {
     last = await send({ f, key: `${key}-${at}`, value: isString ? String(value) : value })
-    if (isString ? !isDecoded(last) : last.reply.type === 'ok' || isAboutNode(last)) return undefined
+    if (isString !== (last.reply.type === 'ok')) return undefined
   }
   const exchanges = `${exchangeOf(refused)}${exchangeOf(last)}`
   return `the store refuses a number as a value, but not a string:${exchanges}\n  ${advice.encodedValues(refused)}`
@@ -110,9 +82,4 @@ function narrowCondition(failures: readonly Call[], served: Call): string | unde
   const status = failures[0]?.response?.last?.status
   if (status === served.response?.last?.status || condition?.startsWith('{ $status:')) return condition
   return `{ $status: ${status}${condition ? `,${condition.slice(1)}` : ' }'}`
-}
-
-/** The error alone would contain the remarks of the tester. */
-function wordsOf({ reply, response }: Sent): string {
-  return response?.last ? JSON.stringify(response.last.body ?? '') : reply.type === 'ok' ? '' : reply.error
 }

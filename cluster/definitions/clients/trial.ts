@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { DefinitionError, MalformedResult } from '../../base/definition-error.ts'
 import { setting, UsageError } from '../../base/usage.ts'
-import { warn } from '../../base/warnings.ts'
 import { type Json, type Reply, type Request, resultOf } from '../../interfaces/operation.ts'
 import type { RealSetup, Setup } from '../../interfaces/runtime.ts'
 import { OtherWorkload, trialValues, type WorkloadSpec } from '../../interfaces/workload-spec.ts'
@@ -12,10 +11,9 @@ import { readable } from '../../machine/processes/program-output.ts'
 import type { DefinedNode, SystemDefinition } from '../definition.ts'
 import { servingNodes } from '../nodes.ts'
 import { advice, writtenOf } from './advice.ts'
-import { type Call, isRefusal } from './calls.ts'
+import { type Call, callOn } from './calls.ts'
 import { membersIn, sendChange } from './change-requests.ts'
 import { ClientConnection, type ClientConnectionOptions, closeClient } from './client-connection.ts'
-import { RawResponses } from './raw-responses.ts'
 import { refuseRetries } from './retries.ts'
 import { operationNames } from './signatures.ts'
 import { performSteps, type StepsOptions } from './steps.ts'
@@ -23,14 +21,14 @@ import {
   changedValue,
   failuresAdvice,
   missingValue,
+  otherProtocol,
   quoted,
   refusedRequest,
-  unreadError,
   unwrittenValue,
   wrongForm,
   wrongRole,
 } from './trial-messages.ts'
-import { isAboutNode, isBadRequest, isUnreadable, whyOnlyStrings, whyOnlyWritten } from './trial-refusals.ts'
+import { whyOnlyStrings, whyOnlyWritten } from './trial-refusals.ts'
 
 /** A system, and the workload whose operations are tried. */
 interface Subject {
@@ -57,17 +55,14 @@ interface Attempt {
 /** Why an attempt at one node has failed. */
 interface Failure {
   readonly text: string
+  /** Follows the errors of all nodes, once. */
+  readonly remedy?: string | undefined
   /** The call that ended with an error. */
   readonly call?: Call
   /** If that call was the first read of an unused key, the change of this key that was to follow. */
   readonly write?: Request | undefined
   /** An operation ignored a value that was written before. */
   readonly isMissing?: boolean
-}
-
-/** A read has returned a value for a key that was never written. */
-interface Unwritten {
-  readonly unwritten: Call
 }
 
 /** The first election may take this long, or as long as the definition allows for a recovery. */
@@ -133,15 +128,15 @@ async function awaitVoters(
 export class TrialError extends Error {
   /** Present if no node has served within this time. */
   readonly limitMs: number | undefined
+  /** The start of the message, which has what was seen, and no guess at a cause. */
+  readonly seen: string
 
-  constructor(message: string, limitMs?: number) {
-    super(message)
+  constructor(seen: string, limitMs?: number, guesses = '') {
+    super(seen + guesses)
+    this.seen = seen
     this.limitMs = limitMs
   }
 }
-
-/** An operation of the trial had no response in time. */
-export class TrialTimeout extends TrialError {}
 
 /**
  * Returns the first attempt that has completed all operations. Throws a `DefinitionError` if a read returns a value that was
@@ -161,7 +156,9 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
   // A simulation uses up its short attempts first, because the history of a seed depends on the length of the trial.
   const isSimulated = subject.electionLimitMs !== undefined
   const longFromMs = isSimulated ? endMs : startMs
-  let isShown = isSimulated
+  /** A certain failure is what a node sends during an election, so its experiment waits until the time is over. */
+  const isDeferred = ({ call }: Failure): boolean => isSimulated || call?.reply.type === 'fail'
+  let isShown = false
   for (let number = 0; (performance.now() < endMs || slow.size > 0) && missing.size < nodes.length; number++) {
     const node = nodes[number % nodes.length]
     if (node === undefined) throw new Error('the system has no nodes')
@@ -170,42 +167,34 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
     const attempt = { node, number, timeoutMs: isLong ? longMs : callMs }
     const failure = await attemptAt(subject, attempt)
     if (failure === undefined) return attempt
-    if ('unwritten' in failure) {
-      const others = await readEverywhere(subject, nodes, failure.unwritten, endMs)
-      throw new DefinitionError(unwrittenValue([failure.unwritten, ...others], trialValues(number)))
-    }
     if (failure.isMissing) missing.add(node)
     if (attempt.timeoutMs < longMs && isTimeout(failure.call)) slow.add(node)
     failures.set(node, failure)
-    if (!isSimulated && failure.call && !isAboutNode(failure.call))
-      await refuseLastingError(subject, failure, { node, nodes })
-    const calls = callsIn(failures)
-    if (calls.length === nodes.length && calls.every(isUnreadable)) break
-    if (failures.size === nodes.length && !isShown) isShown = showRefusal(subject, failures, { startMs, withinMs })
+    if (!isDeferred(failure)) await refuseLastingError(subject, failure, { node, nodes })
+    // Advice comes when the trial has failed, because a correct node may respond with any error until it has a leader.
+    if (!isShown && performance.now() > startMs + quietMs) {
+      const errors = Array.from(failures, ([{ id }, { text }]) => `${id}: ${readable(text.split('\n')[0] ?? '', 120)}`)
+      subject.onRefusal?.(
+        `waiting up to ${withinMs / 1000} s for an election, as no node serves each operation yet (${errors.join('; ')})`,
+      )
+      isShown = true
+    }
     await sleep(performance.now() < startMs + usualMs ? 50 : 500, undefined, { signal: subject.signal })
   }
   for (const [node, failure] of failures)
-    if (isSimulated || (failure.call && isAboutNode(failure.call)))
-      await refuseLastingError(subject, failure, { node, nodes })
-  const calls = subject.hasKnownCause?.() ? [] : callsIn(failures)
+    if (isDeferred(failure)) await refuseLastingError(subject, failure, { node, nodes })
+  const calls = subject.hasKnownCause?.() ? [] : [...failures.values()].flatMap(({ call }) => call ?? [])
   const remedy = calls.length === nodes.length ? failuresAdvice(calls, withinMs) : refusedRequest(calls)
+  const remedies = new Set(Array.from(failures.values(), (each) => (each.remedy ? `\n  ${each.remedy}` : '')))
   const slowAdvice = calls.some(isTimeout)
     ? `\n  If an operation takes longer than ${longMs / 1000} s, raise --op-timeout or defaults.opTimeoutMs`
     : ''
-  throw new (calls.some(isTimeout) ? TrialTimeout : TrialError)(
-    `no node completed each operation once. The last errors were:${errorsOf(failures)}${remedy}${slowAdvice}`,
+  const errors = Array.from(failures, ([node, { text }]) => `\n  ${node.id}: ${text}`)
+  throw new TrialError(
+    `no node completed each operation once. The last errors were:${errors.join('')}`,
     performance.now() >= endMs ? withinMs : undefined,
+    [...remedies, remedy, slowAdvice].join(''),
   )
-}
-
-type Failures = ReadonlyMap<DefinedNode, Failure>
-
-function callsIn(failures: Failures): Call[] {
-  return [...failures.values()].flatMap(({ call }) => call ?? [])
-}
-
-function errorsOf(failures: Failures): string {
-  return Array.from(failures, ([node, { text }]) => `\n  ${node.id}: ${text}`).join('')
 }
 
 /** Throws a `TrialError` if an experiment shows that the node's error comes from the value or the key of the request. */
@@ -226,52 +215,8 @@ async function refuseLastingError(
   if (!reads.some(({ reply }) => reply.type === 'ok')) throw new TrialError(why)
 }
 
-/**
- * Says in one line that the trial waits, and returns whether it has. A run says so only for rejected requests. Advice comes
- * when the trial has failed, because a correct node may respond with any error until it has a leader.
- */
-function showRefusal(
-  { onRefusal }: Subject,
-  failures: Failures,
-  { startMs, withinMs }: Readonly<Record<'startMs' | 'withinMs', number>>,
-): boolean {
-  const calls = callsIn(failures)
-  const isLate = calls.length > 0 && performance.now() > startMs + quietMs
-  const isDue = onRefusal ? isLate || !calls.every(isAboutNode) : calls.some(isBadRequest)
-  if (!isDue) return false
-  const errors = Array.from(failures, ([node, { text }]) => `${node.id}: ${readable(text.split('\n')[0] ?? '', 120)}`)
-  const show = onRefusal ?? warn
-  show(
-    `waiting up to ${withinMs / 1000} s for an election, as no node serves each operation yet (${errors.join('; ')})`,
-  )
-  return true
-}
-
 function isTimeout(call: Call | undefined): boolean {
   return call !== undefined && call.reply.type !== 'ok' && call.reply.contact === 'timed-out'
-}
-
-/**
- * Repeats a read at all nodes until one of them serves it. A single response does not show which of its fields tells a
- * refusal from an absent key.
- */
-async function readEverywhere(
-  subject: Subject,
-  nodes: readonly DefinedNode[],
-  first: Call,
-  endMs: number,
-): Promise<Call[]> {
-  if (first.response?.last === undefined) return []
-  const clients = nodes.map((node) => trialClient(subject, { node, timeoutMs: callMs }, () => undefined))
-  const isServed = (read: Call): boolean => read.reply.type === 'ok' && !isRefusal(read)
-  try {
-    for (; ; await sleep(50, undefined, { signal: subject.signal })) {
-      const reads = await Promise.all(clients.map(({ send }) => send(first.request)))
-      if ([first, ...reads].some(isServed) || performance.now() >= endMs) return reads
-    }
-  } finally {
-    for (const { close } of clients) close()
-  }
 }
 
 function trialClient(
@@ -280,18 +225,13 @@ function trialClient(
   onMistake: ClientConnectionOptions['onMistake'],
 ) {
   const connection = new ClientConnection({ definition, workload, node, clock: realClock(), isTrial: true, onMistake })
-  const written = writtenOf(definition)
-  const send = (request: Request): Promise<Call> =>
-    new Promise((resolve) =>
-      connection.call(request, timeoutMs, (reply, response) =>
-        resolve({ node: node.id, request, reply, response, written }),
-      ),
-    )
+  const send = (request: Request) =>
+    callOn(connection, { node: node.id, request, written: writtenOf(definition) }, timeoutMs)
   return { send, close: () => connection.close() }
 }
 
 /** Returns `undefined` if the node has completed all operations. */
-async function attemptAt(subject: Subject, attempt: Attempt): Promise<Failure | Unwritten | undefined> {
+async function attemptAt(subject: Subject, attempt: Attempt): Promise<Failure | undefined> {
   const { definition, workload } = subject
   const { node, number } = attempt
   let mistake: { readonly what: string; readonly error: Error | undefined } | undefined
@@ -322,10 +262,15 @@ async function attemptAt(subject: Subject, attempt: Attempt): Promise<Failure | 
       if (reply.type !== 'ok') {
         const [first, next] = steps
         const write = step === first && request.f === 'read' && typeof next === 'object' ? next.request : undefined
-        return { text: `${request.f}: ${reply.error}${unreadError(sent)}`, call: sent, write }
+        return { text: `${request.f}: ${reply.error}`, remedy: otherProtocol(reply.error), call: sent, write }
       }
       if (isMissing())
-        return { text: otherwise ?? missingValue(expected?.[0], visibleMs, { change, read: sent }), isMissing: true }
+        return {
+          ...(otherwise === undefined
+            ? missingValue(expected?.[0], visibleMs, { change, read: sent })
+            : { text: otherwise }),
+          isMissing: true,
+        }
       const result = resultOf(reply.output)
       results.push(result ?? null)
       if (!workload.operations[request.f]?.readOnly) change = sent
@@ -337,7 +282,7 @@ async function attemptAt(subject: Subject, attempt: Attempt): Promise<Failure | 
       const found = [result, ...(Array.isArray(result) ? result : [])]
       if (expected?.some((each) => found.some((one) => isDeepStrictEqual(one, each))) ?? true) continue
       if (otherwise !== undefined) return { text: `${otherwise}${quoted(sent)}`, isMissing: true }
-      if (expected?.[0] === null) return { unwritten: sent }
+      if (expected?.[0] === null) throw new DefinitionError(unwrittenValue(sent, values))
       throw new DefinitionError(changedValue(result, expected?.[0], sent))
     }
     const text = await tryQuestions(definition, node)
@@ -363,11 +308,10 @@ async function tryQuestions(definition: SystemDefinition, node: DefinedNode): Pr
   if (leads === undefined && applied === undefined) return undefined
   const client = Promise.resolve(connect(node))
   try {
-    const responses = new RawResponses(node)
-    const leadership = await responses.during(async () => leads?.(await client, node))
+    const leadership = await leads?.(await client, node)
     const isNumbered = typeof leadership === 'object' && leadership !== null && 'term' in leadership
     if (!(isNumbered || typeof leadership === 'boolean' || leadership === undefined)) {
-      throw new DefinitionError(wrongRole(leadership, responses.last, writtenOf(definition)))
+      throw new DefinitionError(wrongRole(leadership, writtenOf(definition)))
     }
     const shard: unknown = await group?.(await client, node)
     if (group && shard === undefined) return 'group returned nothing'

@@ -12,7 +12,7 @@ import { realClock } from '../../../cluster/machine/processes/clock.ts'
 import { proxyAdvice } from '../../../cluster/runtimes/third-party/start-advice.ts'
 import { thirdPartySystem } from '../../../cluster/runtimes/third-party/system.ts'
 import { workloadNamed } from '../../../workloads/index.ts'
-import { checkResponses } from '../../run/responses/healthy.ts'
+import { checkResponses } from '../../run/probe/healthy.ts'
 import {
   type Fields,
   type Form,
@@ -26,8 +26,8 @@ import {
   requestIn,
   serve,
 } from './advice.fixture.ts'
-import { fittingPace, measureFailover, recommend } from './failover.ts'
-import { recordingChecklist, testbedWith } from './testbed.fixture.ts'
+import { recordingChecklist } from './checklist.fixture.ts'
+import { fittingPace, recommend } from './pace.ts'
 
 /** Replaces the response of a correct store, which `apply` computes. */
 type Quirk = (op: Op & { readonly node: string }, apply: (op: Op) => Response) => Response
@@ -107,6 +107,16 @@ const cases: Record<keyof typeof advice, Readonly<Record<string, Case>>> = {
       settings: { read: { value: 'value|unbase64' } },
     },
   },
+  embeddedValue: {
+    'a prefix': {
+      quirk: reads((value) => ({ value: value && `Value: ${value}` })),
+      forms: ['HTTP', 'lines', 'client', 'TypeScript'],
+    },
+    'the key and a line break': {
+      forms: ['HTTP'],
+      quirk: (op, apply) => reads((value) => ({ value: value && `${op.key} = ${value}\n` }))(op, apply),
+    },
+  },
   encodedValues: {
     'a typed decoder': {
       forms: ['HTTP', 'TypeScript'],
@@ -156,26 +166,7 @@ const cases: Record<keyof typeof advice, Readonly<Record<string, Case>>> = {
       settings: { cas: { surelyFailed: { error: 'busy' } } },
     },
   },
-  narrowerRefusal: {
-    'a condition that successes match': {
-      forms: inYaml,
-      quirk: (op, apply) =>
-        op.node === 'n2' ? [200, { ...notLeader, role: 'x' }] : [200, { ...apply(op)[1], role: 'x' }],
-      settings: {
-        read: { surelyFailed: { role: 'x' } },
-        write: { surelyFailed: { error: 'not the leader' } },
-        cas: { surelyFailed: { error: 'not the leader' } },
-      },
-    },
-  },
   follow: { 'a redirect': { forms: ['HTTP', 'TypeScript'], quirk: atN2('write', [307, {}]) } },
-  role: {
-    'the name of a role': {
-      forms: inYaml,
-      quirk: answering('status', { role: 'LEADER' }),
-      fields: (form) => ({ leads: { ...requestIn(form, 'status'), value: 'role' } }),
-    },
-  },
   decodedCount: {
     'a string': {
       forms: inYaml,
@@ -191,20 +182,6 @@ const cases: Record<keyof typeof advice, Readonly<Record<string, Case>>> = {
       hasCode: true,
     },
   },
-  noProgress: {
-    'protocol: raft': { complaints: failoverFailure, fields: () => ({ protocol: 'raft' }), hasCode: true },
-    'a promise': {
-      complaints: failoverFailure,
-      fields: () => ({ promises: { progress: 'clean-partitions' }, defaults: { calmMs: 100 } }),
-      hasCode: true,
-    },
-  },
-  excludedFault: Object.fromEntries(
-    [{}, { vary: { nodes: [3] } }, { vary: { exclude: { pause: 'why' } } }].map((more) => [
-      JSON.stringify(more),
-      { complaints: brokenAdvice, fields: () => ({ defaults: { faults: ['kill'] }, ...more }), hasCode: true },
-    ]),
-  ),
   raft: {
     'messages like those of Raft': {
       complaints: (definition) => (definition.protocol ? '' : advice.raft(thirdPartySystem(definition))),
@@ -212,17 +189,7 @@ const cases: Record<keyof typeof advice, Readonly<Record<string, Case>>> = {
     },
   },
   ownAddress: {
-    'its entry in the list of members': { complaints: bindAdvice, fields: () => ({ start: 'store {all.shown.api}' }) },
-    'its entry in a list of the definition': {
-      forms: ['HTTP'],
-      complaints: bindAdvice,
-      fields: () => ({ start: 'store {id} {all.peers}', lists: { peers: '{id}=:{shownPort.api}' } }),
-    },
-    'a flag': {
-      forms: ['HTTP'],
-      complaints: bindAdvice,
-      fields: () => ({ start: 'store --me {shown.api} --peers {others.shown.api}' }),
-    },
+    'its own entry': { forms: ['TypeScript'], complaints: bindAdvice },
   },
   retries: {
     'a client that repeats a write': {
@@ -317,34 +284,20 @@ function bindAdvice(definition: SystemDefinition): string {
     'n2',
     definedNodes({ definition, directory: '/', ports: ports!, shared: shared!, options: {} }),
   )
-  const isInCode = writtenOf(definition).format === 'TypeScript'
-  if (!isInCode) expect(String(definition.start(node))).toContain('8001')
-  return proxyAdvice(`${isInCode ? '8002: ' : ''}Address already in use`, definition, node) ?? ''
+  return proxyAdvice('8002: Address already in use', definition, node) ?? ''
 }
 
 function paceAdvice(definition: SystemDefinition): string {
   const { checklist, lines } = recordingChecklist()
   const kind = thirdPartySystem(definition)
-  recommend(checklist, fittingPace({ ms: 7200, hasOneWriter: true }, 0, kind.defaults ?? {}), kind)
+  recommend(checklist, fittingPace({ ms: 7200, hasOneWriter: true }, kind.defaults ?? {}), kind)
   return lines.join('\n')
-}
-
-async function failoverFailure(definition: SystemDefinition): Promise<string> {
-  const { lines, testbed } = testbedWith({ electionMs: Infinity }, thirdPartySystem(definition))
-  await measureFailover(testbed)
-  return lines.filter((line) => line.startsWith('✘')).join('\n')
-}
-
-function brokenAdvice(definition: SystemDefinition): string {
-  const { lines, testbed } = testbedWith({}, thirdPartySystem(definition))
-  testbed.reportBroken('partition', 'the cluster has not served')
-  return lines.filter((line) => !line.startsWith('-')).join('\n')
 }
 
 /** The files whose strings `check-system` prints. The audit has its own law. */
 const advisers = [
   'controller/commands/check-system/*.ts',
-  'controller/run/responses/*.ts',
+  'controller/run/probe/*.ts',
   'cluster/definitions/clients/*.ts',
   'cluster/definitions/host-names.ts',
   'cluster/runtimes/failed-start.ts',

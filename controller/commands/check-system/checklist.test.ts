@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { recordingChecklist } from './testbed.fixture.ts'
+import { recordingChecklist } from './checklist.fixture.ts'
 
 test.each([
   [['pass', 'advise', 'note'], '✔!-', 0],

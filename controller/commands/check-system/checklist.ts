@@ -2,9 +2,9 @@
 
 import pc from 'picocolors'
 import { masked } from '../../../cluster/base/secrets.ts'
-import type { AcceptedPayloads } from '../../../cluster/interfaces/payloads.ts'
-import { outcomes, type Reason } from '../../../results/store/outcome.ts'
-import type { Finding } from '../../run/responses/verdicts.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
+import type { ProbeFacts } from '../../run/probe/facts.ts'
+import { judgeLeaders, untilMisread } from '../../run/probe/verdicts.ts'
 
 export interface CheckLine {
   readonly mark: 'passed' | 'advice' | 'note' | 'failed'
@@ -15,20 +15,13 @@ const marks = { passed: pc.green('✔'), advice: pc.yellow('!'), note: '-', fail
 
 export class Checklist {
   readonly lines: CheckLine[] = []
-  /** The nodes have started, and have served requests. */
-  hasServed = false
-  /** Present after the probe of payloads. */
-  acceptedPayloads: AcceptedPayloads | undefined
   /** What to do next. */
   conclusion: string | undefined
   readonly #print: (line: string) => void
-  readonly #hasConclusion: boolean
   #exitCode = 0
 
-  /** Without `hasConclusion`, the caller says what to do next. */
-  constructor(print: (line: string) => void = (line) => console.log(line), { hasConclusion = true } = {}) {
+  constructor(print: (line: string) => void = (line) => console.log(line)) {
     this.#print = print
-    this.#hasConclusion = hasConclusion
   }
 
   get exitCode(): number {
@@ -61,24 +54,16 @@ export class Checklist {
     this.#exitCode = outcomes.illegal.exitCode
   }
 
-  /** Fails with the exit code of a run that has this reason. */
-  failAsRun({ cause, outcome }: Reason): void {
-    if (outcomes[outcome].exitCode === outcomes.illegal.exitCode) this.failStore(cause)
-    else this.fail(cause)
-  }
-
-  addFindings(findings: readonly Finding[]): void {
-    for (const { text, type } of findings) {
+  /** Adds the facts that a real and a simulated probe have alike. A crash comes alone, as it explains all else. */
+  addFacts({ failures, leaders, responses }: ProbeFacts): void {
+    for (const { cause, outcome } of failures)
+      if (outcomes[outcome].exitCode === outcomes.illegal.exitCode) this.failStore(`without any fault, ${cause}`)
+      else this.fail(`without any fault, ${cause}`)
+    for (const { text, type } of failures.length > 0 ? [] : untilMisread([...judgeLeaders(leaders), ...responses])) {
       if (type === 'passed') this.pass(text)
       else if (type === 'warning') this.advise(text)
       else this.fail(text)
     }
-  }
-
-  /** Says what to do next. */
-  conclude(text: string): void {
-    this.conclusion = text
-    if (this.#hasConclusion) console.log(`\n${text}`)
   }
 
   #add(mark: CheckLine['mark'], text: string): void {

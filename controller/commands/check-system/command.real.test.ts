@@ -32,8 +32,7 @@ operations:
   const { exitCode, stdout } = await launch(['check-system', './quiet.yaml'], { cwd: root })
   expect(exitCode).toBe(1)
   expect(stdout).toContain('connections can be cut: n1 and n2')
-  expect(stdout).toContain('these faults were not tried, as the cluster has not recovered: restart')
-  expect(stdout).toMatch(/✘ n1 crashed \(exit 3\) after it was killed and started again.*I cannot read my files/s)
+  expect(stdout).toMatch(/✘ n1 exited unexpectedly.*\(exit 3\).*I cannot read my files/s)
 })
 
 test('a system of one node passes, although it has no connections to cut', { tags: ['long'] }, async () => {
@@ -42,7 +41,6 @@ test('a system of one node passes, although it has no connections to cut', { tag
     `nodes: 1
 ports: { http: both }
 start: "'${process.execPath}' '${store}' {listen.http}"
-defaults: { calmMs: 30000 } # No restart is slow enough for a recommendation.
 operations:
   read: { request: 'GET /{key}' }
   write: { request: 'PUT /{key}', body: '{value}' }
@@ -99,9 +97,9 @@ operations:
 `,
     )
     const { stdout } = await launch(['check-system', './cluster.yaml', '--yes'], { cwd: root })
-    expect(stdout).toContain('no operation succeeded at b (status 400: another protocol)')
+    expect(stdout).toMatch(/^! write through b had no effect.*\n.*status 400 another protocol/m)
     expect(stdout).not.toContain('Check its address')
-    expect(stdout).not.toContain('succeeded at a')
+    expect(stdout).not.toContain('through a had')
   } finally {
     child.kill()
     other.close()

@@ -1,113 +1,105 @@
-/** The part of `check-system` that cuts the links, restarts a node, and tries the faults of the definition. */
+/** The part of `check-system` that tries each fault of the definition once. An ordinary run does that, and its judge decides. */
 
-import type { Clock } from '../../../cluster/base/clock.ts'
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
-import type { Fault } from '../../../cluster/interfaces/fault.ts'
-import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { nameIn } from '../../../nemesis/registry.ts'
-import { tryFault } from '../../../nemesis/trial.ts'
+import { type FaultEvidence, nodeNames, type Plan, type PlannedFault } from '../../../nemesis/plan/plan.ts'
+import { changes, nameIn, restartFaults } from '../../../nemesis/registry.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { partsOf } from '../../planning/inputs/parts.ts'
-import { subjectOf } from '../../planning/inputs/subject.ts'
+import { subjectOf, supportOf } from '../../planning/inputs/subject.ts'
 import { faultCandidates, isExcluded } from '../../planning/planner/ranges/candidates.ts'
 import { lostStateAdvice } from '../../run/lost-state.ts'
-import { type CutCalls, cutMs } from '../../run/responses/experiments.ts'
-import type { Subject } from '../../run/responses/healthy.ts'
-import { callIsolated } from '../../run/responses/isolated.ts'
+import { createNodeDirectory } from '../../run/probe/node-directory.ts'
+import { runReal } from '../../run/run.ts'
 import type { Checklist } from './checklist.ts'
-import { type Testbed, until } from './testbed.ts'
 
-const healMs = 10_000
+type Given = Omit<PlanOptions, 'seed'>
 
-export const noCutCommands = 'cannot partition the nodes: the definition has no `cut` and `heal` commands'
-export const noKillCommands = 'cannot kill a node: the definition has no `kill` and `restart` commands'
+/** The faults that every store gets, unless `defaults.faults` leaves them out. */
+const basicFaults = ['partition', 'pause', 'kill']
+/** A transfer of leadership is proven only by the next election, and a change of members takes several steps. */
+const changeMs = 5_000
 
-/**
- * Whether the definition rules a fault out. Campaigns go beyond `defaults.faults`, so that list counts only for a store
- * that keeps its state in memory.
- */
-export function isRuledOut(
-  { audit, defaults, vary = {} }: Pick<SystemKind, 'audit' | 'defaults' | 'vary'>,
-  fault: string,
-): boolean {
-  const losesState = audit && audit.durable === false && fault !== 'pause'
-  const listed = vary.faults ?? (losesState ? defaults?.faults : undefined)
+/** Whether `vary` rules a fault out, and `defaults.faults` does not name it either. */
+export function isRuledOut({ defaults, vary = {} }: Pick<SystemKind, 'defaults' | 'vary'>, fault: string): boolean {
   if (defaults?.faults?.map(nameIn).includes(fault)) return false
-  return isExcluded(vary, fault) || listed?.map(nameIn).includes(fault) === false
+  return isExcluded(vary, fault) || vary.faults?.map(nameIn).includes(fault) === false
 }
 
 /** Says which faults of a campaign end a process, if the definition does not claim to survive that. */
-export function adviseExclusions(checklist: Checklist, plan: Plan, given: Omit<PlanOptions, 'seed'>): void {
+export function adviseExclusions(checklist: Checklist, plan: Plan, given: Given): void {
   const isSimulated = obstacleToProcesses() !== undefined
   const [parts, subject] = [partsOf(plan), subjectOf({ ...given, isSimulated })]
   const { usual } = faultCandidates(subject, parts.workload, { preset: subject.preset, vary: parts.system.vary ?? {} })
   for (const text of lostStateAdvice(parts, usual)) checklist.advise(text)
 }
 
-/**
- * Cuts all connections between nodes while clients repeat requests, and reports which of them carried data. Returns the
- * responses too.
- */
-export async function cutLinks(
-  { checklist, events, system }: Pick<Testbed, 'checklist' | 'events' | 'system'>,
-  subject: Subject,
-): Promise<CutCalls> {
-  const calls = await callIsolated(system, subject)
-  if (system.nodes.length === 1) return calls
-  if (system.controls.links === undefined) {
-    checklist.advise(noCutCommands)
-    return calls
+/** `plan` has no faults, and a node of its system needs `startMs` to serve. */
+export async function tryFaults(checklist: Checklist, plan: Plan, given: Given, startMs: number): Promise<void> {
+  const { faults: known, system: kind } = partsOf(plan)
+  const subject = subjectOf(given)
+  const whyNot = supportOf(subject, plan.system)
+  const own = (kind.faults ?? []).map(({ name }) => name)
+  const builtIn = [...basicFaults, ...Object.keys(restartFaults), 'move-leader', 'membership']
+  const possible = builtIn.filter((name) => !own.includes(name) && whyNot(name) === undefined)
+  // An orderly restart asks no more of a store than a kill.
+  const listed = kind.defaults?.faults?.map(nameIn).flatMap((name) => (name === 'kill' ? [name, 'restart'] : name))
+  const isLeftOut = (name: string): boolean =>
+    isRuledOut(kind, name) || ([...basicFaults, 'restart'].includes(name) && listed?.includes(name) === false)
+  const skipped = [...basicFaults.filter((name) => whyNot(name) !== undefined), ...possible.filter(isLeftOut)]
+  if (skipped.length > 0) checklist.note(`not tried, as the definition lacks or excludes them: ${skipped.join(', ')}`)
+  const names = [...possible.filter((name) => !isLeftOut(name)), ...own]
+  if (names.length === 0) return
+
+  const isRunning = !kind.runtimes.real?.startsNodes
+  const targetsOf = (fault: string): PlannedFault['target'][] => {
+    if (own.includes(fault) || fault === 'move-leader')
+      return [{ pick: Object.keys(known[fault]?.picks ?? {})[0] ?? 'one', draw: 0 }]
+    if (fault === 'membership') return [{ pick: 'replace', draw: 0 }]
+    // A cut that spares the leader of a running cluster may have no effect that a client can see.
+    const nodes = nodeNames(plan.system).slice(0, isRunning && fault === 'partition' ? undefined : 1)
+    return nodes.map((node) => ({ pick: 'these', nodes: [node], draw: 0 }))
   }
-  await until(() => events.filter(({ type }) => type === 'link-healed').length === system.links.length, healMs)
-  tellUsedLinks(checklist, events)
-  return calls
-}
-
-function tellUsedLinks(checklist: Checklist, events: readonly SystemEvent[]): void {
-  const used = events
-    .filter((event) => event.type === 'link-healed')
-    .filter(({ held, destroyed }) => held + destroyed > 0)
-    .map(({ link }) => [link.from, link.to].sort().join(' and '))
-  if (used.length > 0) return checklist.pass(`connections can be cut: ${[...new Set(used)].join(', ')}`)
-  checklist.advise(
-    `no data passed between nodes in ${cutMs / 1000} s. Unless they communicate less often, they bypass faultline's proxies, and partitions have no effect. ` +
-      'Give each node the `shown` addresses of the others, not their `listen` addresses',
-  )
-}
-
-/** Kills the first node, and starts it again. */
-export async function restart(testbed: Testbed): Promise<void> {
-  const { checklist, events, system } = testbed
-  const { crash } = system.controls
-  const [node = ''] = system.nodes
-  if (crash === undefined) return checklist.advise(noKillCommands)
-  const seen = events.length
-  const startMs = performance.now()
-  crash.kill(node)
-  crash.restart(node)
-  const isReady = (): boolean => events.slice(seen).some((event) => event.type === 'node-ready' && event.node === node)
-  if (!(await testbed.comesBack('kill', () => (isReady() ? [] : [node])))) return
-  checklist.pass(`${node} was killed, and was ready again after ${((performance.now() - startMs) / 1000).toFixed(1)} s`)
-  await testbed.recovers('kill')
-}
-
-/** Begins and ends each fault, until one leaves the cluster broken. */
-export async function tryFaults(testbed: Testbed, faults: readonly Fault[], clock: Clock): Promise<void> {
-  const { checklist, system } = testbed
-  for (const [at, fault] of faults.entries()) {
-    await testbed.awaitLeader()
-    if (testbed.reportNodes(faults[at - 1]?.name) || testbed.isBroken) {
-      const names = faults.slice(at).map(({ name }) => name)
-      return checklist.note(`these faults were not tried, as the cluster has not recovered: ${names.join(', ')}`)
+  const calmMs = Math.ceil(Math.max(1000, subject.preset.calmMs ?? startMs))
+  const faults: PlannedFault[] = []
+  let atMs = 1000
+  for (const fault of names) {
+    const forMs = fault === 'membership' || fault === 'move-leader' ? changeMs + calmMs : 2000
+    for (const target of targetsOf(fault)) {
+      faults.push({ id: `f${faults.length + 1}`, fault, target, begin: { atMs }, forMs })
+      atMs += forMs + calmMs
     }
-    const { result, text } = await tryFault(fault, system, clock)
-    if (result === 'effect') checklist.pass(text)
-    else if (testbed.judge.hasFailed) checklist.note(text)
-    // The trial has no clients, and a fault may need their requests to take effect.
-    else if (result === 'no effect') checklist.advise(text)
-    else checklist.fail(text)
-    await testbed.recovers(fault.name)
   }
+  checklist.note(`a run of ${Math.round(atMs / 1000)} s tries these faults: ${names.join(', ')}`)
+  const { directory: root, remove } = createNodeDirectory()
+  try {
+    const { signal } = new AbortController()
+    const { evidence, outcome } = await runReal(
+      { ...plan, faults, durationMs: atMs, isAudited: false },
+      { root, signal, mayTouch: true },
+    )
+    for (const [fault, tries] of Map.groupBy(evidence, ({ planned }) => planned.fault)) {
+      const telling = tries.find(({ refuted }) => refuted) ?? tries.find(({ effect }) => effect) ?? tries[0]
+      if (telling) tellEffect(checklist, telling, isRunning && basicFaults.includes(fault))
+    }
+    if (outcome.outcome === 'harness' && !evidence.some(({ mistake }) => mistake)) checklist.fail(outcome.cause)
+    // A wrong result is a bug for `test` to report, and says nothing against the definition.
+    const breakdowns = outcome.problems.filter(({ type }) => type === 'crash' || type === 'recovery')
+    for (const { cause } of breakdowns) checklist.failStore(cause)
+    const [other] = breakdowns.length === 0 ? outcome.problems : []
+    if (other) checklist.advise(`a test will probably fail, as this run did: ${other.cause}`)
+  } finally {
+    remove()
+  }
+}
+
+/** The commands of a running cluster may succeed and do nothing, so their faults need a proof. */
+function tellEffect(checklist: Checklist, evidence: FaultEvidence, needsProof: boolean): void {
+  const { effect, mistake, planned, refuted, resolved, skipped, unconfirmed } = evidence
+  const what = `the fault ${planned.fault} ${planned.fault in changes ? '' : 'on '}${resolved?.text ?? planned.target.pick}`
+  if (mistake !== undefined) return checklist.fail(mistake)
+  if (effect !== undefined) return checklist.pass(`${what} took effect: ${effect}`)
+  const why = refuted ?? unconfirmed ?? skipped ?? 'there is no evidence of one'
+  if (needsProof) checklist.fail(`${what} ${refuted === undefined ? 'is unconfirmed' : 'was refuted'}: ${why}`)
+  else checklist.advise(`${what} had no effect: ${why}`)
 }

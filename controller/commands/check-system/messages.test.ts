@@ -44,16 +44,6 @@ test('gRPC without its schema gets the line that names it', () => {
   ])
 })
 
-test('the rules that the check itself limits by a change of the members are not reported', () => {
-  const s = new Script().begin()
-  const notesWith = (events: readonly SystemEvent[]) => judgeMessages(s.audit, { protocol: 'raft' }, events).slice(1)
-  const removal = { type: 'member', node: 'n3', state: 'leaving', why: 'check-system', timeUs: s.nowUs } as const
-  s.audit.observe(removal)
-  s.append('n1', 'n2', { term: 1, prev: '12/1', commit: 12 })
-  expect(notesWith([])).toHaveLength(1)
-  expect(notesWith([removal])).toEqual([])
-})
-
 function adviceAfter(audit: AuditSettings, play: (s: Script) => void): string {
   const s = new Script(true, audit).begin()
   play(s)

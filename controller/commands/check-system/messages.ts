@@ -40,7 +40,6 @@ const lackingProto =
 export function judgeMessages(
   audit: MessageAudit,
   kind: Pick<SystemKind, 'protocol' | 'audit' | 'written'>,
-  events: readonly SystemEvent[] = [],
 ): Verdict[] {
   // This command has no main phase, so all its times lie before the start, and none is printed.
   const result = audit.result(Number.POSITIVE_INFINITY)
@@ -54,10 +53,7 @@ export function judgeMessages(
     return has('vote') && has('append') ? [{ works: true, text }] : []
   }
   if (kind.audit === false) return []
-  const own = ownBlindSpots(audit, events)
-  const switchedOff = result.switchedOff.filter(({ why }) => !own.includes(why))
-  const texts = auditNotes({ ...result, switchedOff })
-  const notes = texts.map((text) => ({ works: false, text: visible(text) }))
+  const notes = auditNotes(result).map((text) => ({ works: false, text: visible(text) }))
   if (understood === 0 && kinds.every(({ example }) => example.body === undefined)) return notes
   const share = `${count(understood)} of ${plural(messages, 'message')} between the nodes were read as Raft`
   const isKnown = kinds.some(({ example }) => example.library)
@@ -72,14 +68,6 @@ export function judgeMessages(
       text: `${sentence}. If the messages were read correctly, that breaks the rule ${rule}, and a run will report it`,
     })),
   ]
-}
-
-/** The reasons of the blind spots that began when `check-system` itself killed a node or changed the members. */
-function ownBlindSpots(audit: MessageAudit, events: readonly SystemEvent[]): string[] {
-  const own = events.filter((event) => event.type === 'member' || (event.type === 'node-dead' && event.wanted))
-  return audit
-    .result()
-    .switchedOff.flatMap(({ fromUs, why }) => (own.some(({ timeUs }) => timeUs === fromUs) ? why : []))
 }
 
 /** `append  1,200  term, prevIndex: prev_log_index`, and an example. */

@@ -1,6 +1,5 @@
 /** The simulated part of `check-system`: one step on Linux, and the whole check elsewhere. */
 import type { Obstacle } from '../../../cluster/base/platform.ts'
-import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { refuseUnknownLevels } from '../../planning/inputs/expected-isolation.ts'
@@ -8,8 +7,8 @@ import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { asSimulationUsage, asUsage, partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { loopCommand, repeatCommand } from '../../planning/inputs/repeat.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import { probers } from '../../run/simulate/probers.ts'
-import { type Trial, trialOf, withRemedy } from '../../run/simulate/trial.ts'
+import { noFacts, type ProbeFacts } from '../../run/probe/facts.ts'
+import { simulatedFacts, type Trial, trialOf, withRemedy } from '../../run/simulate/trial.ts'
 import type { Checklist } from './checklist.ts'
 import { adviseExclusions } from './faults.ts'
 import { tryPayloads } from './payloads.ts'
@@ -25,19 +24,6 @@ export async function trySimulation(checklist: Checklist, plan: Plan, given: Giv
   checklist.pass(`it can be simulated, and a run repeats exactly: ${simulateCommand(given)}`)
 }
 
-/** For a system whose requests time out. A real process does not show where it spins, but a simulated one does. */
-export function adviseSimulation(checklist: Checklist, plan: Plan, given: Given): void {
-  const isolation = partsOf(plan).system.runtimes.sim?.isolation
-  if (isolation === undefined) return
-  try {
-    isolation.check(plan.system)
-  } catch (error) {
-    if (error instanceof SimulationRefused) return
-    throw error
-  }
-  checklist.note(`if a node is in an endless loop, the simulation names its line: ${simulateCommand(given)}`)
-}
-
 /** Checks a system on a machine that cannot test real processes. */
 export async function checkSimulated(
   checklist: Checklist,
@@ -46,44 +32,34 @@ export async function checkSimulated(
 ): Promise<void> {
   const plan = planOf({ ...given, seed, faults: [], isSimulated: true })
   checklist.note(`only the simulation is checked: ${obstacle.why}`)
-  await checkPlan(checklist, plan, given).catch((error: unknown) => {
-    throw asSimulationUsage(plan.system.name, error)
-  })
-  adviseExclusions(checklist, plan, given)
-  const unchecked = 'real processes, restarts, own faults, members, failover time and messages between nodes'
-  checklist.note(`not checked: ${unchecked}\n  For these, ${obstacle.remedy}`)
-  if (checklist.exitCode === 0) checklist.conclude(`Run a test: ${loopCommand(given)}`)
-}
-
-async function checkPlan(checklist: Checklist, plan: Plan, given: Given): Promise<void> {
   const { name } = plan.system
   const { system: kind } = partsOf(plan)
-  const { isolation } = runtimeOf(name, kind, 'sim')
   refuseUnknownLevels(kind, plan.system)
-  asUsage(name, () => isolation?.check(plan.system))
-  checklist.pass('the definition is complete')
-  await checkServing(checklist, plan, await trialOf(plan), given)
-  if (checklist.exitCode === 0 && isolation !== undefined && 'definition' in kind)
-    await tryPayloads(checklist, plan, 'sim')
+  try {
+    asUsage(name, () => runtimeOf(name, kind, 'sim').isolation?.check(plan.system))
+    checklist.pass('the definition is complete')
+    const trial = await trialOf(plan)
+    tellSimulated(checklist, { plan, trial, facts: trial.why ? noFacts : await simulatedFacts(plan) }, given)
+    if (checklist.exitCode === 0 && 'definition' in kind) await tryPayloads(checklist, plan, 'sim')
+  } catch (error) {
+    throw asSimulationUsage(name, error)
+  }
+  adviseExclusions(checklist, plan, given)
+  const unchecked = 'real processes, faults, failover time and messages between nodes'
+  checklist.note(`not checked: ${unchecked}\n  For these, ${obstacle.remedy}`)
+  if (checklist.exitCode === 0) checklist.conclusion = `Run a test: ${loopCommand(given)}`
 }
 
-/** Reports the trial of a simulation, and tests what the responses mean. */
-export async function checkServing(
+/** Reports the trial of a simulation, and the facts of its probe. */
+export function tellSimulated(
   checklist: Checklist,
-  plan: Plan,
-  { responses, runaway, why }: Trial,
+  { facts, plan, trial: { runaway, why } }: { readonly plan: Plan; readonly trial: Trial; readonly facts: ProbeFacts },
   given: Given,
-): Promise<void> {
-  const { name, nodes } = plan.system
-  const { system: kind } = partsOf(plan)
-  const { isolation } = runtimeOf(name, kind, 'sim')
+): void {
   if (runaway !== undefined) return checklist.failStore(runawayText(runaway, given))
   if (why !== undefined) return checklist.fail(why)
-  checklist.hasServed = true
-  checklist.pass(`${plural(nodes, 'simulated node')} started and served requests`)
-  // Only a definition can misread a response.
-  if (isolation === undefined || !('definition' in kind)) return
-  checklist.addFindings(responses ?? (await probers.sim.run({ plan })).findings)
+  checklist.pass(`${plural(plan.system.nodes, 'simulated node')} started and served requests`)
+  checklist.addFacts(facts)
 }
 
 function simulateCommand({ seed: _seed, ...given }: Given): string {

@@ -35,7 +35,7 @@ const stores = [
     name: 'role-string',
     first: `${definitionFor('none')}leads: { value: role, request: GET /status }`,
     wrong: 'value: role,',
-    advice: "when: { role: 'LEADER' }",
+    advice: 'when: { role: LEADER }',
   },
 ]
 

@@ -212,3 +212,18 @@ test('the simulated check quotes the responses that `leads` misreads', { timeout
   expect(mode).toBe('sim')
   expect(checks?.map(({ text }) => text)).toContainEqual(expect.stringMatching(/^no node is the leader .*\n {2}n1: /))
 })
+
+test('a definition under which all nodes lead is refused before any run', { timeout: 400_000 }, async () => {
+  const { call, edit, root } = project()
+  edit(
+    'store.yaml',
+    (text) =>
+      `${text.replace('nodes: 1', 'nodes: 2')}leads: { request: POST /, body: { key: role }, when: { value: null } }\n`,
+  )
+  expect(await call()).toMatchObject({
+    outcome: 'harness',
+    tests: [],
+    reason: expect.stringMatching(/^n1, n2 lead at the same time.*n1: leads returned true for status 200/s),
+  })
+  expect(readFindings(root)).toEqual([])
+})

@@ -4,10 +4,9 @@ import pc from 'picocolors'
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { applicable } from '../../../results/analysis/coverage/suite-rows.ts'
-import { noteTested, testedOf } from '../../../results/findings/definitions.ts'
+import { noteTested } from '../../../results/findings/definitions.ts'
 import { readIssues } from '../../../results/findings/issues-file.ts'
 import { plural } from '../../../results/format/figures.ts'
-import { payloadGap } from '../../../results/text/payload-gap.ts'
 import { inCampaign } from '../../campaign/campaign-directory.ts'
 import { type Looped, loop } from '../../campaign/loop/loop.ts'
 import type { TestResult } from '../../campaign/loop/result.ts'
@@ -25,7 +24,7 @@ import { withRemedy } from '../../run/simulate/trial.ts'
 import { unlessInterrupted } from '../../terminal/interrupt.ts'
 import { type CampaignOptions, planOptionsFrom } from '../options.ts'
 import { brokenResult, interruptedResult, resultOf } from './result.ts'
-import { obstacleToSimulation, type SetupOptions, setUp, tellRealProcesses } from './setup.ts'
+import { checkBeforePass, obstacleToSimulation, type SetupOptions, setUp } from './setup.ts'
 
 export interface TestOptions extends Omit<CampaignOptions, 'database' | 'firstSeed' | 'name' | 'system'> {
   readonly system: string
@@ -44,34 +43,18 @@ export async function testOnce(options: TestOptions, refusal?: string): Promise<
     return { given, root, label: claimLabel(root, system, [...readIssues().keys()]), yes, obstacle }
   })
   if (asked === undefined) return interruptedResult(options)
-  const { label } = asked
-  noteTested(root, label, {})
-  let setup = await unlessInterrupted(() => setUp(asked))
-  if (setup === undefined) return interruptedResult(options)
-  if (setup.isBroken) return brokenResult(options, setup)
-  noteTested(root, label, { checked: setup.checked })
-  // A check has said so before it started its nodes.
-  if (setup.mode === 'real' && setup.checks === undefined) tellRealProcesses(setup.notSimulated)
-  if (setup.checked?.result === 'failed')
-    console.log(pc.yellow('The check of the definition has failed. A run may show whether the store is at fault.'))
+  noteTested(root, asked.label, {})
   try {
+    const setup = await unlessInterrupted(() => setUp(asked))
+    if (setup === undefined) return interruptedResult(options)
+    if (setup.isBroken) return brokenResult(options, setup)
+    if (setup.exitCode)
+      console.log(pc.yellow('The check of the definition has failed. A run may show whether the store is at fault.'))
     const looped = await inLoop(options, setup.mode)
-    // A check that has failed in this call stands. A second one might miss what it saw.
-    const isDue =
-      setup.checked?.result === 'begun' || (setup.checked?.result === 'failed' && setup.checks === undefined)
-    if (looped.ending.summary.passed && isDue) {
-      const { mode, notSimulated } = setup
-      const whole = { ...asked, isWhole: true, obstacle: mode === 'real' ? notSimulated : undefined }
-      setup = (await unlessInterrupted(() => setUp(whole))) ?? setup
-      if (setup.mode !== mode) return await testOnce(options, setup.notSimulated)
-      if (setup.isBroken) return brokenResult(options, setup)
-      noteTested(root, label, { checked: setup.checked })
-    }
-    const { acceptedPayloads } = looped.ending.summary
-    if (acceptedPayloads) noteTested(root, label, { payloadGap: payloadGap(acceptedPayloads) })
-    return resultOf(options, { ...setup, payloadGap: testedOf(root, label)?.payloadGap }, looped)
+    const whole = looped.ending.summary.passed ? await unlessInterrupted(() => checkBeforePass(asked, setup)) : setup
+    return await resultOf(options, whole ?? setup, looped)
   } catch (error) {
-    if (!(error instanceof NotSimulated) || setup.mode === 'real' || obstacleToProcesses()) throw error
+    if (!(error instanceof NotSimulated) || asked.obstacle !== undefined || obstacleToProcesses()) throw error
     return testOnce(options, withRemedy(error.refusal))
   }
 }

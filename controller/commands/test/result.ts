@@ -22,6 +22,7 @@ import { defaultRoot } from '../../../results/store/run.ts'
 import { readRun } from '../../../results/store/store.ts'
 import { blindSpotGaps, gapsBesideBlindSpots } from '../../../results/text/campaign/gaps.ts'
 import { overviewOf } from '../../../results/text/campaign/overview.ts'
+import { payloadGap } from '../../../results/text/payload-gap.ts'
 import { type Ending, endingText, openFindingsIn } from '../../campaign/ending.ts'
 import type { Looped } from '../../campaign/loop/loop.ts'
 import type { Covered, TestFailure, TestResult } from '../../campaign/loop/result.ts'
@@ -148,10 +149,10 @@ function verdictOf(
       next: again(call, 'Change the definition, and run'),
     }
   }
-  if (setup.checked?.result === 'failed') {
+  if (setup.exitCode) {
     const [conclusion, reason] = ['No run failed, but the check above did.', failedChecks(setup)]
     return {
-      outcome: setup.isStoreAtFault ? 'failed' : 'harness',
+      outcome: setup.exitCode === exitCodes.failed ? 'failed' : 'harness',
       conclusion,
       reason,
       next: again(call, 'Fix that, and run'),
@@ -228,16 +229,16 @@ function failureOf(row: FindingRow): TestFailure {
   }
 }
 
-function coveredIn({ ending: { summary } }: Looped, { payloadGap }: Setup): Covered {
+function coveredIn({ ending: { summary } }: Looped, { payloads }: Setup): Covered {
   const reruns = summary.runs.filter(({ isRerun }) => isRerun).length
   const { faults } = overviewOf(summary)
-  const unwritten = payloadGap && summary.acceptedPayloads === undefined ? [payloadGap] : []
+  const gap = summary.acceptedPayloads === undefined ? payloadGap(payloads) : undefined
   return {
     reruns,
     runs: summary.finished - reruns,
     faults: Object.fromEntries(faults.map(({ times, title }) => [title, times])),
     hints: (summary.hints ?? []).map(({ dir, name, text }) => ({ name, text, ...(dir && { dir }) })),
-    gaps: [...blindSpotGaps(summary.blindSpots), ...unwritten, ...gapsBesideBlindSpots(summary)],
+    gaps: [...blindSpotGaps(summary.blindSpots), ...(gap ? [gap] : []), ...gapsBesideBlindSpots(summary)],
   }
 }
 

@@ -1,44 +1,44 @@
 /**
- * Chooses the runtime for `faultline test`, and runs the checks of `check-system` for a new or changed definition. The steps
- * that keep a mistake in the definition from becoming a finding come before the search. The others take longer, and would
- * delay the first failure, so they come before the first pass.
+ * Chooses the runtime for `faultline test`, and prints the facts of the probe for a new or changed definition. The payloads,
+ * and whether a simulated run repeats, would delay the first failure, so they are checked before a pass.
  */
 
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import type { AcceptedPayloads } from '../../../cluster/interfaces/payloads.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
-import { noteTested, type Tested, testedOf } from '../../../results/findings/definitions.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { noteTested, testedOf } from '../../../results/findings/definitions.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
-import { payloadGap } from '../../../results/text/payload-gap.ts'
 import { hashOf } from '../../planning/inputs/field-hashes.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { definitionOf, NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
 import { randomSeed } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { noFacts, type ProbeFacts } from '../../run/probe/facts.ts'
+import { judgeLeaders } from '../../run/probe/verdicts.ts'
 import { checkSimulable } from '../../run/simulate/simulate.ts'
-import { quickTrialOf, trialOf, withRemedy } from '../../run/simulate/trial.ts'
+import { simulatedFacts, type Trial, trialOf, withRemedy } from '../../run/simulate/trial.ts'
 import { wrapped } from '../../terminal/display.ts'
 import { type CheckLine, Checklist } from '../check-system/checklist.ts'
-import { checkReal } from '../check-system/command.ts'
 import { adviseExclusions } from '../check-system/faults.ts'
 import { tryPayloads } from '../check-system/payloads.ts'
-import { checkServing } from '../check-system/simulation.ts'
+import { checkReal } from '../check-system/processes.ts'
+import { tellSimulated } from '../check-system/simulation.ts'
 
 export interface Setup {
   readonly mode: Mode
   /** Why the mode is `real`. */
   readonly notSimulated?: string | undefined
-  /** Absent for a built-in system, which needs no check. */
-  readonly checked?: Tested['checked'] | undefined
-  /** Present if this call has run the checks. */
+  /** The lines that this call has printed. Absent if it has needed no check. */
   readonly checks?: readonly CheckLine[]
-  /** The payloads that the latest probe has ruled out, also in an earlier call. */
-  readonly payloadGap?: Tested['payloadGap']
-  /** The nodes did not start, or served no request. */
+  /** That of `check-system` for these lines. */
+  readonly exitCode?: number
+  /** The nodes served no request, or the definition has an evident mistake, so no run would say anything. */
   readonly isBroken?: boolean
-  /** The check has failed because of a bug, such as a crash. */
-  readonly isStoreAtFault?: boolean
+  /** Present after a pass. */
+  readonly payloads?: AcceptedPayloads | undefined
 }
 
 export interface SetupOptions {
@@ -48,22 +48,67 @@ export interface SetupOptions {
   readonly yes: boolean
   /** Why the system cannot be simulated, if that is known already. */
   readonly obstacle: string | undefined
-  /** Runs all steps of the check, unless they have passed before. Default: false. */
-  readonly isWhole?: boolean
 }
 
-export async function setUp(options: SetupOptions): Promise<Setup> {
-  const { given, isWhole = false, label, obstacle, root } = options
+export async function setUp({ given, label, obstacle, root, yes }: SetupOptions): Promise<Setup> {
   const { system, systemOptions, workload } = given
-  if (!isDefinitionFile(system)) return { mode: obstacle ? 'real' : 'sim', notSimulated: obstacle }
+  if (obstacle !== undefined) console.log(wrapped(`Using real processes, because ${obstacle}`))
+  const setup = { mode: obstacle === undefined ? 'sim' : 'real', notSimulated: obstacle } as const
+  if (!isDefinitionFile(system)) return setup
   const definition = hashOf([definitionOf(systemNamed(system), workload), systemOptions, workload])
-  const { checked } = testedOf(root, label) ?? {}
-  const isChecked = (mode: Mode): boolean =>
-    checked?.definition === definition && checked.mode === mode && (checked.result === 'passed' || !isWhole)
-  if (obstacle === undefined && isChecked('sim')) return { mode: 'sim', checked }
-  // The checks use the defaults of the definition, as `check-system` does.
-  const { nodes, opTimeoutMs } = given
-  const asked: PlanOptions = {
+  const { passed } = testedOf(root, label) ?? {}
+  if (passed?.definition === definition && passed.mode === setup.mode) return setup
+  const asked = withDefaults(given)
+  const checklist = new Checklist()
+  const why = passed === undefined ? 'it has passed no check yet' : 'it or its runtime has changed'
+  const announce = (): void => console.log(`Checking ${system}, because ${why}.`)
+  let facts: ProbeFacts
+  if (setup.mode === 'real') {
+    announce()
+    facts = await checkReal(checklist, asked, { root, yes, isWhole: false })
+  } else {
+    const plan = planOf({ ...asked, faults: [], isSimulated: true })
+    facts = await simulatedFacts(plan)
+    // Only the trial explains an obstacle, or sees that runs do not repeat, which may be why the last call was real.
+    const needsTrial = facts.baseline === undefined || facts.baseline.unserved !== undefined || passed?.mode === 'real'
+    const trial = needsTrial ? await simulatedTrial(plan) : {}
+    announce()
+    adviseExclusions(checklist, plan, asked)
+    tellSimulated(checklist, { plan, trial, facts }, asked)
+  }
+  const { exitCode, lines } = checklist
+  if (exitCode === 0) noteTested(root, label, { passed: { definition, mode: setup.mode } })
+  const isEvident = [...judgeLeaders(facts.leaders), ...facts.responses].some((each) => each.isEvident)
+  const isBroken = exitCode === outcomes.harness.exitCode && (facts.startMs === undefined || isEvident)
+  return { ...setup, checks: lines, exitCode, isBroken }
+}
+
+/** Prints only a check that fails. Throws `NotSimulated` if simulated runs do not repeat. */
+export async function checkBeforePass({ given, root }: SetupOptions, setup: Setup): Promise<Setup> {
+  if (!isDefinitionFile(given.system) || setup.exitCode) return setup
+  console.log(`No run has failed. Checking all of ${given.system}.`)
+  const asked = withDefaults(given)
+  const plan = planOf({ ...asked, faults: [], isSimulated: setup.mode === 'sim' })
+  const printed: string[] = []
+  const checklist = new Checklist((line) => printed.push(line))
+  if (setup.mode === 'sim') tellSimulated(checklist, { plan, trial: await simulatedTrial(plan), facts: noFacts }, asked)
+  const payloads = checklist.exitCode === 0 ? await tryPayloads(checklist, plan, setup.mode, root) : undefined
+  const { exitCode, lines } = checklist
+  if (exitCode === 0) return { ...setup, payloads }
+  console.log(printed.join('\n'))
+  return { ...setup, checks: lines, exitCode }
+}
+
+/** Throws `NotSimulated` if real processes can take over. */
+async function simulatedTrial(plan: Plan): Promise<Trial> {
+  const trial = await trialOf(plan)
+  if (trial.why !== undefined && !obstacleToProcesses()) throw new NotSimulated(plan.system.name, trial.why, trial)
+  return trial
+}
+
+/** The checks use the defaults of the definition, as `check-system` does. */
+function withDefaults({ nodes, opTimeoutMs, system, systemOptions, workload }: SetupOptions['given']): PlanOptions {
+  return {
     system,
     seed: randomSeed(),
     ...(systemOptions && { systemOptions }),
@@ -71,40 +116,6 @@ export async function setUp(options: SetupOptions): Promise<Setup> {
     ...(nodes !== undefined && { nodes }),
     ...(opTimeoutMs !== undefined && { opTimeoutMs }),
   }
-  const plan = obstacle === undefined ? planOf({ ...asked, faults: [], isSimulated: true }) : undefined
-  // Only the whole trial sees that runs do not repeat, which may be why the last check used real processes.
-  const trial = plan && (await (isWhole || checked?.mode === 'real' ? trialOf(plan) : quickTrialOf(plan)))
-  const notSimulated = obstacle ?? (trial?.why === undefined ? undefined : withRemedy({ ...trial, why: trial.why }))
-  const mode = notSimulated === undefined || obstacleToProcesses() ? 'sim' : 'real'
-  const endsSimulation = isWhole && plan !== undefined && mode === 'real'
-  // The check on real processes has all steps of the simulated one.
-  if (endsSimulation || isChecked('real')) return { mode, notSimulated, checked }
-  const why =
-    checked === undefined ? 'is new' : checked.definition === definition ? 'needs real processes now' : 'has changed'
-  if (mode === 'real' && !isWhole) tellRealProcesses(notSimulated)
-  console.log(isWhole ? `No run has failed. Checking all of ${system}.` : `Checking ${system}, because it ${why}.`)
-  const checklist = new Checklist(undefined, { hasConclusion: false })
-  if (mode === 'sim' && plan && trial) {
-    adviseExclusions(checklist, plan, asked)
-    await checkServing(checklist, plan, trial, asked)
-    if (isWhole && checklist.exitCode === 0) await tryPayloads(checklist, plan, 'sim')
-  } else await checkReal(checklist, asked, { root, yes: options.yes, scope: isWhole ? 'real processes' : 'responses' })
-  const { acceptedPayloads, exitCode, hasServed, lines } = checklist
-  noteTested(root, label, { payloadGap: payloadGap(acceptedPayloads) })
-  const isBroken = !hasServed && exitCode === outcomes.harness.exitCode
-  const result = exitCode !== 0 ? 'failed' : isWhole ? 'passed' : 'begun'
-  const facts = {
-    mode,
-    notSimulated,
-    checks: lines,
-    isBroken,
-    isStoreAtFault: exitCode === outcomes.illegal.exitCode,
-  } as const
-  return isBroken ? facts : { ...facts, checked: { definition, mode, result } }
-}
-
-export function tellRealProcesses(notSimulated: string | undefined): void {
-  console.log(wrapped(`Using real processes, because ${notSimulated}`))
 }
 
 /**

@@ -48,7 +48,7 @@ export function reasonsOf(facts: Facts): Reason[] {
   return withProtectionError(reasons, facts.result)
 }
 
-/** The part of the judge that `check-system` shares with runs. */
+/** The part of the judge that the probe shares with runs. */
 export function nodeReasonsOf(result: NodeResult): Reason[] {
   return withProtectionError(
     nodeChecks.flatMap((check) => check({ result })),

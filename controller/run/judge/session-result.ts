@@ -61,7 +61,7 @@ export interface SessionResult {
   readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
 }
 
-/** The part of a result that is about the nodes. It needs no plan or history, so `check-system` has it too. */
+/** The part of a result that is about the nodes. It needs no plan or history, so the probe has it too. */
 export type NodeResult = Pick<
   SessionResult,
   'events' | 'evidence' | 'crashes' | 'harness' | 'startError' | 'workloadErrors' | 'protectionError'

@@ -5,7 +5,7 @@ import type { Cutoff, EndlessLoop, Inspection, Refusal } from '../../../cluster/
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { RunWait } from '../../../nemesis/recovery/run-wait.ts'
-import type { Experiment, ExperimentResult } from '../responses/own-cluster.ts'
+import type { Experiment, ProbeFacts } from '../probe/facts.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 
 export interface Job {
@@ -43,7 +43,7 @@ export type Response =
       readonly isLast: boolean
       readonly loop?: EndlessLoop | undefined
     }
-  | { readonly result: ExperimentResult; readonly isLast: boolean; readonly loop?: EndlessLoop | undefined }
+  | { readonly result: ProbeFacts; readonly isLast: boolean; readonly loop?: EndlessLoop | undefined }
   | { readonly refusal: string; readonly facts?: Omit<Refusal, 'why'> }
   | { readonly usage: UsageFacts }
 

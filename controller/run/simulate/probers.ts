@@ -1,7 +1,8 @@
 /** Where experiments start their clusters, for each mode. */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
-import { noResult, type Prober, realProber } from '../responses/own-cluster.ts'
+import { type Prober, realProber } from '../probe/cluster.ts'
+import { noFacts } from '../probe/facts.ts'
 import { Interrupted, takeSimulator } from './simulator.ts'
 
 const simulatedProber: Prober = {
@@ -15,7 +16,7 @@ const simulatedProber: Prober = {
       return result
     } catch (error) {
       // The run itself reports an interrupt.
-      if (error instanceof Interrupted) return noResult
+      if (error instanceof Interrupted) return noFacts
       throw error
     }
   },

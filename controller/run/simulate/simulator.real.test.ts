@@ -7,7 +7,7 @@ import { runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated } from './simulate.ts'
 import { closeIdleProcesses, takeSimulator } from './simulator.ts'
-import { quickTrialOf } from './trial.ts'
+import { simulatedFacts } from './trial.ts'
 
 beforeEach(() => closeIdleProcesses())
 afterEach(() => {
@@ -34,12 +34,12 @@ test('a process above its memory limit returns its run, and is then replaced', {
   expect((await run('none')).digest).toBe(digest)
 })
 
-test('a store that passes the test of its responses gets no trial, and its process serves the search', {
+test('the process of the probe serves the search', {
   tags: ['long'],
 }, async () => {
   const system = join(import.meta.dirname, '../../commands/test/fixtures/store.yaml')
-  const { responses } = await quickTrialOf(planOf({ system, seed: 'v6-1', faults: [], isSimulated: true }))
-  expect(responses?.map(({ type }) => type)).toContain('passed')
+  const { responses } = await simulatedFacts(planOf({ system, seed: 'v6-1', faults: [], isSimulated: true }))
+  expect(responses.map(({ type }) => type)).toContain('passed')
   const next = takeSimulator(runtimeOf(system, systemNamed(system), 'sim').isolation!.flags, { coversFunctions: true })
   next.release()
   expect(next.hasCoverage).toBe(true)

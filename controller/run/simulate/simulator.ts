@@ -10,7 +10,7 @@ import { scratchVariables } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { type EndlessLoop, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import type { RunWait } from '../../../nemesis/recovery/run-wait.ts'
-import type { Experiment, ExperimentResult } from '../responses/own-cluster.ts'
+import type { Experiment, ProbeFacts } from '../probe/facts.ts'
 import {
   channelFd,
   frameOf,
@@ -123,7 +123,7 @@ export class Simulator {
     return response
   }
 
-  async runExperiment(experiment: Experiment, watching: Watching): Promise<ExperimentResult> {
+  async runExperiment(experiment: Experiment, watching: Watching): Promise<ProbeFacts> {
     const response = await this.#send({ experiment, knownLoops: [...knownLoops.values()] }, watching)
     assert('result' in response)
     return response.result

@@ -1,12 +1,11 @@
 /** Finds out whether the nodes of a definition can be simulated. */
 
-import { UsageError } from '../../../cluster/base/usage.ts'
-import { type Refusal, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
+import type { Refusal } from '../../../cluster/interfaces/runtime.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
-import { inProjectTurn } from '../project-turn.ts'
-import { type Finding, firstMisread } from '../responses/verdicts.ts'
+import { noFacts, type ProbeFacts } from '../probe/facts.ts'
+import { probe } from '../probe/probe.ts'
 import { probers } from './probers.ts'
 import { Interrupted, runSimulated } from './simulate.ts'
 
@@ -16,8 +15,6 @@ const trialMs = 3000
 export interface Trial extends Partial<Refusal> {
   /** How a node has run wild. That is a result of the simulation, and no obstacle. */
   readonly runaway?: string
-  /** Present if the test of the responses has run. */
-  readonly responses?: readonly Finding[]
 }
 
 /** Simulates a few seconds of a plan without faults, in two processes. Finds nothing if the signal ends it. */
@@ -41,23 +38,11 @@ export async function trialOf({ scenarios, sweep, ...plan }: Plan, signal?: Abor
   }
 }
 
-/**
- * Skips the trial if the nodes pass the test of their responses, which is far shorter and warms up the process of a search.
- * It then remains unknown whether a run repeats.
- */
-export async function quickTrialOf(plan: Plan): Promise<Trial> {
+/** Probes a simulated cluster, which also warms up the process of a search. Only a definition can misread a response. */
+export async function simulatedFacts(plan: Plan): Promise<ProbeFacts> {
   const kind = systemNamed(plan.system.name)
-  if (kind.runtimes.sim?.isolation?.flags === undefined || !('definition' in kind)) return trialOf(plan)
-  try {
-    const { findings: responses } = await inProjectTurn(plan, {}, () =>
-      probers.sim.run({ plan, coversFunctions: true }),
-    )
-    if (responses.some(({ type }) => type === 'passed') && !firstMisread(responses)) return { responses }
-  } catch (error) {
-    // The trial meets the same obstacle, and explains it.
-    if (!(error instanceof SimulationRefused || error instanceof UsageError)) throw error
-  }
-  return trialOf(plan)
+  if (kind.runtimes.sim?.isolation === undefined || !('definition' in kind)) return noFacts
+  return probe({ plan, coversFunctions: true }, { prober: probers.sim })
 }
 
 /** Adds the way to remove an obstacle, if one is known. */

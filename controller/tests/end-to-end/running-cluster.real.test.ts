@@ -46,6 +46,8 @@ test('commands that do nothing pass neither a run nor check-system', async ({ sk
   const { stdout, stderr } = await besideHosts('sh', '-c', script, 'sh', ...faultline)
   expect(stdout, stderr).toMatch(/VACUOUS: Inconclusive: .*\nThe fault \w+ was refuted: h\d responded/)
   expect(stdout).toMatch(/3 begun, 0 took effect.*unconfirmed: f\d partition/)
-  expect(stdout).toMatch(/run: exit 2.*✘ pause and resume: refuted.*✘ cut and heal: unconfirmed/s)
-  expect(stdout).toMatch(/✘ kill and restart: refuted.*check-system: exit 3/s)
+  expect(stdout).toMatch(
+    /run: exit 2.*✘ the fault partition on .* is unconfirmed.*✘ the fault pause on h1 was refuted/s,
+  )
+  expect(stdout).toMatch(/✘ the fault kill on h1 was refuted.*check-system: exit 3/s)
 })

@@ -1,17 +1,21 @@
 /** Tries sample payloads on a healthy cluster, which may not survive them. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../../cluster/base/clock.ts'
+import { masked } from '../../../cluster/base/secrets.ts'
+import { callOn, resultIn, type Sent } from '../../../cluster/definitions/clients/calls.ts'
+import { differsFromAbsent, pathTo } from '../../../cluster/definitions/clients/yaml-advice.ts'
 import { crashesIn, type Death } from '../../../cluster/interfaces/crashes.ts'
-import { type Json, type Reply, type Request, resultOf } from '../../../cluster/interfaces/operation.ts'
+import { type Json, type Request, resultOf } from '../../../cluster/interfaces/operation.ts'
 import type { PayloadSample } from '../../../cluster/interfaces/payloads.ts'
 import { type NodeId, type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { payloadOf } from '../../../workloads/payloads/payload.ts'
+import { count } from '../../../results/format/figures.ts'
+import { differenceOf, payloadOf } from '../../../workloads/payloads/payload.ts'
 
 /** A cluster that has started, and gets no fault. */
-export interface OwnCluster {
+export interface SampledCluster {
   readonly plan: Plan
   readonly system: System
   readonly clock: Clock
@@ -25,9 +29,15 @@ export interface Sample extends PayloadSample {
   readonly watchMs?: number
 }
 
-export interface TriedSample extends PayloadSample {
-  /** How the store has refused or changed the sample, as a clause. */
+/** Why a sample has not come back, as a clause. Both are absent if it has. */
+interface Objection {
+  /** The store has refused a request, so the sample is beyond its limits. */
   readonly refusal?: string | undefined
+  /** The store has acknowledged the sample, and returned something else. */
+  readonly damage?: string
+}
+
+export interface TriedSample extends PayloadSample, Objection {
   /** Present if a node has crashed, or if the cluster has stopped serving. */
   readonly breakdown?: {
     readonly crash?: Death | undefined
@@ -39,8 +49,12 @@ export interface TriedSample extends PayloadSample {
 }
 
 /** Whether the later samples would fail too: all contain letters, and the sizes rise. */
-export function endsProbe({ breakdown, kind, refusal }: TriedSample): boolean {
-  return (refusal ?? breakdown) !== undefined && (kind === 'letters' || kind === 'large')
+export function endsProbe(sample: TriedSample): boolean {
+  return (sample.refusal !== undefined || isFatal(sample)) && (sample.kind === 'letters' || sample.kind === 'large')
+}
+
+export function isFatal({ breakdown, damage }: TriedSample): boolean {
+  return (breakdown ?? damage) !== undefined
 }
 
 /**
@@ -48,7 +62,7 @@ export function endsProbe({ breakdown, kind, refusal }: TriedSample): boolean {
  * also stops this function, so `onSample` gets a function that gives the result in that case.
  */
 export async function trySamples(
-  cluster: OwnCluster,
+  cluster: SampledCluster,
   samples: readonly Sample[],
   onSample?: (ifBroken: () => TriedSample[]) => void,
 ): Promise<TriedSample[]> {
@@ -59,12 +73,12 @@ export async function trySamples(
   for (const [at, { watchMs = 0, ...sample }] of samples.entries()) {
     if (node === undefined || tried.some(endsProbe)) break
     onSample?.(() => [...tried, { ...sample, breakdown: { afterMs: (cluster.clock.monotonicUs() - beganUs) / 1000 } }])
-    let refusal: string | undefined
+    let objection: Objection | undefined
     let lastUs = beganUs
     // An election may have spoiled the first attempt.
-    for (let attempt = 0; node !== undefined && attempt < (refusal === undefined ? 1 : 2); attempt++) {
-      refusal = await client.refusalOf(sample, node)
-      const isLast = at === samples.length - 1 || endsProbe({ ...sample, refusal })
+    for (let attempt = 0; node !== undefined && attempt < (objection ? 2 : 1); attempt++) {
+      objection = await client.objectionTo(sample, node)
+      const isLast = at === samples.length - 1 || endsProbe({ ...sample, ...objection })
       await client.watch(Math.max(watchMs, isLast && attempt === 0 ? lastWatchMs : 0))
       lastUs = cluster.clock.monotonicUs()
       node = await client.findWriter(node)
@@ -72,7 +86,7 @@ export async function trySamples(
     const afterMs = ((client.crash?.timeUs ?? lastUs) - beganUs) / 1000
     // A runaway node has not exited by itself.
     const crash = client.crash?.cause === 'runaway' ? undefined : client.crash
-    tried.push({ ...sample, ...(node === undefined ? { breakdown: { crash, afterMs } } : { refusal }) })
+    tried.push({ ...sample, ...(node === undefined ? { breakdown: { crash, afterMs } } : objection) })
   }
   return tried
 }
@@ -88,11 +102,11 @@ const mostReads = 6
 const electionTimeouts = 4
 
 class SampleClient {
-  readonly #cluster: OwnCluster
+  readonly #cluster: SampledCluster
   /** Longer than most numbers of a run, and different in each request. */
   #number = 10_000_000
 
-  constructor(cluster: OwnCluster) {
+  constructor(cluster: SampledCluster) {
     this.#cluster = cluster
   }
 
@@ -111,20 +125,20 @@ class SampleClient {
     const untilUs = clock.monotonicUs() + electionTimeouts * plan.opTimeoutMs * 1000
     for (; clock.monotonicUs() < untilUs && !signal?.aborted && !this.crash; await sleep(pauseMs)) {
       for (const node of new Set([likely ?? [], servingNodesOf(system)].flat())) {
-        const reply = await this.#call(node, { f: 'write', key: numberKey, value: this.#number++ })
+        const { reply } = await this.#call(node, { f: 'write', key: numberKey, value: this.#number++ })
         if (reply.type === 'ok') return this.crash ? undefined : node
       }
     }
     return undefined
   }
 
-  async refusalOf({ bytes, kind }: Sample, node: NodeId): Promise<string | undefined> {
+  async objectionTo({ bytes, kind }: Sample, node: NodeId): Promise<Objection | undefined> {
     const key = `faultline-check-${this.#number}`
     const payload = (): string => payloadOf(this.#number++, kind, bytes)
     const value = payload()
-    const reply = await this.#call(node, { f: 'write', key, value })
-    if (reply.type !== 'ok') return `a write failed with ${readable(reply.error, 80)}`
-    const unread = await this.#whyUnread(node, { key, value })
+    const { reply } = await this.#call(node, { f: 'write', key, value })
+    if (reply.type !== 'ok') return { refusal: `a write failed with ${readable(reply.error, 80)}` }
+    const unread = await this.#whyUnread(node, { key, value }, kind === 'letters')
     if (unread !== undefined || this.#cluster.plan.workload.options.cas === 0) return unread
 
     const other = (): string => payloadOf(this.#number++, 'letters', 0)
@@ -138,56 +152,78 @@ class SampleClient {
       { key, value: [between, last], swaps: true },
     ]
     for (const { swaps, ...step } of steps.filter((each) => each.swaps || kind === 'empty')) {
-      const swap = await this.#call(node, { f: 'cas', ...step })
+      const { reply: swap } = await this.#call(node, { f: 'cas', ...step })
       if (swaps === (swap.type === 'ok' && resultOf(swap.output) === true)) continue
-      return `a compare-and-set ${swap.type === 'ok' ? 'had the wrong result' : `failed with ${readable(swap.error, 80)}`}`
+      return {
+        refusal: `a compare-and-set ${swap.type === 'ok' ? 'had the wrong result' : `failed with ${readable(swap.error, 80)}`}`,
+      }
     }
     const created = { key: `${key}-new`, value }
     return (await this.#whyUnread(node, { key, value: last })) ?? this.#whyMiscreated(node, created)
   }
 
   /** A compare-and-set from an absent key may have its own request, which encodes its value in another way. */
-  async #whyMiscreated(node: NodeId, { key, value }: Record<'key' | 'value', string>): Promise<string | undefined> {
-    const swap = (from: Json, to: Json): Promise<Reply> => this.#call(node, { f: 'cas', key, value: [from, to] })
+  async #whyMiscreated(node: NodeId, { key, value }: Written): Promise<Objection | undefined> {
+    const swaps = async (from: Json, to: Json): Promise<boolean | undefined> => {
+      const { reply } = await this.#call(node, { f: 'cas', key, value: [from, to] })
+      return reply.type === 'ok' ? resultOf(reply.output) === true : undefined
+    }
     // Not every store has this request, and its failure fits every history.
-    if ((await swap(null, value)).type !== 'ok') return undefined
-    const unread = await this.#whyUnread(node, { key, value })
+    const isCreated = await swaps(null, value)
+    if (isCreated === undefined) return undefined
+    const unread = isCreated ? await this.#whyUnread(node, { key, value }) : undefined
     if (unread !== undefined) return unread
-    const reply = await swap(value, payloadOf(this.#number++, 'letters', 0))
-    return reply.type === 'ok' && resultOf(reply.output) !== true ? 'a compare-and-set had the wrong result' : undefined
+    const isWrong = !isCreated || (await swaps(value, payloadOf(this.#number++, 'letters', 0))) === false
+    return isWrong ? { refusal: 'a compare-and-set had the wrong result' } : undefined
   }
 
-  async #whyUnread(node: NodeId, { key, value }: Record<'key' | 'value', string>): Promise<string | undefined> {
-    for (let reads = 1; ; reads++) {
-      const reply = await this.#read(node, key)
-      if (reply.type !== 'ok') return `a read failed with ${readable(reply.error, 80)}`
-      const result = resultOf(reply.output) ?? null
-      if (result === value) return undefined
-      if (reads === mostReads) return `a read returned ${result === null ? 'no' : 'another'} value`
-      await sleep(pauseMs)
-    }
+  async #whyUnread(node: NodeId, { key, value }: Written, isPlain = false): Promise<Objection | undefined> {
+    let read = await this.#read(node, key)
+    for (let reads = 1; reads < mostReads && read.reply.type === 'ok' && resultIn(read) !== value; reads++)
+      read = await sleep(pauseMs).then(() => this.#read(node, key))
+    const { reply, response } = read
+    if (reply.type !== 'ok') return { refusal: `a read failed with ${readable(reply.error, 80)}` }
+    const result = resultOf(reply.output) ?? null
+    if (result === value) return undefined
+    // A store of numbers converts each string, as with `Number(value)`. Strings are then outside its type of values.
+    if (isPlain && (result === null || String(Number(result)) === String(result)))
+      return { refusal: `the store keeps only numbers, and a read returned ${result}` }
+    if (result !== null)
+      return { damage: damageOf(value, typeof result === 'string' ? result : JSON.stringify(result)) }
+    // The store may have returned the empty string, or have left it out of a response that says that the key exists.
+    const [own, absent] = [response?.last, (await this.#read(node, `${key}-unused`)).response?.last]
+    if (value === '' && own && absent && (pathTo(own, '') !== undefined || differsFromAbsent(own, absent)))
+      return { refusal: 'the definition reads them as an absent key' }
+    return { damage: `a read found no value after ${readable(JSON.stringify(value), 60)} was written` }
   }
 
   /** A follower may forward writes and refuse all reads. So a failed read counts at a node that can read a number. */
-  async #read(likely: NodeId, key: string): Promise<Reply> {
+  async #read(likely: NodeId, key: string): Promise<Sent> {
     const first = await this.#call(likely, { f: 'read', key })
-    if (first.type === 'ok') return first
+    if (first.reply.type === 'ok') return first
     for (const node of new Set([likely, ...servingNodesOf(this.#cluster.system)])) {
       const ofNumber = await this.#call(node, { f: 'read', key: numberKey })
-      if (ofNumber.type === 'ok') return node === likely ? first : this.#call(node, { f: 'read', key })
+      if (ofNumber.reply.type === 'ok') return node === likely ? first : this.#call(node, { f: 'read', key })
     }
     return first
   }
 
-  async #call(node: NodeId, request: Request): Promise<Reply> {
+  async #call(node: NodeId, request: Request): Promise<Sent> {
     const { plan, signal, system } = this.#cluster
     // After an abort, the system is being stopped.
-    if (signal?.aborted) return { type: 'fail', error: 'an interrupt', contact: 'not-sent' }
+    if (signal?.aborted)
+      return { request, reply: { type: 'fail', error: 'an interrupt', contact: 'not-sent' }, response: undefined }
     const connection = system.connect(node)
-    const reply = await new Promise<Reply>((done) =>
-      connection.call(request, plan.opTimeoutMs, done, { hasPayloads: true }),
+    return callOn(connection, { node, request }, plan.opTimeoutMs, { hasPayloads: true }).finally(() =>
+      connection.close(),
     )
-    connection.close()
-    return reply
   }
+}
+
+type Written = Record<'key' | 'value', string>
+
+function damageOf(value: string, result: string): string {
+  const { atByte, read, written } = differenceOf({ written: value, read: masked(result) })
+  const [was, is] = [written, read].map(({ text }) => (text === '' ? 'nothing' : readable(JSON.stringify(text))))
+  return `a read returned ${is} in place of ${was}, from byte ${count(atByte)} on`
 }

@@ -2,7 +2,6 @@
 
 import { advice, hasClient, withClientType } from '../../../cluster/definitions/clients/advice.ts'
 import { type Call, isRefusal, namesOf, responsesOf, resultIn } from '../../../cluster/definitions/clients/calls.ts'
-import { isSuccess } from '../../../cluster/definitions/clients/http.ts'
 import { unwrittenAdvice } from '../../../cluster/definitions/clients/trial-messages.ts'
 import {
   acknowledgedCondition,
@@ -11,6 +10,7 @@ import {
   refusalCondition,
   successCondition,
 } from '../../../cluster/definitions/clients/yaml-advice.ts'
+import type { LeaderClaim } from '../../../cluster/interfaces/system.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import { type CutCalls, claimsChange, hasEffect, isNew, type ObservedCall } from './experiments.ts'
 
@@ -25,6 +25,26 @@ export interface Finding {
 /** Later findings may only follow from the first mistake. */
 export function firstMisread(findings: readonly Finding[]): Finding | undefined {
   return findings.find(({ isEvident }) => isEvident) ?? findings.find(({ type }) => type === 'misread')
+}
+
+export function untilMisread(findings: readonly Finding[]): Finding[] {
+  const misread = firstMisread(findings)
+  return misread ? [misread] : [...findings]
+}
+
+/** `claims` come from a healthy cluster that has had time to agree on a leader. */
+export function judgeLeaders(claims: readonly LeaderClaim[]): Finding[] {
+  const leaders = claims.filter(({ leads }) => leads)
+  const rivals = leaders.filter((claim) => leaders.some((other) => other !== claim && other.group === claim.group))
+  const quotes = claims.map(({ node, text }) => `\n  ${node}: ${text}`).join('')
+  if (rivals.length > 0) {
+    const what = `${rivals.map(({ node }) => node).join(', ')} lead at the same time according to \`leads\`, before any fault`
+    const remedy =
+      '`leads` must return false for a follower, and any object counts as true. If each shard has a leader, define `group`. If several nodes may lead, remove `leads`'
+    return [{ type: 'misread', text: `${what}:${quotes}\n  ${remedy}`, isEvident: true }]
+  }
+  const text = `no node is the leader according to \`leads\`. Compare it with their responses:${quotes}`
+  return claims.length > 0 && leaders.length === 0 ? [{ type: 'warning', text }] : []
 }
 
 /** Describes each experiment on a register by its request and the state of its key. */
@@ -118,9 +138,7 @@ export function judgeRegister(
       if (each.request.f === 'cas') return wrongSwap(each, mismatch, all) ?? []
       return wrongEffect(each, registerKinds[each.kind], all) ?? []
     })
-  if (wrong.length > 0) return wrong
-  const unread = observed.find((each) => each.reply.type === 'info' && hasEffect(each) && looksAcknowledged(each))
-  return [...(mismatch ? [judgeMismatch(mismatch, all)] : []), ...(unread ? [unreadSuccess(unread)] : [])]
+  return wrong.length > 0 || mismatch === undefined ? wrong : [judgeMismatch(mismatch, all)]
 }
 
 function judgeMismatch(mismatch: ObservedCall, all: readonly ObservedCall[]): Finding {
@@ -129,17 +147,6 @@ function judgeMismatch(mismatch: ObservedCall, all: readonly ObservedCall[]): Fi
   const remedy = lines && `If no other error has this response, the checker can learn from it. ${lines}`
   const what = `${registerKinds.mismatch} ended with an error instead of false: ${mismatch.reply.error}`
   return { type: 'warning', text: paragraph(what, [], remedy) }
-}
-
-function looksAcknowledged(call: Call): boolean {
-  return isSuccess(call.response?.last?.status) && !isRefusal(call)
-}
-
-/** `ok` is too narrow, as when it lacks the status 201 of a created key. */
-function unreadSuccess(observed: ObservedCall<RegisterKind>): Finding {
-  const what = `${registerKinds[observed.kind]} took effect, but counts as indeterminate, which weakens a run`
-  const remedy = `If this response always means a success, let operations.${observed.request.f}.ok match it too`
-  return { type: 'warning', text: paragraph(what, [['its response', observed]], remedy) }
 }
 
 /** Nodes that forward requests refuse none while they are healthy. The calls are reads, and repetitions of one change. */

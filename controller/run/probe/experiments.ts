@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { type Call, resultIn, type Sent } from '../../../cluster/definitions/clients/calls.ts'
+import { type Call, callOn, resultIn, type Sent } from '../../../cluster/definitions/clients/calls.ts'
 import type { Request } from '../../../cluster/interfaces/operation.ts'
 import type { Connection, NodeId, System } from '../../../cluster/interfaces/system.ts'
 
@@ -120,9 +120,7 @@ class Nodes {
     if (earlier) return { ...earlier, request }
     const connection = this.#connections.get(node) ?? system.connect(node)
     this.#connections.set(node, connection)
-    const call = await new Promise<Call>((resolve) =>
-      connection.call(request, timeoutMs, (reply, response) => resolve({ node, request, reply, response, written })),
-    )
+    const call = await callOn(connection, { node, request, written }, timeoutMs)
     if (call.reply.type !== 'ok' && call.reply.contact === 'timed-out') this.#timeouts.set(`${node} ${request.f}`, call)
     return call
   }

@@ -3,7 +3,6 @@
  * has happened to the key. A definition that misreads a refusal would make a correct store look illegal.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { looksRefused } from '../../../cluster/definitions/clients/yaml-advice.ts'
 import type { Json, Request } from '../../../cluster/interfaces/operation.ts'
 import { type NodeId, type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
@@ -19,7 +18,15 @@ import {
   type ObservedCall,
   observe,
 } from './experiments.ts'
-import { type Finding, firstMisread, judgeReads, judgeRegister, judgeWrites, type RegisterKind } from './verdicts.ts'
+import {
+  type Finding,
+  firstMisread,
+  judgeReads,
+  judgeRegister,
+  judgeWrites,
+  type RegisterKind,
+  untilMisread,
+} from './verdicts.ts'
 
 export interface ResponsesOptions extends Laboratory {
   readonly nodes: readonly NodeId[]
@@ -43,18 +50,6 @@ const moreSamples = 24
 export function checkHealthy(system: System, { timeoutMs, ...subject }: Subject): Promise<Finding[]> {
   const limits = { timeoutMs: Math.max(timeoutMs, cutMs), visibleMs: Math.max(timeoutMs, visibleMs) }
   return checkResponses({ ...subject, ...limits, system, nodes: servingNodesOf(system) })
-}
-
-/** If no node counts as leader, `leads` probably misreads their responses. */
-export async function checkRoles(system: System): Promise<Finding[]> {
-  const { access } = system
-  if (access?.leadsResponse === undefined || system.leader?.() !== undefined) return []
-  const texts = await Promise.all(
-    access.nodes.map((node) => Promise.race([access.leadsResponse?.(node), sleep(cutMs)])),
-  )
-  const lines = access.nodes.map(({ id }, at) => `\n  ${id}: ${texts[at] ?? 'no response'}`)
-  const text = `no node is the leader according to \`leads\`. Compare it with their responses:${lines.join('')}`
-  return [{ type: 'warning', text }]
 }
 
 /** Returns only the first finding of the type `misread`, if there is one. Finds nothing if the workload has no read that shows a change. */
@@ -94,11 +89,6 @@ export async function checkResponses(options: ResponsesOptions): Promise<Finding
   const others = registerExperiments(fresh, served).filter(({ change }) => operations.includes(change.f))
   const observed = await observe(options, { experiments: others, readers, writer: served.node })
   return untilMisread([...findings, ...judgeRegister(observed, writes)])
-}
-
-function untilMisread(findings: readonly Finding[]): Finding[] {
-  const misread = firstMisread(findings)
-  return misread ? [misread] : [...findings]
 }
 
 /** `served` is a write that took effect. */

@@ -1,6 +1,6 @@
 /** Collects the responses of isolated nodes. They include refusals that a healthy cluster never sends. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Call } from '../../../cluster/definitions/clients/calls.ts'
+import { type Call, callOn } from '../../../cluster/definitions/clients/calls.ts'
 import { type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import { scratchRequests } from '../../../cluster/interfaces/workload-spec.ts'
 import { type CutCalls, cutMs } from './experiments.ts'
@@ -10,14 +10,13 @@ import type { Subject } from './healthy.ts'
 const clientStartMs = 10_000
 const repeatMs = 100
 
-/** Cuts all links for a while, and repeats a change and two reads at each node. Does nothing if no link can be cut. */
+/** Cuts all links for a while, and repeats a change and two reads at each node. */
 export async function callIsolated(
   system: System,
   { workload, operations, written }: Subject,
   signal?: AbortSignal,
 ): Promise<CutCalls> {
   const { links } = system.controls
-  if (system.nodes.length === 1 || links === undefined) return { healthy: [], isolated: [] }
   const { change, read } = scratchRequests(workload, operations, { key: 'faultline-check', number: 1 })
   const requests = [
     ...(change ? [change] : []),
@@ -26,20 +25,14 @@ export async function callIsolated(
   const clients = servingNodesOf(system).flatMap((node) =>
     requests.map((request) => {
       const connection = system.connect(node)
-      const ask = (timeoutMs: number): Promise<Call> =>
-        new Promise((resolve) =>
-          connection.call(request, timeoutMs, (reply, response) =>
-            resolve({ node, request, reply, response, written }),
-          ),
-        )
-      return { connection, ask }
+      return { connection, ask: (timeoutMs: number) => callOn(connection, { node, request, written }, timeoutMs) }
     }),
   )
   const healthy = await Promise.all(clients.map(({ ask }) => ask(clientStartMs)))
   const served = clients.filter((_client, at) => healthy[at]?.reply.type === 'ok')
   healthy.push(...(await Promise.all(served.map(({ ask }) => ask(cutMs)))))
   // After an abort, the system is being stopped.
-  if (!signal?.aborted) links.cut(system.links)
+  if (!signal?.aborted) links?.cut(system.links)
   const isolated: Call[] = []
   let isCut = true
   // Closing the connections ends the calls that still wait.
@@ -51,6 +44,6 @@ export async function callIsolated(
   await sleep(cutMs)
   isCut = false
   for (const { connection } of clients) connection.close()
-  if (!signal?.aborted) links.heal(system.links)
+  if (!signal?.aborted) links?.heal(system.links)
   return { healthy, isolated }
 }

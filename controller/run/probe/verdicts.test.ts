@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Call } from '../../../cluster/definitions/clients/calls.ts'
 import type { Reply, Request } from '../../../cluster/interfaces/operation.ts'
-import { judgeIsolated } from './verdicts.ts'
+import { judgeIsolated, judgeLeaders } from './verdicts.ts'
 
 const write = { f: 'write', key: 'k', value: 5 }
 const read = { f: 'read', key: 'unused' }
@@ -36,4 +36,29 @@ test('a refusal that the definition does not take for a success is accepted', ()
   const healthy = [call(write, 'OK'), call(write, 'OK'), call(read, {})]
   const isolated = [call(write, 'NO LEADER', 'info'), call(read, 'NO LEADER', 'fail')]
   expect(judgeIsolated({ healthy, isolated })).toBeUndefined()
+})
+
+test.each<[string, [leads: boolean, group?: string][], string | undefined]>([
+  ['two leaders are a mistake', [[true], [true], [false]], 'misread'],
+  [
+    'two leaders of one shard are a mistake',
+    [
+      [true, 'a'],
+      [true, 'a'],
+      [true, 'b'],
+    ],
+    'misread',
+  ],
+  [
+    'each shard may have a leader',
+    [
+      [true, 'a'],
+      [true, 'b'],
+    ],
+    undefined,
+  ],
+  ['no leader is worth a warning', [[false], [false]], 'warning'],
+])('in a healthy cluster, %s', (_title, roles, type) => {
+  const claims = roles.map(([leads, group], at) => ({ node: `n${at + 1}`, leads, group, text: '' }))
+  expect(judgeLeaders(claims)[0]?.type).toBe(type)
 })

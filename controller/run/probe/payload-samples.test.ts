@@ -1,13 +1,14 @@
 /** @module-tag slow */
 import { expect, test } from 'vitest'
-import type { Json, Reply, Request } from '../../../cluster/interfaces/operation.ts'
+import type { Json, Received, Reply, Request } from '../../../cluster/interfaces/operation.ts'
+import type { PayloadKind } from '../../../cluster/interfaces/payloads.ts'
 import type { Connection } from '../../../cluster/interfaces/system.ts'
-import { type OwnCluster, trySamples } from './payload-samples.ts'
+import { type SampledCluster, trySamples } from './payload-samples.ts'
 
 type Create = ((value: string) => string) | undefined
 
 /** One node whose reads remove quotes, as `unjson` does. `create` encodes the value of a compare-and-set from an absent key. */
-function clusterWith(create: Create): OwnCluster {
+function clusterWith(create: Create): SampledCluster {
   const data = new Map<string, Json | undefined>()
   const replyTo = ({ f, key, value }: Request): Reply => {
     const found = data.get(key) ?? null
@@ -24,7 +25,7 @@ function clusterWith(create: Create): OwnCluster {
     system: { nodes: ['n1'], connect: () => connection },
     events: [],
     clock: { monotonicUs: () => 0 },
-  } as unknown as OwnCluster
+  } as unknown as SampledCluster
 }
 
 test.for<[string, Create, string | undefined]>([
@@ -57,7 +58,54 @@ test.for<[string, boolean, string | undefined]>([
     ...clusterWith(undefined),
     plan: { opTimeoutMs: 1000, workload: { options: { cas: 0 } } },
     system: { nodes: ['n1', 'n2', 'n3'], connect },
-  } as unknown as OwnCluster
+  } as unknown as SampledCluster
   const sample = { kind: 'letters', bytes: 60 } as const
   expect(await trySamples(cluster, [sample])).toEqual([{ ...sample, refusal }])
+})
+
+const absent: Received = { status: 404, body: { error: 'no such key' } }
+const found = (value: Json): Received => ({ status: 200, body: { value } })
+
+test.for<[string, PayloadKind, (value: string) => Received, object]>([
+  [
+    'cuts it',
+    'quotes',
+    (value) => found(value.slice(0, 12)),
+    { damage: expect.stringMatching(/^a read returned nothing in place of ".+", from byte 12 on$/) },
+  ],
+  [
+    'keeps only its number',
+    'letters',
+    (value) => found(Number.parseInt(value, 10)),
+    { refusal: expect.stringContaining('keeps only numbers') },
+  ],
+  [
+    'changes its letters',
+    'letters',
+    (value) => found(value.toUpperCase()),
+    { damage: expect.stringContaining('byte 8') },
+  ],
+  ['drops it', 'quotes', () => absent, { damage: expect.stringContaining('found no value') }],
+  ['drops the empty string', 'empty', () => absent, { damage: expect.stringContaining('found no value') }],
+  [
+    'returns the empty string, which the definition takes for null',
+    'empty',
+    found,
+    { refusal: expect.stringContaining('absent key') },
+  ],
+])('the probe judges a store that acknowledges a value, and %s', async ([, kind, respond, expected]) => {
+  const data = new Map<string, Received>()
+  const connection: Connection = {
+    call({ f, key, value = null }, _ms, done) {
+      if (f === 'write') data.set(key, typeof value === 'string' ? respond(value) : found(value))
+      const last = data.get(key) ?? absent
+      done({ type: 'ok', output: { value: Object(last.body).value || null } }, { last })
+    },
+    close: () => undefined,
+  }
+  const cluster = {
+    ...clusterWith(undefined),
+    system: { nodes: ['n1'], connect: () => connection },
+  } as unknown as SampledCluster
+  expect(await trySamples(cluster, [{ kind, bytes: 60 }])).toEqual([{ kind, bytes: 60, ...expected }])
 })

@@ -242,10 +242,3 @@ test.each<[string, Quirk, Record<string, string>, string]>([
   expect(found).not.toContain('misread')
   expect(found.slice(found.indexOf('warning: '))).toContain(text)
 })
-
-test('a success with another status than `ok` allows gets a warning', async () => {
-  const creating: Quirk = (op, apply) => [op.from === null ? 201 : 200, apply(op)[1]]
-  const cas = (status: string) => ({ cas: `value: success, ok: { $status: ${status} }` })
-  expect(await check(creating, cas('200'))).toMatch(/warning: a cas that rightly .* indeterminate.*status 201/s)
-  expect(await check(creating, cas('[200, 201]'))).not.toContain('warning')
-})
