@@ -97,9 +97,9 @@ operations:
 `,
     )
     const { stdout } = await launch(['check-system', './cluster.yaml', '--yes'], { cwd: root })
-    expect(stdout).toMatch(/^! write through b had no effect.*\n.*status 400 another protocol/m)
+    expect(stdout).toContain('no operation succeeded at b (status 400: another protocol)')
     expect(stdout).not.toContain('Check its address')
-    expect(stdout).not.toContain('through a had')
+    expect(stdout).not.toContain('succeeded at a')
   } finally {
     child.kill()
     other.close()

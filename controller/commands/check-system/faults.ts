@@ -87,7 +87,7 @@ export async function tryFaults(checklist: Checklist, plan: Plan, given: Given, 
     const breakdowns = outcome.problems.filter(({ type }) => type === 'crash' || type === 'recovery')
     for (const { cause } of breakdowns) checklist.failStore(cause)
     const [other] = breakdowns.length === 0 ? outcome.problems : []
-    if (other) checklist.advise(`a test will probably fail, as this run did: ${other.cause}`)
+    if (other) checklist.note(`a test will probably fail, as this run did: ${other.cause}`)
   } finally {
     remove()
   }

@@ -1,7 +1,7 @@
 /** The check on real processes. It prints the facts of the probe, and `check-system` then tries the faults. */
 
 import { advice } from '../../../cluster/definitions/clients/advice.ts'
-import { type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
+import type { System } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import { systems } from '../../../cluster/systems/index.ts'
@@ -156,10 +156,8 @@ function tellServing(checklist: Checklist, probed: Probed): void {
 /** Says what a run cannot check on this system. The check fails if requests fail even without faults. */
 function tellBaseline(checklist: Checklist, { facts: { baseline, leaders }, system }: Probed): void {
   if (baseline === undefined) return
-  const { hasProbeTimedOut, refusals, responding, unserved } = baseline
+  const { hasProbeTimedOut, refusals, unserved } = baseline
   const silent = refusals.filter(hasTimedOut).map(({ node }) => node)
-  for (const node of servingNodesOf(system).filter((each) => responding?.includes(each) === false))
-    checklist.advise(`${node} did not respond. Check its address in the definition`)
   const slow = '\n  If requests take longer than a second, raise --op-timeout'
   if (unserved !== undefined)
     checklist.fail(`without any fault, ${unserved}${loggedErrors(system)}${hasProbeTimedOut ? slow : ''}`)

@@ -10,8 +10,10 @@ import {
   refusalCondition,
   successCondition,
 } from '../../../cluster/definitions/clients/yaml-advice.ts'
+import { lacksResponse } from '../../../cluster/interfaces/operation.ts'
 import type { LeaderClaim } from '../../../cluster/interfaces/system.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
+import { unservedNote } from '../../../nemesis/recovery/baseline.ts'
 import { type CutCalls, claimsChange, hasEffect, isNew, type ObservedCall } from './experiments.ts'
 
 export interface Finding {
@@ -81,8 +83,15 @@ export function judgeWrites(
   const unclear = writes.find((write) => write.reply.type === 'info' && !hasEffect(write) && write.response?.last)
   return [
     { type: 'passed', text: `${f} through ${namesOf(served)} took effect${refused}` },
-    ...(unclear ? [unclearRefusal(unclear, writes)] : []),
+    ...(unclear ? [unclearRefusal(unclear, writes)] : writes.flatMap(unservedNode)),
   ]
+}
+
+/** A node that serves nothing may have a wrong address. A follower's refusal is a certain failure, and says no such thing. */
+function unservedNode({ after, node, reply }: ObservedCall): Finding[] {
+  if (reply.type === 'ok' || after.some((read) => read.node === node)) return []
+  const isRefused = reply.type === 'fail' && !lacksResponse(reply.contact)
+  return isRefused ? [] : [{ type: 'warning', text: unservedNote(node, [reply]) }]
 }
 
 /** A register must be absent before its first write. In other workloads, a read may have any result then. */
