@@ -147,6 +147,6 @@ export interface StoreCode {
   readonly files: readonly string[]
   /** The binaries and scripts among them that the commands name. */
   readonly programs: readonly string[]
-  /** Keeps what real nodes have written since this time out of later digests. */
-  noteOutput(startedAtMs: number): void
+  /** Lets later digests show the edits of these files, which simulated nodes have opened. */
+  noteOpened(paths: readonly string[]): void
 }

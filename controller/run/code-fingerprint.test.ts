@@ -5,7 +5,10 @@ import { dirname, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { asOneCommand } from '../../cluster/base/scratch.ts'
+import { definedNodes } from '../../cluster/definitions/nodes.ts'
 import { findProgram } from '../../cluster/definitions/programs.ts'
+import { definedIn } from '../../cluster/definitions/project/project-files.ts'
+import { Protection } from '../../cluster/runtimes/third-party/own-data/protection.ts'
 import { codeFingerprintOf, fingerprintOfRun, storeCodeOf } from './code-fingerprint.ts'
 
 const root = fs.mkdtempSync(join(tmpdir(), 'faultline-code-'))
@@ -42,13 +45,20 @@ function fingerprintIn(dir: string): Promise<string | undefined> {
   return asOneCommand(async () => codeFingerprintOf(systemIn(dir), 'real'))
 }
 
-/** A command with one real run, during which these files are written. Returns the fingerprint at its end. */
-async function runWriting(dir: string, files: Files): Promise<string | undefined> {
+/** A command with real runs without overlays, during each of which these files are written. Returns the fingerprint at its end. */
+async function runWriting(dir: string, ...runs: readonly Files[]): Promise<string | undefined> {
   await setTimeout(60) // The times of newer files are not trusted.
   return asOneCommand(async () => {
-    const [startedAtMs, code] = [Date.now() - 20, storeCodeOf(systemIn(dir))]
-    write(dir, files)
-    code?.noteOutput(startedAtMs)
+    codeFingerprintOf(systemIn(dir), 'real')
+    const definition = { ports: {}, start: () => ['store'], connect() {}, operations: {}, [definedIn]: dir }
+    const nodes = definedNodes({ definition, directory: '/nodes', ports: { n1: {} }, shared: {}, options: {} })
+    for (const files of runs) {
+      const protection = new Protection({ definition, nodes })
+      protection.begin()
+      await setTimeout(20)
+      write(dir, files)
+      protection.noteOutput({ hasStarted: true })
+    }
     return codeFingerprintOf(systemIn(dir), 'real')
   })
 }
@@ -78,8 +88,22 @@ test.for<[string, string[], Files, Files]>([
   [
     'a script with files that only it names',
     ['node', 'main.js'],
-    { 'main.js': '', 'config.json': '', 'etc/share': '', '.settings/lease.txt': '', 'dist/log.js': '' },
-    { '.gitignore': 'dist\nconfig.json', '.git/index': '', 'README.md': '', 'main.test.js': '' },
+    {
+      'main.js': "import './dist/log.js'",
+      'config.json': '',
+      'etc/share': '',
+      '.settings/lease.txt': '',
+      'dist/log.js': '',
+    },
+    {
+      '.gitignore': 'dist\n*.txt',
+      '.settings/.gitignore': '!lease.txt',
+      '.git/info/exclude': 'scratch/',
+      'notes.txt': '',
+      'scratch/try.js': '',
+      'README.md': '',
+      'main.test.js': '',
+    },
   ],
   [
     'Python',
@@ -113,8 +137,9 @@ test.for<[string, string[], Files, Files]>([
     'cargo run',
     ['sh', '-c', 'cd HERE/kv && exec cargo run >> HERE/out.log'],
     { 'kv/src/main.rs': '', 'kv/Cargo.toml': '', 'raft/src/lib.rs': '', 'Cargo.toml': '' },
-    { 'target/generated.rs': '' },
+    { 'target/generated.rs': '', 'target/CACHEDIR.TAG': '' },
   ],
+  ['a wrapped go run', ['flock', 'lock', 'go', 'run', '.'], { 'main.go': '', 'go.mod': '' }, {}],
   ['Ruby', ['ruby', 'kv.rb'], { 'kv.rb': '', 'lib/raft.rb': '' }, {}],
   [
     'a script for a shell',
@@ -138,7 +163,7 @@ test.for<[string, string[], Files, Files]>([
   async ([, start, code, others]) => {
     const dir = project(JSON.stringify(start), { ...code, ...others })
     const first = await fingerprintIn(dir)
-    expect(first).toMatch(/^p[\da-f]{4}$/)
+    expect(first).toMatch(/^q[\da-f]{4}$/)
     fs.cpSync(dir, `${dir}-moved`, { recursive: true })
     expect(await fingerprintIn(`${dir}-moved`)).toBe(first)
     const run = { 'plan.json': '', 'environment.json': '', 'nodes/n1/config.js': '', 'nodes/n1/kv.py': '' }
@@ -183,6 +208,31 @@ test('a file that nodes keep changing is no edit, even if it existed before', { 
   for (const text of ['1', '2'])
     expect(await runWriting(dir, { 'stats.json': text, journal: text, [text]: '' })).toBe(first)
   expect(await fingerprintIn(dir)).toBe(first)
+})
+
+test('a source that changes in two runs in a row is no edit', { tags: ['slow'] }, async () => {
+  const dir = project(script, { 'main.js': "import './started.js'", 'started.js': '0' })
+  const first = await fingerprintIn(dir)
+  expect(await runWriting(dir, { 'started.js': '1' }, { 'started.js': '2' })).toBe(first)
+  expect(await runWriting(dir, { 'started.js': '3' })).toBe(first)
+  write(dir, { 'started.js': 'edited' })
+  expect(await fingerprintIn(dir)).not.toBe(first)
+})
+
+test('a file that git ignores counts once a simulated node has opened it, which is no edit itself', async () => {
+  const dir = project(script, { 'main.js': '', '.gitignore': '*.json', 'flags.json': '0' })
+  const first = await fingerprintIn(dir)
+  await asOneCommand(async () => storeCodeOf(systemIn(dir))?.noteOpened([join(dir, 'flags.json')]))
+  expect(await fingerprintIn(dir)).toBe(first)
+  write(dir, { 'flags.json': '1' })
+  expect(await fingerprintIn(dir)).not.toBe(first)
+})
+
+test('a store in an ignored folder of another repository has its files', async () => {
+  const dir = project("['node', 'play/main.js']", { '.git/HEAD': '', '.gitignore': 'play', 'play/main.js': '' })
+  const first = await fingerprintIn(dir)
+  write(dir, { 'play/flags.json': '' })
+  expect(await fingerprintIn(dir)).not.toBe(first)
 })
 
 test('an edit during a run does not remain hidden as output', { tags: ['slow'] }, async () => {
@@ -269,6 +319,20 @@ test.skipIf(findProgram('npm') === undefined)(
   },
 )
 
+test.skipIf(findProgram('npm') === undefined)(
+  'what a build writes is no edit (needs npm)',
+  { tags: ['slow'] },
+  async () => {
+    const manifest = JSON.stringify({ scripts: { prestart: 'date +%N > version.js', start: 'node main.js' } })
+    const dir = project("['npm', 'start']", {
+      'package.json': manifest,
+      'main.js': "import './version.js'",
+      'version.js': '',
+    })
+    expect(await fingerprintIn(dir)).toBe(await fingerprintIn(dir))
+  },
+)
+
 test.each([
   [['docker', 'run', '-v', 'HERE/kv:/kv', 'image']],
   [['sh', '-c', 'exec ssh host ./kv']],
@@ -281,7 +345,7 @@ test.each([
 
 test('built-in nodes have one fingerprint in both runtimes, and a cluster that already runs has none', () => {
   const of = (name: string, mode: 'real' | 'sim') => codeFingerprintOf({ name, nodes: 3, options: {} }, mode)
-  expect(of('raft-kv', 'sim')).toMatch(/^p[\da-f]{4}$/)
+  expect(of('raft-kv', 'sim')).toMatch(/^q[\da-f]{4}$/)
   expect(of('raft-kv', 'real')).toBe(of('raft-kv', 'sim'))
   expect(of(join(import.meta.dirname, '../../docs/example/docker/cluster.yaml'), 'real')).toBeUndefined()
 })

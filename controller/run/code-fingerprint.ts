@@ -13,7 +13,7 @@ import { hashOf } from '../planning/inputs/field-hashes.ts'
 import { type SystemPart, systemNamed } from '../planning/inputs/parts.ts'
 
 /** Begins each fingerprint, and names the way in which it is computed. */
-const mark = 'p'
+const mark = 'q'
 
 /**
  * Returns `undefined` if the code cannot be known. It is as short as the hash of a field, so it reveals no password in a

@@ -106,8 +106,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     const lagMs = Math.max(0, lag.max / 1e6 - lagResolutionMs) // The time between two turns also counts.
     const errors = recorder.close(seen.evidence)
     const result = withStoreErrors(seen, errors.map(reasonOf))
-    const refusal = run.nodes.system.refusal?.() ?? result.startError
-    if (refusal instanceof UsageError) throw refusal
+    if (result.startError instanceof UsageError) throw result.startError
     const { originUs, startUs } = session
     const mayKeepNodes = startUs !== undefined && result.frozen === undefined
     return {

@@ -1,9 +1,10 @@
 /** Runs a plan on real processes, stores its history, then checks it and writes the report. */
 
+import { withNeededFolders } from '../../cluster/runtimes/third-party/own-data/protection.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { TimeSpent } from '../../results/analysis/coverage/time-spent.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
-import { codeFingerprintOf, fingerprintOfRun, storeCodeOf } from './code-fingerprint.ts'
+import { codeFingerprintOf, fingerprintOfRun } from './code-fingerprint.ts'
 import type { SessionResult } from './judge/session-result.ts'
 import { judgeRun } from './judge-run.ts'
 import { prepareRun, type RunOptions } from './prepare.ts'
@@ -25,14 +26,16 @@ export interface EndedRun extends Report, Pick<SessionResult, 'evidence' | 'shor
 }
 
 export function runReal(plan: Plan, options: RunOptions): Promise<EndedRun> {
-  return inProjectTurn(plan, { kind: options.parts?.system, signal: options.signal }, () => runNow(plan, options))
+  const hasFailed = ({ outcome }: EndedRun): boolean => outcome.outcome === 'harness' && !options.signal?.aborted
+  return inProjectTurn(plan, { kind: options.parts?.system, signal: options.signal }, () =>
+    withNeededFolders(() => runNow(plan, options), hasFailed),
+  )
 }
 
 async function runNow(plan: Plan, options: RunOptions): Promise<EndedRun> {
-  const [beganMs, startedAtMs] = [performance.now(), Date.now()]
+  const beganMs = performance.now()
   const run = await prepareRun(plan, options)
   const { nodes, display } = run
-  const code = storeCodeOf(run.plan.system, run.parts.system)
   // Keeps the first uncaught error as its reason. That also counts if it comes while the nodes are stopped.
   const uncaught = new AbortController()
   const ignoreUncaught = onUncaught((what) => uncaught.abort(what))
@@ -66,7 +69,6 @@ async function runNow(plan: Plan, options: RunOptions): Promise<EndedRun> {
     await nodes.stop()
     throw error
   } finally {
-    code?.noteOutput(startedAtMs)
     display?.close()
     ignoreUncaught()
     run.unlock?.()

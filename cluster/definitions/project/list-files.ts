@@ -5,15 +5,17 @@ import { basename, dirname, join } from 'node:path'
 
 export type FileFacts = Pick<Stats, 'ctimeMs' | 'ino' | 'mode' | 'mtimeMs' | 'size'>
 
+export type Filter = (path: string, stats: Stats) => boolean
+
 /** No deeper level of folders is entered after so many names. */
 const mostEntries = 30_000
-/** A folder with more names holds data. */
+/** A folder is listed only up to so many names. */
 const mostInFolder = 5_000
 
 /** Begins the name of a temporary folder for nodes, which may lie in a project. */
 export const nodeDirectoryPrefix = '.faultline-nodes-'
 
-const ofTools =
+export const ofTools =
   /^(node_modules|__pycache__|\.(git(ignore)?|hg|svn|jj|github|idea|vscode|gradle|nyc_output|faultline-nodes-\w+|cache|\w+[_-]cache))$/
 /** These files mark a cache, such as Cargo's `target`, or an environment of Python. */
 const marks = ['CACHEDIR.TAG', 'pyvenv.cfg', 'conda-meta']
@@ -25,7 +27,7 @@ const besideRuns = /^\.?(latest|reserve|(findings|definitions)\.json|(tries|pass
  * The files below `directory` by their full paths, the nearest first. Leaves out version control, installed packages, caches
  * and the results of faultline under any `--root`. A shared folder is listed without its subfolders.
  */
-export function listProjectFiles(directory: string): Map<string, FileFacts> {
+export function listProjectFiles(directory: string, isSkipped?: Filter): Map<string, FileFacts> {
   const files = new Map<string, FileFacts>()
   const [visited, campaigns] = [new Set<string>(), new Set<string>()]
   let [level, count] = [[directory], 0]
@@ -42,12 +44,16 @@ export function listProjectFiles(directory: string): Map<string, FileFacts> {
       if (isRoot) campaigns.add(join(dirname(folder), 'campaigns'))
       const own = names.filter((name) => !(isRoot && (runFolder.test(name) || besideRuns.test(name))))
       if (folder !== directory && isLeftOut(own)) continue
-      count += own.length
+      count += Math.min(own.length, mostInFolder)
       const isShared = isSharedFolder(real)
-      for (const path of own.sort().flatMap((name) => (ofTools.test(name) ? [] : join(folder, name)))) {
+      for (const path of own
+        .sort()
+        .slice(0, mostInFolder)
+        .flatMap((name) => (ofTools.test(name) ? [] : join(folder, name)))) {
         const stats = statsOf(path)
-        if (stats?.isFile()) files.set(path, stats)
-        else if (stats?.isDirectory() && !isShared) deeper.push(path)
+        if (stats === undefined || isSkipped?.(path, stats)) continue
+        if (stats.isFile()) files.set(path, stats)
+        else if (stats.isDirectory() && !isShared) deeper.push(path)
       }
     }
     level = deeper
@@ -59,6 +65,19 @@ export function listProjectFiles(directory: string): Map<string, FileFacts> {
 export function isSharedFolder(path: string): boolean {
   const ofSystem = /^\/(home|root|opt|srv|etc|var|(var\/)?tmp|dev\/shm|usr(\/local)?|(usr\/(local\/)?)?(s?bin|lib))?$/
   return ofSystem.test(path) || [tmpdir(), process.env.HOME].some((each) => each && realPathOf(each) === path)
+}
+
+export function isUnchanged(before: FileFacts | undefined, now: FileFacts): boolean {
+  return before?.ino === now.ino && before.mtimeMs === now.mtimeMs && before.size === now.size
+}
+
+export function isWithin(path: string, folder: string): boolean {
+  return join(path, '/').startsWith(join(folder, '/'))
+}
+
+/** The directory and those above it, the nearest first. */
+export function upwardsFrom(directory: string): string[] {
+  return dirname(directory) === directory ? [directory] : [directory, ...upwardsFrom(dirname(directory))]
 }
 
 /** Follows links. Returns `undefined` for a path that is missing, too long or not permitted. */
@@ -88,7 +107,7 @@ export function realPathOf(path: string): string {
 
 function isLeftOut(names: readonly string[]): boolean {
   const isRun = names.includes('plan.json') && names.includes('environment.json')
-  return isRun || names.length > mostInFolder || marks.some((mark) => names.includes(mark))
+  return isRun || marks.some((mark) => names.includes(mark))
 }
 
 function isIndexOfResults(folder: string, name: string): boolean {

@@ -160,13 +160,12 @@ function checkEnvFiles({ env, words }: NodeCommand, files: NodeStart['files'], c
   return new Map(read.map(([original, { path }]) => [original, path]))
 }
 
-function guardOf({ definition, node, onWarning }: Context): Guard {
+function guardOf({ definition, node }: Context): Guard {
   return {
     nodeDirectory: node.dir,
     workingDirectory: node.dir,
     hostnames: [...hostTable(node.all).keys()],
     allowed: definition.allowOutside ?? [],
     written: writtenOf(definition),
-    onWarning,
   }
 }

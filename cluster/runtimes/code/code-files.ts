@@ -52,6 +52,10 @@ export class CodeFiles {
   }
 }
 
+export function isSource(path: string): boolean {
+  return scripts.test(path) || compiledSources.test(path)
+}
+
 /** Depends on the names and contents of the files, but not on their directories, nor on the name of `unnamed`. */
 export function digestOf(hashes: ReadonlyMap<string, string>, unnamed?: string): string {
   const lines = Array.from(hashes, ([path, hash]) => `${path === unnamed ? '' : basename(path)} ${hash}`)

@@ -1,41 +1,56 @@
 /**
- * Hashes all that nodes can read in their project, without their own output.
+ * Answers which files of a project are the store: those that git does not ignore, and any other that a simulated node has
+ * opened. Files that a run or a build has written are no edits.
  *
  * 1. A command lists and hashes the project once, before its first node starts. After that it looks only at the sources again,
  *    so no output can change the fingerprint within a command.
- * 2. A file that appears or changes during a real run is output, and is noted as such for later commands. Sources and
- *    configuration files that existed before are never output.
- * 3. The user may have made that change. So a file that existed before counts again after a command whose nodes left it alone.
- *    It also counts again if it changes between runs, and so does a new program or file of settings.
+ * 2. A file that real nodes may have written keeps its earlier hash, until it changes between runs, or a run leaves it alone.
+ * 3. Without an overlay, the user's edit during a run looks like a write of a node. So a source must change in two runs in a row.
  */
-import { basename, join, relative } from 'node:path'
+import { existsSync, readFileSync } from 'node:fs'
+import { basename, dirname, join, relative } from 'node:path'
+import ignore, { type Ignore } from 'ignore'
 import { remembered } from '../../base/scratch.ts'
 import { userDirectory } from '../../base/user-directories.ts'
-import { type FileFacts, isSharedFolder, listProjectFiles, statsOf } from '../../definitions/project/list-files.ts'
-import { compiled, compiledSources, configuration, hashOf, headOf, scripts, stampOf } from './code-files.ts'
+import {
+  type FileFacts,
+  type Filter,
+  isSharedFolder,
+  isWithin,
+  listProjectFiles,
+  statsOf,
+  upwardsFrom,
+} from '../../definitions/project/list-files.ts'
+import {
+  noteOf,
+  noteRedirections,
+  readNotes,
+  removeNote,
+  writeNote,
+} from '../../definitions/project/user-files/output-notes.ts'
+import { compiled, compiledSources, configuration, hashOf, headOf, isSource, stampOf } from './code-files.ts'
 import { packagesOf } from './folders.ts'
-import { noteRedirections, readNotes, removeNote, writeNote } from './output-notes.ts'
 
 /** What the commands of a definition can reach. */
-export interface Reach {
+interface Reach {
   readonly folders: readonly string[]
-  /** The nodes compile their sources when they start. Otherwise only the result of a compiler counts. */
-  readonly compiles: boolean
-  /** They also write the result into the project. */
-  readonly builds: boolean
+  /** The scripts that they run, and their imports. These count although git may ignore them. */
+  readonly modules: readonly string[]
+  /** The nodes run a compiled program, so its sources do not count. */
+  readonly isCompiled: boolean
 }
 
 interface Entry {
   readonly path: string
   readonly stamp: string
   readonly hash: string
-  readonly isOutput: boolean
 }
 
-/** Logs, documents, tests, and the files of editors and of faultline. */
-const neverRead =
-  /\.(log(\.\d+)?|pid|md|rst|html|pyc|sw[op]|tsbuildinfo)$|~$|([._]test|\.spec|\.fixture)\.\w+$|\.d\.[cm]?ts$|^(test_.*\.py|\.git\w+|faultline-known-issues\.yaml)$/
-export const buildOutput = /(^|\/)(target|_?build|dist|obj|out|zig-out)\//
+/** These are ignored in each project: logs, documents, tests, and the files of editors and of faultline. */
+const usualPatterns = `*.log *.log.[0-9]* *.pid *.md *.rst *.html *.pyc *.sw[op] *.tsbuildinfo *~ .git?* *[._]test.* *.spec.*
+  *.fixture.* *.d.ts *.d.[cm]ts test_*.py faultline-known-issues.yaml`
+const usual = ignore().add(usualPatterns.split(/\s+/))
+const isUsuallyIgnored: Filter = (path, stats) => stats.isFile() && usual.ignores(basename(path))
 /** Only these subfolders of a home or temporary directory belong to a script that lies there. */
 const besideScript = ['src', 'lib', 'dist', 'config']
 /** A larger file counts by its size, unless it is code. */
@@ -43,96 +58,111 @@ const mostBytes = 4 << 20
 /** Each run looks at so many sources, the nearest first. The next command notices an edit of the others. */
 const mostWatched = 2_000
 
+/** The hash with which each file has counted at the start of this command. */
+const firstHashes = new Map<string, string>()
+
 export class ProjectCode {
-  readonly #reach: Reach
-  readonly #entries: ReadonlyMap<string, Entry>
+  readonly #entries: readonly Entry[]
   readonly #watched: readonly Entry[]
 
-  constructor(reach: Reach) {
-    const entries = remembered(['project code', reach], () => entriesIn(reach))
-    this.#reach = reach
-    this.#entries = new Map(entries.map((entry) => [entry.path, entry]))
-    this.#watched = entries.filter(({ isOutput, path }) => !isOutput && isSource(path)).slice(0, mostWatched)
-  }
-
-  /** Changes with each edit that `hashes` would show, and is much cheaper. */
-  stamp(): string {
-    return this.#watched.map(({ path }) => stampOf(statsOf(path))).join()
+  constructor({ folders, isCompiled, modules }: Reach) {
+    this.#entries = remembered(['store files', folders, modules], () => entriesIn(folders, modules)).filter(
+      ({ path }) => !isCompiled || !compiledSources.test(path),
+    )
+    for (const { hash, path } of this.#entries) firstHashes.set(path, hash)
+    this.#watched = this.#entries.filter(({ path }) => isSource(path)).slice(0, mostWatched)
   }
 
   /** By path. */
   hashes(): Map<string, string> {
-    const hashes = new Map(Array.from(this.#entries, ([path, { hash }]) => [path, hash]))
-    for (const { path, stamp } of this.#watched) {
+    return new Map([...this.#entries.map(({ hash, path }) => [path, hash] as const), ...this.edits()])
+  }
+
+  /** The hashes of the sources that were written since the command began. */
+  edits(): [path: string, hash: string][] {
+    return this.#watched.flatMap(({ hash, path, stamp }) => {
       const stats = statsOf(path)
-      if (stats === undefined) hashes.delete(path)
-      else if (stampOf(stats) !== stamp) hashes.set(path, contentOf(path, stats) ?? '')
-    }
-    return hashes
-  }
-
-  /** Must be called when the nodes of a real run have stopped. */
-  noteOutput(startedAtMs: number): void {
-    const notes = readNotes()
-    for (const [path, facts] of filesIn(this.#reach)) {
-      const [entry, note] = [this.#entries.get(path), notes.get(path)]
-      const isUntouched = entry?.stamp === stampOf(facts)
-      if (isUntouched && entry?.isOutput) removeNote(path)
-      if (isUntouched || facts.ctimeMs < startedAtMs || (note && note.mtimeMs === undefined)) continue
-      if (entry && (isWrittenByHand(path) || contentOf(path, facts) === entry.hash)) continue
-      const mayBeEdit = entry !== undefined || mayBeWrittenByHand(path) || isCode(path, facts)
-      writeNote({ path, hash: entry?.hash, mtimeMs: mayBeEdit ? facts.mtimeMs : undefined })
-    }
+      if (stampOf(stats) === stamp) return []
+      const note = noteOf(path)
+      return [[path, note?.hash === hash && !note.isDoubted ? hash : (contentOf(path, stats) ?? '')]]
+    })
   }
 }
 
-function entriesIn(reach: Reach): Entry[] {
-  noteRedirections(reach.folders)
+/** The files that git does not ignore. The folder need not be in a repository. */
+export function listStoreFiles(folder: string): Map<string, FileFacts> {
+  const others = isSharedFolder(folder) ? besideScript.map((name) => join(folder, name)) : []
+  const isIgnored = ignoredIn(folder)
+  return new Map([folder, ...others].flatMap((each) => [...listProjectFiles(each, isIgnored)]))
+}
+
+export function ignoredIn(folder: string): Filter {
+  const above = upwardsFrom(folder)
+  const top = above.find((each) => existsSync(join(each, '.git'))) ?? folder
+  const own = [userDirectory('XDG_CACHE_HOME'), userDirectory('XDG_STATE_HOME')]
+  const isShared = isSharedFolder(folder)
+  const rules = new Map<string, Ignore>()
+  const rulesIn = (directory: string): Ignore => {
+    const texts = ['.git/info/exclude', '.gitignore'].map((name) => textOf(join(directory, name)))
+    const found = ignore({ ignorecase: false }).add(texts.join('\n'))
+    // A store may lie in an ignored folder of another project.
+    const hidesAll =
+      above.includes(directory) && directory !== folder && found.ignores(`${relative(directory, folder)}/`)
+    const kept = hidesAll ? ignore() : found
+    rules.set(directory, kept)
+    return kept
+  }
+  return (path, stats) => {
+    const name = basename(path)
+    if (isUsuallyIgnored(path, stats) || own.includes(path)) return true
+    if (isShared && stats.isFile() && (name.startsWith('.') || !(isWrittenByHand(name) || name.endsWith('.json'))))
+      return true
+    // The nearest file with a matching pattern decides.
+    const verdicts = upwardsFrom(dirname(path))
+      .filter((each) => isWithin(each, top))
+      .map((each) => (rules.get(each) ?? rulesIn(each)).test(relative(each, path) + (stats.isFile() ? '' : '/')))
+    return verdicts.find(({ ignored, unignored }) => ignored || unignored)?.ignored ?? false
+  }
+}
+
+/** Notes a file that has changed during a run, and that no overlay has kept from the nodes. */
+export function noteWritten(path: string, { mtimeMs }: FileFacts, { isNew }: { readonly isNew: boolean }): void {
+  const [hash, last] = [firstHashes.get(path), noteOf(path)]
+  const isFirst = last === undefined || (last.isDoubted === true && last.mtimeMs === mtimeMs)
+  writeNote({ path, hash, mtimeMs, isNew, isDoubted: hash !== undefined && isWrittenByHand(path) && isFirst })
+}
+
+function entriesIn(folders: readonly string[], modules: readonly string[]): Entry[] {
+  noteRedirections(folders)
   const notes = readNotes()
-  const packages = [...new Set(reach.folders.flatMap(packagesOf))]
-  const files = new Map([...filesIn(reach), ...filesIn({ folders: packages, compiles: false, builds: false })])
-  return [...files].flatMap(([path, facts]) => {
-    const note = notes.get(path)
-    const hash = note ? note.hash : contentOf(path, facts)
-    return hash === undefined ? [] : { path, stamp: stampOf(facts), hash, isOutput: note !== undefined }
-  })
-}
-
-function filesIn({ builds, compiles, folders }: Reach): [string, FileFacts][] {
-  const own = [userDirectory('XDG_CACHE_HOME'), userDirectory('XDG_STATE_HOME')].flatMap((each) => each ?? [])
-  return folders.flatMap((folder) => {
-    const isShared = isSharedFolder(folder)
-    return [folder, ...(isShared ? besideScript.map((name) => join(folder, name)) : [])]
-      .flatMap((each) => [...listProjectFiles(each)])
-      .filter(([path]) => !neverRead.test(basename(path)) && (compiles || !compiledSources.test(path)))
-      .filter(([path]) => !own.some((each) => path.startsWith(`${each}/`) && !folder.startsWith(each)))
-      .filter(([path]) => !builds || !buildOutput.test(relative(folder, path)))
-      .filter(([path]) => !isShared || (mayBeWrittenByHand(path) && !basename(path).startsWith('.')))
-  })
+  const installed = folders.flatMap(packagesOf).flatMap((each) => [...listProjectFiles(each, isUsuallyIgnored)])
+  const listed = [...folders.flatMap((each) => [...listStoreFiles(each)]), ...installed]
+  return [...new Map([...modules.map((path) => [path, statsOf(path)] as const), ...listed])].flatMap(
+    ([path, facts]) => {
+      const note = notes.get(path)
+      if (note === undefined && isWrittenByHand(path) && noteOf(path)) removeNote(path)
+      const hash = note && !note.isDoubted ? note.hash : contentOf(path, facts)
+      return hash === undefined ? [] : { path, stamp: stampOf(facts), hash }
+    },
+  )
 }
 
 /** Returns `undefined` for a file that `save` has written, or that cannot be read. */
-function contentOf(path: string, facts: FileFacts): string | undefined {
+export function contentOf(path: string, facts: FileFacts | undefined = statsOf(path)): string | undefined {
+  if (facts === undefined) return undefined
   try {
     if (/\.(ya?ml|sh)$/.test(path) && /^faultline-reproducer:/m.test(headOf(path, 65_536))) return undefined
-    return isCode(path, facts) || facts.size <= mostBytes ? hashOf(path, stampOf(facts)) : String(facts.size)
+    const isCode = isSource(path) || compiled.test(path) || (facts.mode & 0o100) !== 0
+    return isCode || facts.size <= mostBytes ? hashOf(path, stampOf(facts)) : String(facts.size)
   } catch {
     return undefined
   }
 }
 
-function isCode(path: string, { mode }: FileFacts): boolean {
-  return isSource(path) || compiled.test(path) || (mode & 0o100) !== 0
-}
-
-export function isSource(path: string): boolean {
-  return scripts.test(path) || compiledSources.test(path)
-}
-
-export function isWrittenByHand(path: string): boolean {
+function isWrittenByHand(path: string): boolean {
   return isSource(path) || path.endsWith('.sh') || configuration.test(basename(path))
 }
 
-function mayBeWrittenByHand(path: string): boolean {
-  return isWrittenByHand(path) || path.endsWith('.json')
+function textOf(path: string): string {
+  return statsOf(path)?.isFile() ? readFileSync(path, 'utf8') : ''
 }

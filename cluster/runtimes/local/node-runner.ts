@@ -13,6 +13,7 @@ import type {
   NodeAccess,
   NodeId,
   NodeStatus,
+  WrittenFiles,
 } from '../../interfaces/system.ts'
 import type { ReportedEvent } from '../../interfaces/system-event.ts'
 import type { DiskEffect } from '../../machine/disk/disk.ts'
@@ -95,7 +96,9 @@ export interface NodeRunner extends Changes {
   setupWarnings?(): readonly string[]
   untestedInHost?(): readonly HostFunction[]
   protectionError?(clientErrors: readonly string[]): string | undefined
-  refusal?(): Error | undefined
+  writtenFiles?(): WrittenFiles
+  /** Called after `close`, when no process of a node is left. */
+  onStopped?(): void
   /** Called once, when all nodes are ready for the first time. After that, the system has started. */
   prepare?(): Promise<void>
   /** The client address of each node, as a URL. */

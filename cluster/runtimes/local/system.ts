@@ -11,7 +11,7 @@ import { type Controls, clientLinks, type Link, peerLinks } from '../../interfac
 import { CrashAtStart, isCrashAtStart } from '../../interfaces/crashes.ts'
 import { type EventWithoutTime, SystemEvents } from '../../interfaces/events.ts'
 import type { MemberState } from '../../interfaces/members.ts'
-import type { HostFunction } from '../../interfaces/system.ts'
+import type { HostFunction, WrittenFiles } from '../../interfaces/system.ts'
 import {
   type AuditResult,
   type Connection,
@@ -201,6 +201,7 @@ class ProcessSystem implements System {
     for (const child of children) child.kill()
     this.#runner?.close()
     await this.#until(() => children.every((child) => child.isGone))
+    this.#runner?.onStopped?.()
     for (const network of [this.#runner?.network, this.#proxies])
       await new Promise<void>((resolve) => (network?.stop ? network.stop(resolve) : resolve()))
   }
@@ -279,8 +280,8 @@ class ProcessSystem implements System {
     return this.#runner?.protectionError?.(clientErrors)
   }
 
-  refusal(): Error | undefined {
-    return this.#runner?.refusal?.()
+  writtenFiles(): WrittenFiles | undefined {
+    return this.#runner?.writtenFiles?.()
   }
 
   audited(startUs?: number): AuditResult {

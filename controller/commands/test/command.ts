@@ -50,6 +50,7 @@ export function testCommand(): Command {
       if (options.watch) {
         process.exitCode = await watch(
           systemOf(),
+          options.root,
           typed.filter((word) => word !== '--watch'),
         )
         return

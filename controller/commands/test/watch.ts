@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 import pc from 'picocolors'
 import { packageRoot } from '../../../cluster/base/package-root.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { readNotes } from '../../../cluster/definitions/project/user-files/output-notes.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { visible } from '../../../results/format/html.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
@@ -18,7 +19,7 @@ import { planOf } from '../../planning/planner/planner.ts'
 import { storeCodeOf } from '../../run/code-fingerprint.ts'
 import { interruptSignal, isInterrupted, withDefaultSignals } from '../../terminal/interrupt.ts'
 import { planOptionsFrom, type SetupOptions } from '../options.ts'
-import { type StoreFiles, WatchedFiles } from './watched-files.ts'
+import { WatchedFiles } from './watched-files.ts'
 
 /** Set for the process of one call. */
 const watchedVariable = 'FAULTLINE_IS_WATCHED'
@@ -27,7 +28,7 @@ const pollMs = 250
 const stopMs = 20_000
 
 /** Returns the exit code of the last call, after Ctrl-C. */
-export async function watch(system: string, flags: readonly string[]): Promise<number> {
+export async function watch(system: string, root: string, flags: readonly string[]): Promise<number> {
   if (!isDefinitionFile(system))
     throw new UsageError({ given: `--watch with the built-in system ${system}`, expected: 'the file of a definition' })
   if (isInterrupted()) return outcomes.unknown.exitCode
@@ -35,28 +36,31 @@ export async function watch(system: string, flags: readonly string[]): Promise<n
   const say = (text: string): void =>
     (flags.includes('--json') ? console.error : console.log)(`\n${pc.dim(visible(text))}`)
   const files = new WatchedFiles(resolve(system))
+  const close = await files.open(root)
   for (;;) {
     files.begin()
     const child = fork(fileURLToPath(new URL('controller/launch.js', packageRoot)), ['test', system, ...flags], {
       env: { ...process.env, [watchedVariable]: '1' },
     })
-    child.on('message', (store: StoreFiles) => files.add(store))
+    child.on('message', (paths: string[]) => files.add(paths))
     const exited = once(child, 'exit').then(([code]): number => code ?? outcomes.unknown.exitCode)
     let path: string | undefined
     while (path === undefined && !signal.aborted) {
       await sleep(pollMs)
       const hasExited = child.exitCode !== null || child.signalCode !== null
+      const isNewlyIdle = hasExited && files.phase !== 'idle'
+      if (hasExited) files.phase = 'idle'
       path = files.changed()
-      if (path !== undefined || !hasExited || files.phase === 'idle' || signal.aborted) continue
-      files.phase = 'idle'
-      say('Waiting for a change. Ctrl-C ends the command.')
+      if (isNewlyIdle && path === undefined && !signal.aborted) say('Waiting for a change. Ctrl-C ends the command.')
     }
     const code = await stop(child, exited)
     // An editor or a build may write several files for one change.
     await sleep(pollMs)
-    if (path === undefined || signal.aborted) return code
-    files.changed() // Notes what the nodes have written until they stopped.
-    say(`${relative('.', path)} has changed.`)
+    if (path === undefined || signal.aborted) return close().then(() => code)
+    const note = readNotes().get(path)
+    const what =
+      note && !note.isDoubted ? 'was written during the call, which starts again in case that was you' : 'has changed'
+    say(`${relative('.', path)} ${what}.`)
   }
 }
 
@@ -70,8 +74,7 @@ export function tellWatcher(options: SetupOptions): void {
   if (isInterrupted()) return
   // The next edit must not wait for this build.
   withDefaultSignals(() => {
-    const { files = [], programs = [] } = storeCodeOf(planOf(planOptionsFrom(options)).system) ?? {}
-    process.send?.({ files, programs } satisfies StoreFiles)
+    process.send?.(storeCodeOf(planOf(planOptionsFrom(options)).system)?.files ?? [])
   })
 }
 

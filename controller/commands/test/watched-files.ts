@@ -1,20 +1,10 @@
-/**
- * Notices edits of the sources, configuration and programs of a store. It polls, because editors replace files and builds
- * replace folders, and either ends a watcher of the operating system.
- */
-import { readdirSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
-import { listProjectFiles, realPathOf, statsOf } from '../../../cluster/definitions/project/list-files.ts'
-import { hashOf, stampOf } from '../../../cluster/runtimes/code/code-files.ts'
+/** Notices edits of the files of a store. A needless start is harmless, so all files count that git does not ignore. */
+import { basename, dirname, resolve } from 'node:path'
+import { isSharedFolder, isWithin, ofTools, realPathOf } from '../../../cluster/definitions/project/list-files.ts'
+import { readNotes } from '../../../cluster/definitions/project/user-files/output-notes.ts'
+import { isSource } from '../../../cluster/runtimes/code/code-files.ts'
 import { projectOf } from '../../../cluster/runtimes/code/folders.ts'
-import { readNotes } from '../../../cluster/runtimes/code/output-notes.ts'
-import { buildOutput, isSource, isWrittenByHand } from '../../../cluster/runtimes/code/project-code.ts'
-
-/** The programs that the nodes run, which may be compiled or outside the project, and all other files of the store. */
-export interface StoreFiles {
-  readonly programs: readonly string[]
-  readonly files: readonly string[]
-}
+import { contentOf, ignoredIn, listStoreFiles } from '../../../cluster/runtimes/code/project-code.ts'
 
 export class WatchedFiles {
   /** `starting`: the call may be building the store. `running`: its nodes may be writing into the project. */
@@ -22,82 +12,75 @@ export class WatchedFiles {
   readonly #definition: string
   readonly #project: string
   /** The hash of each file at the start of the call. */
-  readonly #hashes = new Map<string, string>()
-  /** The stamp of each of their folders when it was last listed. */
-  readonly #folders = new Map<string, string>()
-  readonly #programs = new Set<string>()
-  /** Configuration files that a start script or a node has written. */
-  readonly #output = new Set(readNotes().keys())
+  readonly #hashes = new Map<string, string | undefined>()
+  /** The store's files that git ignores, or that lie elsewhere. A build may replace their folders, so they are polled. */
+  #others: readonly string[] = []
+  /** What builds and runs had written before this call. */
+  #output = new Set<string>()
+  /** Whether the project has had an event, or the phase has changed, since it was last listed. */
+  #isStale = false
+  #listedIn: WatchedFiles['phase'] = 'starting'
 
   constructor(definition: string) {
     this.#definition = realPathOf(definition)
     this.#project = projectOf(dirname(this.#definition))
   }
 
+  /** Returns a function that ends the watch. `root` is that of the runs, beside which the campaigns lie. */
+  async open(root: string): Promise<() => Promise<void>> {
+    const { watch } = await import('chokidar')
+    const isIgnored = ignoredIn(this.#project)
+    const results = [resolve(root), resolve(root, '../campaigns')].filter((each) => !isWithin(this.#project, each))
+    const watcher = watch(this.#project, {
+      ignoreInitial: true,
+      ...(isSharedFolder(this.#project) && { depth: 0 }),
+      ignored: (path, stats) =>
+        path !== this.#project &&
+        (results.includes(path) || ofTools.test(basename(path)) || (stats !== undefined && isIgnored(path, stats))),
+    })
+    watcher.on('all', () => {
+      this.#isStale = true
+    })
+    watcher.on('error', (error) => console.error(`warning: some edits may start no call, because of ${error}`))
+    await new Promise<void>((ready) => watcher.once('ready', ready))
+    return () => watcher.close()
+  }
+
   /** Takes the files as they are now, for a new call. */
   begin(): void {
-    const known = [...this.#hashes.keys(), this.#definition, ...listProjectFiles(this.#project).keys()]
     this.phase = 'starting'
+    this.#output = new Set(readNotes().keys())
+    this.#isStale = true
     this.#hashes.clear()
-    for (const path of known) this.#note(path)
+    for (const path of [...listStoreFiles(this.#project).keys(), this.#definition, ...this.#others])
+      this.#hashes.set(path, contentOf(path))
   }
 
   /** The call has built the store, and knows its files. */
-  add({ files, programs }: StoreFiles): void {
-    for (const path of programs) this.#programs.add(path)
-    for (const path of files) if (!this.#hashes.has(path) || this.#isBuilt(path)) this.#note(path)
+  add(files: readonly string[]): void {
+    const listed = isSharedFolder(this.#project) ? new Map() : listStoreFiles(this.#project)
+    this.#others = files.filter((path) => !listed.has(path) && !path.includes('/node_modules/'))
+    for (const path of this.#others) this.#hashes.set(path, contentOf(path))
     if (this.phase === 'starting') this.phase = 'running'
   }
 
-  /** A file that was edited, added or removed since the start of the call. */
+  /** A file that was edited, added or removed since the start of the call. Only the end of a build shows what it has written. */
   changed(): string | undefined {
-    const added = this.#added()
-    if (this.phase !== 'idle') for (const path of added) if (!isSource(path)) this.#output.add(path)
-    const edited = [...this.#hashes].flatMap(([path, hash]) => (contentOf(path) === hash ? [] : path))
-    return [...edited, ...added].find(
-      (path) => this.#counts(path) && !(this.phase === 'starting' && this.#isBuilt(path)),
-    )
-  }
-
-  #added(): string[] {
-    return [...this.#folders].flatMap(([folder, before]) => {
-      const stamp = stampOf(statsOf(folder))
-      this.#folders.set(folder, stamp)
-      const paths = stamp === before ? [] : namesIn(folder).map((name) => join(folder, name))
-      return paths.filter((path) => !this.#hashes.has(path) && this.#counts(path) && contentOf(path) !== '')
+    const isEdited = (path: string): boolean => contentOf(path) !== this.#hashes.get(path)
+    if (isEdited(this.#definition)) return this.#definition
+    if (this.phase === 'starting') return undefined
+    const isDue = this.#isStale || this.#listedIn !== this.phase
+    ;[this.#isStale, this.#listedIn] = [false, this.phase]
+    const paths = isDue ? [...this.#hashes.keys(), ...listStoreFiles(this.#project).keys()] : this.#others
+    const edited = paths.filter(isEdited)
+    const notes = edited.length > 0 ? readNotes() : undefined
+    // The nodes' files get their notes at the end of each run.
+    const mayBeOfNodes = (path: string): boolean =>
+      this.#output.has(path) || (!this.#hashes.has(path) && !isSource(path))
+    return edited.find((path) => {
+      const note = notes?.get(path)
+      if (note) return note.isDoubted === true || (this.#hashes.has(path) && !this.#output.has(path))
+      return this.phase === 'idle' || !mayBeOfNodes(path)
     })
-  }
-
-  #note(path: string): void {
-    if (!this.#counts(path)) return
-    this.#hashes.set(path, contentOf(path))
-    this.#folders.set(dirname(path), stampOf(statsOf(dirname(path))))
-  }
-
-  #counts(path: string): boolean {
-    if (path === this.#definition || this.#programs.has(path) || isSource(path)) return true
-    return isWrittenByHand(path) && !this.#output.has(path)
-  }
-
-  #isBuilt(path: string): boolean {
-    return buildOutput.test(relative(this.#project, path)) || (!isWrittenByHand(path) && path !== this.#definition)
-  }
-}
-
-/** Empty for a file that is missing or cannot be read. A file is read again only if its stamp has changed. */
-function contentOf(path: string): string {
-  try {
-    const stats = statsOf(path)
-    return stats?.isFile() ? hashOf(path, stampOf(stats)) : ''
-  } catch {
-    return ''
-  }
-}
-
-function namesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder)
-  } catch {
-    return []
   }
 }

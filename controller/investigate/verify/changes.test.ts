@@ -2,6 +2,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { parseYaml } from '../../../cluster/base/yaml-text.ts'
+import { projectWith } from '../../../cluster/definitions/project/project.fixture.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import type { Layer } from '../../../results/findings/relation.ts'
 import { validRun } from '../../../results/store/examples.fixture.ts'
@@ -130,4 +131,25 @@ test.each<[keyof typeof project, string, string[]]>([
   expect(hidingFields(reproducer)).toEqual(hiding)
   // A run of 0.8.0 has no hashes of these files.
   expect(hidingFields({ ...reproducer, definition: systemNamed(old.name).fieldHashes })).toEqual([])
+})
+
+test.each([
+  ['while it is loaded', "const rules = readFileSync(join(import.meta.dirname, ['rules', 'json'].join('.')))"],
+  ['during a run', "const rules = () => readFileSync(join(import.meta.dirname, 'rules.json'))"],
+])('a file that a workload reads %s belongs to the definition', (_when, line) => {
+  const workload = `import { readFileSync } from 'node:fs'
+    import { join } from 'node:path'
+    ${line}
+    export default {
+      name: 'own',
+      operations: { read: { returns: Number, readOnly: true } },
+      *client({ send, key }) { yield* send.read(key()) },
+      model: { init: () => 0, step: (state) => ({ state, result: state }) },
+    }`
+  const files = { 'store.yaml': `${before}workloads: [./own.mjs]`, 'own.mjs': workload, 'other.json': '' }
+  const [strict = {}, lax = {}] = ['1', '2'].map((rules) =>
+    definitionOf(systemNamed(join(projectWith({ ...files, 'rules.json': rules }), 'store.yaml'))),
+  )
+  expect(Object.keys(strict).filter((name) => strict[name] !== lax[name])).toEqual(['./rules.json'])
+  expect(strict).not.toHaveProperty(['./other.json'])
 })

@@ -1,7 +1,9 @@
 /** Finds the edits of a definition since a failure. They can hide it without a fix. */
+
+import { withImports } from '../../../cluster/runtimes/code/imports.ts'
 import type { Layer } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
-import { fieldsIn, withImports } from '../../planning/inputs/own-files.ts'
+import { fieldsIn } from '../../planning/inputs/own-files.ts'
 import { ownFilesIn, systemNamed } from '../../planning/inputs/parts.ts'
 import { storeCodeOf } from '../../run/code-fingerprint.ts'
 import { isHarmless } from './harmless-fields.ts'

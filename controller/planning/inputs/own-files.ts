@@ -2,13 +2,17 @@
  * The user's workloads, faults and decoders belong to the definition, although they have their own files. An edit of one
  * can make a failure disappear while the store stays as it was.
  */
-import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
+import fs from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { basename, dirname, relative, resolve } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { isObject } from '../../../cluster/base/schema.ts'
 import { type UserSource, userSource } from '../../../cluster/base/user-source.ts'
-import { realPathOf, statsOf } from '../../../cluster/definitions/project/list-files.ts'
-import { headOf, scripts } from '../../../cluster/runtimes/code/code-files.ts'
+import { isWithin, realPathOf } from '../../../cluster/definitions/project/list-files.ts'
+import { readNotes } from '../../../cluster/definitions/project/user-files/output-notes.ts'
+import { projectOf } from '../../../cluster/runtimes/code/folders.ts'
+import { isScript, withImports } from '../../../cluster/runtimes/code/imports.ts'
+import { contentOf, listStoreFiles } from '../../../cluster/runtimes/code/project-code.ts'
 import { type FieldHashes, hashOf } from './field-hashes.ts'
 
 export interface OwnFile {
@@ -17,6 +21,29 @@ export interface OwnFile {
   readonly hash: string
   /** Absent for the argument of `defineWorkload` or `defineFault`, which counts by itself, wherever it is written. */
   readonly path?: string
+}
+
+/** The files that were read while modules were loaded, each with the stack of its reader. */
+const reads: { readonly path: string; readonly stack: string }[] = []
+
+/** Loads modules, and observes which files they read meanwhile. */
+export function observingReads<Result>(load: () => Result): Result {
+  const { readFileSync } = fs
+  fs.readFileSync = new Proxy(readFileSync, {
+    apply(read, _self, [file, options]) {
+      const path = file instanceof URL ? fileURLToPath(file) : String(file)
+      // A module may keep this function after its load.
+      if (fs.readFileSync !== readFileSync) reads.push({ path: resolve(path), stack: new Error().stack ?? '' })
+      return read(file, options)
+    },
+  })
+  syncBuiltinESMExports()
+  try {
+    return load()
+  } finally {
+    fs.readFileSync = readFileSync
+    syncBuiltinESMExports()
+  }
 }
 
 /** The stored hashes of a definition's fields, without those of the user's workload and fault files. */
@@ -51,64 +78,27 @@ export function ownFilesOf(fields: unknown, file: string): OwnFile[] {
   ]
 }
 
-/** These scripts and the modules that they import, with names that start in `directory`. */
+/** These scripts, the modules that they import and the data files that they read, with names that start in `directory`. */
 export function filesFrom(paths: readonly string[], directory: string): OwnFile[] {
-  return [...withImports(paths)].map(([path, text]) => ({
-    name: `./${relative(directory, path)}`,
-    hash: hashOf(text.replace(/\s+/g, '')),
-    path,
-  }))
+  const modules = withImports(paths)
+  return [
+    ...[...modules].map(([path, text]) => ({ path, hash: hashOf(text.replace(/\s+/g, '')) })),
+    ...dataFilesOf(modules, directory).map((path) => ({ path, hash: hashOf(contentOf(path)) })),
+  ].map((file) => ({ ...file, name: `./${relative(directory, file.path)}` }))
 }
 
-/**
- * The contents of these scripts and of the modules that they import from their own package, by real path. Loading a module
- * would execute it, so this reads the text, and may list a module whose import is commented out.
- */
-export function withImports(paths: readonly string[]): Map<string, string> {
-  const texts = new Map<string, string>()
-  const open = paths.filter((path) => isScript(realPathOf(path)))
-  for (let next = open.pop(); next !== undefined; next = open.pop()) {
-    const path = realPathOf(next)
-    if (texts.has(path)) continue
-    const text = readFileSync(path, 'utf8')
-    texts.set(path, text)
-    for (const [, specifier = ''] of text.matchAll(
-      /\b(?:from|import|require)\s*\(?\s*['"]((?:\.\.?\/|#)[^'"]+)['"]/g,
-    )) {
-      const found = candidatesFor(specifier, path).find(isModule)
-      if (found !== undefined) open.push(found)
-    }
-  }
-  return texts
-}
-
-const endings = ['.js', '.ts', '.json', '/index.js', '/index.ts']
-
-/** The files that an import in `importer` may mean. Node.js resolves a name such as `#model` from `imports` in package.json. */
-function candidatesFor(specifier: string, importer: string): string[] {
-  if (specifier.startsWith('#')) {
-    try {
-      return [createRequire(importer).resolve(specifier)]
-    } catch {
-      return [] // A missing module is reported by the run that needs it.
-    }
-  }
-  const base = resolve(dirname(importer), specifier)
-  return [base, base.replace(/js$/, 'ts'), ...endings.map((ending) => base + ending)]
-}
-
-/** A script may import its settings from a JSON file. */
-function isModule(path: string): boolean {
-  return path.endsWith('.json') ? statsOf(path)?.isFile() === true : isScript(path)
-}
-
-/** A compiled program is left out, because the build of the store changes it too. */
-function isScript(path: string): boolean {
-  try {
-    return statsOf(path)?.isFile() === true && (headOf(path, 2) === '#!' || scripts.test(path) || path.endsWith('.sh'))
-  } catch {
-    return false // A file that cannot be read is reported by the run that needs it.
-  }
+/** A read during a run comes too late to be observed, so a file also counts if a string in a module ends with its name. */
+function dataFilesOf(modules: ReadonlyMap<string, string>, directory: string): string[] {
+  if (modules.size === 0) return []
+  const [project, notes] = [projectOf(directory), readNotes()]
+  const places = [...modules.keys()].flatMap((path) => [`${path}:`, `${pathToFileURL(path)}:`])
+  const read = reads
+    .filter(({ stack }) => places.some((each) => stack.includes(each)))
+    .map(({ path }) => realPathOf(path))
+  const names = new Set([...modules.values()].flatMap((text) => text.match(/(?<=['"`/])[^'"`/\s]+(?=['"`])/g) ?? []))
+  const named = [...listStoreFiles(project).keys()].filter((path) => names.has(basename(path)))
+  const own = read.filter((path) => isWithin(path, project) && !path.includes('/node_modules/'))
+  return [...new Set([...own, ...named])].filter((path) => !modules.has(path) && !isScript(path) && !notes.has(path))
 }
 
 function sourceOf(part: unknown): UserSource[] {

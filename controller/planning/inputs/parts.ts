@@ -33,7 +33,7 @@ import { usualWorkloadsFor, workloadNamed, workloads } from '../../../workloads/
 import { refuseCodeInRun } from './code-in-runs.ts'
 import { maskSecretsInFields, withMaskedStarts } from './definition-secrets.ts'
 import { type FieldHashes, hashesOf } from './field-hashes.ts'
-import { filesFrom, type OwnFile, ownFilesOf } from './own-files.ts'
+import { filesFrom, type OwnFile, observingReads, ownFilesOf } from './own-files.ts'
 import { withUserModules } from './user-modules.ts'
 
 export interface Parts {
@@ -95,7 +95,8 @@ export function systemNamed(name: string, inline: Inline = {}): SystemPart {
   const system =
     loaded.get(path) ??
     loadSystem(name, () => {
-      const [definition, fields] = withUserModules(() => [loadDefinition(name), fieldsOfDefinition(name)] as const)
+      const load = () => [loadDefinition(name), fieldsOfDefinition(name)] as const
+      const [definition, fields] = withUserModules(() => observingReads(load))
       maskSecretsInFields(fields)
       const system = systemOfDefinition(definition, dirname(path))
       return { ...system, fieldHashes: hashesOf(fields), ownFiles: ownFilesOf(fields, path) }
@@ -195,7 +196,7 @@ function workloadIn(file: string): Workload {
     asWorkloadUsage(file, () => {
       if (!existsSync(path)) throw new DefinitionError(`there is no file ${path}`)
       return readWorkload(
-        withUserModules(() => defaultExportOf(path, 'defineWorkload')),
+        withUserModules(() => observingReads(() => defaultExportOf(path, 'defineWorkload'))),
         file,
       )
     })

@@ -15,6 +15,7 @@ import { endOfRun } from '../../../results/store/run.ts'
 import { writeAtomically } from '../../../results/store/store.ts'
 import type { TextReport } from '../../../results/text/run/text.ts'
 import { definitionOf, partsOf } from '../../planning/inputs/parts.ts'
+import { storeCodeOf } from '../code-fingerprint.ts'
 import { createDirectory, createHistory, type DirectoryOptions } from '../directory.ts'
 import { describeEnvironment } from '../environment.ts'
 import { WaitInterrupted } from '../project-turn.ts'
@@ -85,6 +86,7 @@ function keptCode({ system }: Plan, run: SimulatedRun): Pick<Environment, 'codeH
   // The stacks of compiled code name its sources, which no node has opened.
   const sources = new Set(stacksOf(run).flatMap((stack) => stack.map(({ file }) => file)))
   const isKept = openedFiles !== undefined && isDefinitionFile(system.name) && isFailure(outcome.outcome)
+  if (isKept) storeCodeOf(system)?.noteOpened(openedFiles)
   const archive = isKept ? archiveOfLoaded(system, [...openedFiles, ...sources]) : undefined
   const codeHash = archive && keep(archive)
   if (archive === undefined || codeHash === undefined) return {}

@@ -1,15 +1,15 @@
 /** @module-tag slow */
-import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs'
-import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { closeSync, openSync, readdirSync, readFileSync, symlinkSync, writeFileSync, writeSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { projectWith } from '../../../cluster/definitions/project/project.fixture.ts'
 import { whyNoNamespaces } from '../../../cluster/machine/namespaces.fixture.ts'
 import { typedIn } from '../../commands/investigate/bisect.fixture.ts'
 import { run } from '../../library/run.ts'
 
 const store = `const fs = require('node:fs')
-const folder = require('node:path').resolve(process.env.IN_NODE ? '.' : __dirname, 'data')
-if (process.env.WIPES) process.env.CACHE_DIR ? fs.rmSync(folder, { recursive: true }) : fs.rmdirSync(folder)
+const folder = require('node:path').resolve(process.env.IN_NODE ? '.' : __dirname, process.env.FOLDER ?? 'data')
+if (process.env.WIPES) process.env.CACHE_DIR ? fs.rmSync(folder, { recursive: true, force: true }) : fs.rmdirSync(folder)
 fs.mkdirSync(folder, { recursive: true })
 const path = folder + '/journal'
 const lines = () => fs.existsSync(path) ? fs.readFileSync(path, 'utf8').split('\\n').slice(0, -1) : []
@@ -29,14 +29,17 @@ const mine = '["mine",1]\n'
 const withNamespaces = test.skipIf(whyNoNamespaces() !== undefined)
 
 /** Hosts have overlays of all of /tmp, so most projects lie elsewhere. */
-function project(env: string, fields = '', parent = '/var/tmp') {
+function project(env: string, fields = '', parent = '/var/tmp', more = {}) {
   const yaml = `ports: { http: both }
 start: node --env-file=.env kv.cjs {port.http}
 operations:
   read: { request: POST /read, body: { key: '{key}' }, value: value }
   write: { request: POST /write, body: { key: '{key}', value: '{value}' } }
 ${fields}`
-  const cwd = projectWith({ '.env': env, 'kv.cjs': store, 'kv.yaml': yaml, 'data/journal': mine, 'tmp/x': '' }, parent)
+  const cwd = projectWith(
+    { '.env': env, 'kv.cjs': store, 'kv.yaml': yaml, 'data/journal': mine, 'tmp/README': '', ...more },
+    parent,
+  )
   const path = join(cwd, 'data/journal')
   const usual = { system: join(cwd, 'kv.yaml'), root: join(cwd, 'results/runs'), seed: 'v6-plain-1', nodes: 1 }
   return {
@@ -52,6 +55,14 @@ ${fields}`
   }
 }
 
+/** With `hosts: false`, the nodes then run as on a machine without namespaces. */
+function failMounts(): void {
+  const folder = projectWith({})
+  symlinkSync('/bin/false', join(folder, 'unshare'))
+  vi.stubEnv('PATH', `${folder}${delimiter}${process.env.PATH}`)
+  onTestFinished(() => void vi.unstubAllEnvs())
+}
+
 withNamespaces.for([
   ['/var/tmp', { faults: ['kill'], durationMs: 3000 }],
   ['/var/tmp', { faults: ['weather'], durationMs: 3000, nodes: 2 }],
@@ -63,20 +74,33 @@ withNamespaces.for([
   expect(setupWarnings).toEqual([expect.stringContaining('wrote to your folder data, which DATA_DIR in .env names')])
 })
 
+withNamespaces.for([
+  ['LOG_DIR=data', '', 'data'],
+  ['CACHE_DIR=data', 'hosts: false', 'data'],
+  ['', '', 'data'],
+  ['', 'hosts: false', '.'],
+] as const)('with %j and %j, a journal in %s stays as it is (needs namespaces)', async ([env, fields, folder]) => {
+  const { cwd, run } = project(`${env}\nFOLDER=${folder === '.' ? '' : folder}`, fields, '/var/tmp', { journal: mine })
+  const { setupWarnings, verdict } = await run()
+  expect([verdict, readFileSync(join(cwd, folder, 'journal'), 'utf8')]).toEqual(['valid', mine])
+  const [, copy = ''] = /Their changes went to (\S+)/.exec(setupWarnings) ?? []
+  expect(readFileSync(folder === '.' ? copy : join(copy, 'journal'), 'utf8')).toContain('faultline-trial')
+})
+
 withNamespaces('a node that cannot remove its folder gets advice (needs namespaces)', async () => {
   const { text } = await project('DATA_DIR=./data\nWIPES=1').run()
   expect(text).toContain("faultline's overlay protects your folder data")
 })
 
-withNamespaces.for(['/var/tmp', '/tmp'])(
-  'in %s, a temporary folder stays as it is beside protected data (needs namespaces)',
-  async (parent) => {
-    const { cwd, journal, run } = project('DATA_DIR=./data\nTMP_DIR=./tmp\nMOVES=from-tmp', '', parent)
-    const { verdict } = await run()
-    expect([verdict, journal()]).toEqual(['valid', mine])
-    expect(readFileSync(join(cwd, 'tmp/state.log'), 'utf8')).toContain('moved')
-  },
-)
+withNamespaces.for(
+  ['/var/tmp', '/tmp'].flatMap((parent) => [[parent, 'README'] as const, [parent, 'left-over'] as const]),
+)('in %s, a temporary folder with a %s stays real beside protected data (needs namespaces)', async ([parent, name]) => {
+  const env = 'DATA_DIR=./data\nTMP_DIR=./tmp\nMOVES=from-tmp'
+  const { cwd, journal, run } = project(env, '', parent, { [`tmp/${name}`]: '' })
+  const { verdict } = await run()
+  expect([verdict, journal()]).toEqual(['valid', mine])
+  expect(readFileSync(join(cwd, 'tmp/state.log'), 'utf8')).toContain('moved')
+})
 
 withNamespaces.for(['/var/tmp', '/tmp'])(
   'in %s, a crash on an overlay is no finding, and its advice resolves it (needs namespaces)',
@@ -107,19 +131,30 @@ withNamespaces('so does check-system, which leaves no folder behind (needs names
   expect([exitCode, readdirSync(cwd)], all).toEqual([0, before])
 })
 
-test('a node may remove and create its cache', async () => {
-  const { setupWarnings, verdict } = await project('CACHE_DIR=./data\nWIPES=1').run()
-  expect([verdict, setupWarnings]).toEqual(['valid', [expect.stringMatching(/^data\/journal in your project changed/)]])
+test('a node may remove and create its cache, also the one of the run before', async () => {
+  const { run } = project('CACHE_DIR=./tmp\nFOLDER=tmp\nWIPES=1')
+  for (const _turn of [1, 2]) expect(await run()).toMatchObject({ verdict: 'valid', setupWarnings: undefined })
 })
 
-test('without namespaces, the first change stops the run', async () => {
-  const { journal, run } = project('DATA_DIR=./data', 'hosts: false')
-  await expect(run()).rejects.toThrow(/data\/journal changed.*allowOutside: \[DATA_DIR\]/s)
-  expect(journal().replace(/.*faultline-trial.*\n/g, '')).toBe(mine)
+test.for(['DATA_DIR', 'LOG_DIR'])('without namespaces, no node starts if %s names files of the user', async (name) => {
+  failMounts()
+  const { journal, run } = project(`${name}=./data`, 'hosts: false')
+  await expect(run()).rejects.toThrow(
+    new RegExp(`data/journal, so they were not started.*allowOutside: \\[${name}]`, 's'),
+  )
+  expect(journal()).toBe(mine)
 })
 
-test.for(['', 'LOG_DIR=data'])('with %j, a warning names the file, and the next run its old value', async (env) => {
-  const { run } = project(env, 'hosts: false')
+test('without namespaces, nodes start beside named sources and settings', async () => {
+  failMounts()
+  const more = { 'test/a.js': '', 'test/b.js': '', 'test/case.json': '', 'etc/peers.json': '' }
+  const { run } = project('NODE_ENV=test\nCONFIG_DIR=etc\nIN_NODE=1', 'hosts: false', '/var/tmp', more)
+  expect(await run()).toMatchObject({ verdict: 'valid' })
+})
+
+test('without namespaces and variables, a warning names the file, and the next run its old value', async () => {
+  failMounts()
+  const { run } = project('', 'hosts: false')
   const { setupWarnings, verdict } = await run()
   expect([verdict, setupWarnings]).toEqual(['valid', [expect.stringMatching(/^data\/journal in your project changed/)]])
   const { text } = await run()
@@ -134,7 +169,7 @@ test('the nodes may change an allowed folder', async () => {
   expect(journal()).not.toBe(mine)
 })
 
-test("harmless nodes run beside the user's own server", async () => {
+withNamespaces("harmless nodes run beside the user's own server (needs namespaces)", async () => {
   const { path, run } = project('DATA_DIR=./data\nIN_NODE=1', 'hosts: false')
   const file = openSync(path, 'a')
   const writer = setInterval(() => writeSync(file, mine), 50)
@@ -144,6 +179,30 @@ test("harmless nodes run beside the user's own server", async () => {
   })
   const { setupWarnings, verdict } = await run()
   expect([verdict, setupWarnings]).toEqual(['valid', undefined])
+})
+
+test('a failure during which a node rewrites its source runs again, and becomes a finding', {
+  timeout: 400_000,
+}, async () => {
+  failMounts()
+  const lossy = store.replace(
+    "=== '/write')",
+    "=== '/write' && (globalThis.writes = (globalThis.writes ?? 0) + 1) % 25)",
+  )
+  const more = {
+    'kv.cjs': `${lossy}\nfs.writeFileSync(__dirname + '/started.js', '//' + Date.now())`,
+    'started.js': '',
+  }
+  const fields = 'hosts: false\nnodes: 1\nvary: { faults: [] }'
+  const { cwd } = project('', fields, '/var/tmp', {
+    ...more,
+    'run.sh': 'IN_NODE=1 exec node "$(dirname "$0")/kv.cjs" "$1"',
+  })
+  const yaml = join(cwd, 'kv.yaml')
+  // A script for a shell cannot be simulated.
+  writeFileSync(yaml, readFileSync(yaml, 'utf8').replace('node --env-file=.env kv.cjs', 'sh run.sh'))
+  const { all, exitCode } = await typedIn(cwd, 'npx faultline test ./kv.yaml --jobs 1')
+  expect([exitCode, all.includes('runs again, because the store changed')], all).toEqual([1, true])
 })
 
 test('the simulation changes nothing, and names the file', async () => {

@@ -26,12 +26,12 @@ export function withCurrentRepeat<Run extends { readonly repeat?: string }>(run:
 }
 
 /**
- * Releases up to 0.7.0 hashed only a program and its imports, so the same code had another fingerprint. A difference would
- * pass for an edit, so that code becomes unknown. These fingerprints lack the mark `p`, as do those of built-in systems up to 0.9.0.
+ * Releases up to 0.7.0 hashed only a program and its imports. Those up to 0.9.0 also hashed the files that git ignores, and
+ * wrote the mark `p`. So the same code had another fingerprint. A difference would pass for an edit, so that code becomes unknown.
  */
 export function withoutOldFingerprints<Stored extends object>(stored: Stored): Stored {
   const isOld = ([field, value]: [string, unknown]): boolean =>
-    ['codeFingerprint', 'failedCode', 'provedCode'].includes(field) && /^[\da-f]{4}(-|$)/.test(String(value))
+    ['codeFingerprint', 'failedCode', 'provedCode'].includes(field) && /^p?[\da-f]{4}(-|$)/.test(String(value))
   // All three fields are optional.
   return Object.fromEntries(Object.entries(stored).filter((entry) => !isOld(entry))) as Stored
 }

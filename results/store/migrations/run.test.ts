@@ -137,8 +137,9 @@ test.each([
 })
 
 test('a fingerprint that was computed in another way is unknown', () => {
-  expect(['a7f7', 'pa7f7'].map((codeFingerprint) => migrated({ codeFingerprint }).codeFingerprint)).toEqual([
+  expect(['a7f7', 'pa7f7', 'qa7f7'].map((codeFingerprint) => migrated({ codeFingerprint }).codeFingerprint)).toEqual([
     undefined,
-    'pa7f7',
+    undefined,
+    'qa7f7',
   ])
 })

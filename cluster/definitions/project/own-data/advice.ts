@@ -6,10 +6,8 @@ import { hostnameAdvice, mayNameNode } from '../../host-names.ts'
 import type { Destination } from './destinations.ts'
 import type { Escape, Guard } from './guard.ts'
 
-/** Throws a `DefinitionError` if there is evidence of an escape. The other escapes give warnings. */
-export function refuseEscapes(found: readonly Escape[], { allowed, hostnames, onWarning, written }: Guard): void {
-  for (const each of found) if (!each.destination.hasEvidence) onWarning(warningOf(each))
-  const all = found.filter(({ destination }) => destination.hasEvidence)
+/** Throws a `DefinitionError` if there is an escape. */
+export function refuseEscapes(all: readonly Escape[], { allowed, hostnames, written }: Guard): void {
   const escapes = all.filter(({ name }, at) => all.findIndex((each) => each.name === name) === at)
   if (escapes.length === 0) return
   // An override comes too late for a variable that the script has also made an argument.
@@ -29,12 +27,6 @@ export function refuseEscapes(found: readonly Escape[], { allowed, hostnames, on
     `  allowOutside: [${names.map((name) => `'${name}'`).join(', ')}]`,
   ]
   throw new DefinitionError(lines.join('\n'))
-}
-
-/** A warning is stored with the run, so it leaves out the value, which may be secret. */
-function warningOf({ destination, name, source }: Escape): string {
-  const resembled = 'path' in destination ? "a path outside the node's directory" : 'the address of another machine'
-  return `${name} in ${basename(source)} resembles ${resembled}. If it is one, override it. If not, list it in \`allowOutside\`.`
 }
 
 function textOf(destination: Destination): string {

@@ -1,12 +1,13 @@
 /**
  * Decides whether a setting sends a node to something that it may change outside its own directory. Only the name and the
- * value are known, and not what the program does with them. So each destination says whether there is evidence for it, or
- * only a resemblance. No host is contacted or resolved.
+ * value are known, and not what the program does with them. So a mere resemblance to a path or an address does not count. No
+ * host is contacted or resolved.
  */
 import { accessSync, constants, existsSync, type Stats, statSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { homedir } from 'node:os'
 import { basename, dirname, isAbsolute, relative, resolve } from 'node:path'
+import { statsOf } from '../list-files.ts'
 
 export interface Setting {
   /** A variable such as `DATA_DIR`, or a flag such as `--data-dir`. Empty for an argument without a flag. */
@@ -22,10 +23,9 @@ export interface Surroundings {
   readonly hostnames: readonly string[]
 }
 
-export type Destination = { readonly hasEvidence: boolean } & (
+export type Destination =
   | { readonly kind: 'folder' | 'file'; readonly path: string }
   | { readonly kind: 'machine' | 'database'; readonly host: string }
-)
 
 /** Each matches whole words of a name, as in `RAFT_DATA_DIR`. */
 const wordIn = (words: string): RegExp => new RegExp(`_(${words})S?_`)
@@ -34,9 +34,6 @@ const durable =
   'SNAPSHOT|BACKUP|PERSIST(ENCE)?|UPLOAD'
 const output = 'LOG(DIR|PATH|FILE)?|PID|OUT(PUT)?|CACHE'
 const storage = wordIn(`${durable}|${output}`)
-const temporary = 'TE?MP(DIR|PATH)?|TEMPORARY|SCRATCH|STAGING'
-/** What a program needs only while it runs. */
-const ofRunning = 'RUN(DIR|TIME)?|SOCK(ET)?|LOCK|IPC|TOKEN|TRACE|METRIC|REPORT|COVERAGE'
 const location = wordIn('DIR|DIRECTORY|FOLDER|FILE|FILENAME')
 const certificate = wordIn(
   'CA|CERT|CERTIFICATE|CRT|KEY(?=S?_((FILE|PATH|DIR)_)?$)|(CA|CERT|KEY)FILE|PEM|TLS|SSL|CREDENTIAL|SECRET|TOKEN|PASSWORD',
@@ -64,7 +61,7 @@ const declaresAddress = wordIn('\\w*HOST|HOSTNAME|ADDR|ADDRESS|DSN|ENDPOINT|URL|
 const explicitPath = /^(~|\.{0,2})(\/|$)/
 const dataFile = /\.(db|sqlite3?|log|wal|jsonl|ndjson|aof|rdb|dat|snap(shot)?|pid|sock)$/
 const certificateFile = /\.(pem|crt|cer|der|key|pub|p12|pfx|jks)$/
-export const sourceFile = /\.(proto|ya?ml|toml|ini|conf|cfg|env|[cm]?[jt]sx?|py|sh|so|html|md)$/
+const sourceFile = /\.(proto|ya?ml|toml|ini|conf|cfg|env|[cm]?[jt]sx?|py|sh|so|html|md)$/
 const database = /^(postgres(ql)?|mysql|mariadb|mongodb(\+srv)?|rediss?|amqps?|mssql|nats|couchdb)$/i
 const networkScheme = /^(https?|wss?|tcp|udp|tls|grpcs?|s?ftp|ssh|s3|gs)$/i
 /** A switch, a standard stream, or a number with an optional unit. */
@@ -81,27 +78,25 @@ export function destinationOf({ name, value }: Setting, surroundings: Surroundin
   const parts = mention.test(words) ? [] : value.split(/[\s,;"()]+/)
   const all = parts.map((part) => hostOf(words, part, surroundings))
   if (!value.includes('://')) all.push(placeOf(words, value, surroundings))
-  return all.find((each) => each?.hasEvidence) ?? all.find(Boolean)
+  return all.find(Boolean)
 }
 
-/**
- * What the name of a variable or folder suggests about the folder. `output` stands for temporary files, logs, caches and the
- * files of a running program. The last word with a meaning decides, so `DB_SOCKET_DIR` is output and `CACHE_DATA_DIR` is data.
- */
-export function purposeOf(name: string): 'tools' | 'data' | 'output' | 'input' | 'any folder' | undefined {
-  const words = wordsIn(name)
-  if (ofTools.test(name)) return 'tools'
-  if (wordIn(temporary).test(words)) return 'output'
-  // A log is data in `RAFT_LOG_DIR`, and may be either in `DB_LOG_DIR`.
-  if (/_(RAFT|WAL|DATA|COMMIT|TXN?|TRANSACTION)_?LOGS?(DIR|PATH)?_/.test(words)) return 'data'
-  const meanings = words.split('_').flatMap((word) => {
-    if (wordIn(durable).test(`_${word}_`)) return 'data' as const
-    return wordIn(`${output}|${ofRunning}`).test(`_${word}_`) ? ('output' as const) : []
+/** Whether a name ends like `DATA_DIR`. That can only add a protection, for a folder that is empty or exported. */
+export function suggestsData(name: string): boolean {
+  return new RegExp(`(?<!_TE?MP.*)_(${durable})S?_((DIR|DIRECTORY|FOLDER|PATH|FILE)_)?$`).test(wordsIn(name))
+}
+
+/** The files that a variable leads to, without those that nodes only read. `NODE_ENV=test` names a folder of sources by chance. */
+export function possibleDataIn(paths: readonly string[], variable: string): string[] {
+  const name = wordsIn(variable)
+  const isAmongSources = paths.filter((path) => sourceFile.test(path)).length > paths.length / 2
+  return paths.filter((path) => {
+    const isData = storage.test(name) || dataFile.test(path)
+    return (
+      (isData || !isAmongSources) &&
+      !isOnlyRead({ name, value: path, path, found: statsOf(path), isData, isFile: true })
+    )
   })
-  if (meanings.includes('data') && /_LOGS?(DIR|PATH)?_/.test(words)) return 'any folder'
-  if (meanings.length > 0) return meanings.at(-1)
-  if (onlyRead.test(words) || certificate.test(words)) return 'input'
-  return location.test(words) ? 'any folder' : undefined
 }
 
 function wordsIn(name: string): string {
@@ -131,7 +126,7 @@ function placeOf(
   if (!isNamed && !looksLikePath) return undefined
   const isFile = found ? !found.isDirectory() : /\.\w+$/.test(path) || /FILE/.test(name)
   const place = { name, value, path, found, isData, isFile }
-  return isOnlyRead(place) ? undefined : { kind: isFile ? 'file' : 'folder', path, hasEvidence: isSurelyPath(place) }
+  return isOnlyRead(place) || !isSurelyPath(place) ? undefined : { kind: isFile ? 'file' : 'folder', path }
 }
 
 /** A setting, read as a path. */
@@ -181,18 +176,16 @@ function hostOf(name: string, part: string, { hostnames }: Surroundings): Destin
   const isDeclared = declaresAddress.test(name) && scheme !== 'memory'
   const isServed =
     isDeclared || part.includes('@') || port !== undefined || networkScheme.test(scheme) || database.test(scheme)
-  const address =
-    inUrl === undefined
-      ? addressIn(name, part)
-      : { host: inUrl, hasEvidence: /[.:]/.test(inUrl) || (isServed && /^\w/.test(inUrl)) }
-  if (address === undefined || hostnames.includes(address.host.toLowerCase())) return undefined
-  if (!loopback.test(address.host)) return { kind: 'machine', ...address }
-  if (!database.test(scheme) && !databaseHost.test(name)) return undefined
-  return { kind: 'database', host: address.host || 'localhost', hasEvidence: true }
+  if (inUrl !== undefined && !/[.:]/.test(inUrl) && !(isServed && /^\w/.test(inUrl)) && !loopback.test(inUrl))
+    return undefined
+  const host = inUrl ?? addressIn(name, part)
+  if (host === undefined || hostnames.includes(host.toLowerCase())) return undefined
+  if (!loopback.test(host)) return { kind: 'machine', host }
+  return database.test(scheme) || databaseHost.test(name) ? { kind: 'database', host: host || 'localhost' } : undefined
 }
 
 /** Reads an address that is no URL. The less its form proves, the more the name must say. */
-function addressIn(name: string, part: string): { host: string; hasEvidence: boolean } | undefined {
+function addressIn(name: string, part: string): string | undefined {
   // An entry of a list of peers may begin with a name, as in `n2=10.0.0.2:8001`.
   const [, host, port] =
     /^(?:[\w-]+[=@:](?=[\w.-]+:\d))?(\[[^\]]*\]|[\w.-]+)(?::(\d{2,5})(?:\/.*)?)?$/.exec(
@@ -200,21 +193,19 @@ function addressIn(name: string, part: string): { host: string; hasEvidence: boo
     ) ?? []
   const last = lastWordOf(name)
   if (host === undefined || scalar.test(host) || (noAddress.test(last) && !declaresAddress.test(name))) return undefined
-  if (isIP(host.replace(/^\[|\]$/g, ''))) return { host, hasEvidence: !noAddress.test(name) || network.test(name) }
+  if (isIP(host.replace(/^\[|\]$/g, ''))) return !noAddress.test(name) || network.test(name) ? host : undefined
   const isDomain = /\.[a-z]{2,}$/i.test(host) && !sourceFile.test(host) && !/\.(json|txt)$/.test(host)
-  if (isDomain && port !== undefined) return { host, hasEvidence: true }
+  if (isDomain && port !== undefined) return host
   if (!network.test(name)) return undefined
   const isDeclared = declaresAddress.test(name) && !location.test(last)
   // `orders.created` and `raft.db` have the form of a domain too.
-  if (isDomain) return { host, hasEvidence: network.test(last) || isDeclared || host.split('.').length > 2 }
+  if (isDomain) return network.test(last) || isDeclared || host.split('.').length > 2 ? host : undefined
   if (!/^[a-z]/i.test(host)) return undefined
   const isHostOfService =
     databaseHost.test(name) ||
     /(?<!^|BIND|LISTEN|VIRTUAL)(_|DB)(HOST|ADDR)S?_(\d+_)?$|_(DB|DATABASE)_(ADDRESS|HOSTNAME)_$/.test(name)
   // `node:22` is an image and `burst:100` a limit. Servers rarely have such low ports.
-  if (port !== undefined)
-    return { host, hasEvidence: isHostOfService || Number(port) >= (network.test(last) ? 80 : 1024) }
-  return isHostOfService || /(HOST|_ADDR|_ADDRESS)S?_$/.test(name) ? { host, hasEvidence: isHostOfService } : undefined
+  return isHostOfService || Number(port) >= (network.test(last) ? 80 : 1024) ? host : undefined
 }
 
 export function isWritable(path: string): boolean {

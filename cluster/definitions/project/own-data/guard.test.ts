@@ -123,7 +123,7 @@ test.each([
 function stoppedInProject(lines: string): string[] {
   const surroundings = { nodeDirectory: '/nodes/n1', workingDirectory: project(''), hostnames: [] }
   return Array.from(lines.matchAll(/(\w+)=(?:'(.*?)'|(\S*))/g)).flatMap(([, name = '', quoted, plain = '']) =>
-    destinationOf({ name, value: quoted ?? plain }, surroundings)?.hasEvidence ? name : [],
+    destinationOf({ name, value: quoted ?? plain }, surroundings) ? name : [],
   )
 }
 
@@ -153,15 +153,11 @@ test.each([
   expect(stoppedInProject(lines)).toEqual(lines.match(/\w+(?==)/g))
 })
 
-test('a resemblance gives a warning without its value, until it is allowed or overridden', () => {
+test('a resemblance stays in .env beside a variable that is overridden', () => {
   const directory = project('STORE_API_PATH=/api/kv\nDATA_DIR=@@/mine')
-  const started = (variable: string, field = '') =>
-    startsIn(directory, `start: env DATA_DIR={dir} ${variable} node a.js\n${field}`)[0]
   expect(refusalOf(directory, start)).toContain("allowOutside: ['DATA_DIR']")
-  expect(started('')?.warnings).toEqual([expect.stringMatching(/^STORE_API_PATH in \.env resembles a path[^/]*$/)])
-  expect(readFileSync(started('')?.files.get('.env') ?? '', 'utf8').trim()).toBe('PORT=1\nSTORE_API_PATH=/api/kv')
-  expect(started('STORE_API_PATH=/kv')?.warnings).toEqual([])
-  expect(started('', 'allowOutside: [STORE_API_PATH]')?.warnings).toEqual([])
+  const [started] = startsIn(directory, 'start: env DATA_DIR={dir} node a.js')
+  expect(readFileSync(started?.files.get('.env') ?? '', 'utf8').trim()).toBe('PORT=1\nSTORE_API_PATH=/api/kv')
 })
 
 test('the names of a compose file get the advice to name the nodes, which is enough', () => {

@@ -16,7 +16,6 @@ export interface Guard extends Surroundings {
   readonly allowed: readonly string[]
   /** Advice quotes the commands as the user has written them. */
   readonly written: Written
-  onWarning(text: string): void
 }
 
 export interface Escape extends Setting {
@@ -42,7 +41,7 @@ export function readEnvFile(path: string, env: Variables, guard: Guard): { path:
     return value === undefined ? each : escapeOf({ name: each.name, value }, 'your environment', guard)
   })
   const overridden = inFile.filter((each) => !escapes.includes(each))
-  if (overridden.length === 0 || escapes.some(({ destination }) => destination.hasEvidence)) return { path, escapes }
+  if (overridden.length === 0 || escapes.length > 0) return { path, escapes }
   const names = overridden.map(({ name }) => name.replaceAll('.', '\\.')).join('|')
   const lines = new RegExp(String.raw`^[ \t]*(export[ \t]+)?(${names})[ \t]*=.*$`, 'gm')
   return { path: scratchFile(basename(path), textOf(path).replace(lines, '')), escapes }

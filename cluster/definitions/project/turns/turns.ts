@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { hasScratch, isChildOfCommand, nameFor, scratchFolder, scratchPath, writeWhole } from '../../../base/scratch.ts'
 import { warn } from '../../../base/warnings.ts'
+import { notingOutput } from '../user-files/output-notes.ts'
 import { forgetBuilds, isBuildReplaced, lastBuild, noteBuild } from './last-build.ts'
 import { type Access, Claim, type Entry } from './queue.ts'
 import { type Build, hasStamp, isShareable, markAsBuilt, stampOf } from './shared-build.ts'
@@ -79,7 +80,7 @@ export function buildInTurn<Result extends object>(build: Build, run: () => Resu
   const claim = rebuilding.has(project) || isChildOfCommand() ? undefined : claimBriefly(project, 'build')
   try {
     noteBuild(project)
-    const result = run()
+    const result = notingOutput(project, run)
     if (!('problem' in result)) noteBuild(project, recipe, isShareable(build) ? stampOf(build) : undefined)
     return result
   } finally {

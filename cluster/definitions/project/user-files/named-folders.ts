@@ -1,17 +1,21 @@
 /**
- * Finds the existing folders that the variables of a node name. `DATA_DIR=./data` is harmless if the store resolves it from its
- * working directory, and leads to the user's data if it resolves it from its own file. Only a run shows which, so such a
- * folder is protected instead of refused. A protection can break a correct store, so only folders with data get one.
+ * Finds the user's files that nodes could reach: those of the project, and those that a variable names. `DATA_DIR=./data` is
+ * harmless if the store resolves it from its working directory, and leads to the user's data if it resolves it from its own
+ * file. So what a folder holds decides its protection, whatever it is called.
  */
+import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { basename, delimiter, dirname, isAbsolute, join, resolve } from 'node:path'
+import { basename, delimiter, dirname, isAbsolute, resolve } from 'node:path'
+import { remembered } from '../../../base/scratch.ts'
 import type { DefinedNode } from '../../definition.ts'
-import { isSharedFolder, listProjectFiles, realPathOf, statsOf } from '../list-files.ts'
+import { isSharedFolder, isWithin, listProjectFiles, realPathOf, statsOf, upwardsFrom } from '../list-files.ts'
 import { commandsOf, type NodeCommand, startOf, variablesIn } from '../node-start.ts'
-import { isWritable, purposeOf, type Setting, sourceFile } from '../own-data/destinations.ts'
+import { isWritable, type Setting, suggestsData } from '../own-data/destinations.ts'
 import { ofManager, settingsInFile } from '../own-data/guard.ts'
-import { definedIn, envFilesOf, type InProject, isFile, projectDirectories, wordsOf } from '../project-files.ts'
+import { envFilesOf, type InProject, isFile, projectDirectories, wordsOf } from '../project-files.ts'
+import { neededFolders, readNotes } from './output-notes.ts'
 
+/** An existing folder or file that a variable names. */
 export interface NamedFolder {
   readonly path: string
   readonly variable: string
@@ -24,11 +28,13 @@ export interface NamedFolder {
 /** All paths are free of links. */
 export interface UserFiles {
   readonly projects: readonly string[]
-  /** The folders with the user's data. */
+  /** The folders from each project down to its programs, from which those may resolve a path. */
+  readonly programFolders: readonly string[]
+  /** These hold files of the user, or are meant for data. */
   readonly folders: readonly NamedFolder[]
-  /** The named folders for temporary files, logs and the like. */
+  /** The other named folders. Nodes may keep logs there, or exchange files with their clients. */
   readonly outputs: readonly string[]
-  /** The paths that the variables in `allowOutside` name. */
+  /** The paths that the definition lets the nodes change. */
   readonly allowed: readonly string[]
 }
 
@@ -37,62 +43,100 @@ interface Variable extends Setting {
 }
 
 const exported = 'your environment'
-/** These describe the user's session or configure faultline. */
-const ofSession = /^((OLD)?PWD$|XDG_|FAULTLINE_)/
+/** These describe the user's session, configure faultline, or are search paths. */
+const ofSession = /^((OLD)?PWD$|XDG_|FAULTLINE_|(NODE_|PYTHON|LD_LIBRARY_|CLASS)?PATH$)/
 /** These files only keep an empty folder in version control. */
 const placeholder = /^(README.*|\.(git)?keep|\.DS_Store)$/i
+/** A larger file is not searched for the name of a variable, unless a command names it. */
+const mostSearchedBytes = 1 << 20
 
-export function userFilesOf(definition: InProject, nodes: readonly DefinedNode[]): UserFiles {
-  const all = definition[definedIn] === undefined ? [] : nodes.map((node) => userFilesOfNode(definition, node))
+/** `directory` is the project of a definition without a file, if a command names a file there. */
+export function userFilesOf(definition: InProject, nodes: readonly DefinedNode[], directory = '.'): UserFiles {
+  const all = nodes.map((node) => userFilesOfNode(definition, node, realPathOf(directory)))
   return {
     projects: [...new Set(all.flatMap(({ projects }) => projects))],
+    programFolders: all.flatMap(({ programFolders }) => programFolders),
     folders: [...new Map(all.flatMap(({ folders }) => folders).map((each) => [JSON.stringify(each), each])).values()],
-    outputs: all.flatMap(({ outputs }) => outputs),
+    outputs: [...new Set(all.flatMap(({ outputs }) => outputs))],
     allowed: all.flatMap(({ allowed }) => allowed),
   }
 }
 
-export function isWithin(path: string, folder: string): boolean {
-  return join(path, '/').startsWith(join(folder, '/'))
+/** The files at or below a path that no run or build has created. A command lists them once, before its nodes start. */
+export function filesOfUser(top: string): string[] {
+  return remembered(['files of the user', top], () => {
+    const notes = readNotes()
+    const paths = isFile(top) ? [top] : [...listProjectFiles(top).keys()]
+    return paths.filter((path) => !placeholder.test(basename(path)) && !notes.get(path)?.isNew)
+  })
 }
 
-function userFilesOfNode(definition: InProject, node: DefinedNode): UserFiles {
+/**
+ * The folders and files to cover with overlays. A rename works only within one mount, and clients do not see through an
+ * overlay. So the directories of the nodes, programs and outputs stay real, as do those above. Their files are covered one by one.
+ */
+export function pathsToCover(files: UserFiles, nodeDirectory: string): string[] {
+  const { allowed, folders, outputs, programFolders, projects } = files
+  const own = [...allowed, realPathOf(nodeDirectory)]
+  const learned = neededFolders()
+  const real = new Set([...programFolders, ...outputs, ...learned, ...own].flatMap(upwardsFrom))
+  const ofProjects = projects.flatMap(filesOfUser).map((path) => upwardsFrom(path).findLast((each) => !real.has(each)))
+  const named = folders.flatMap(({ path }) =>
+    [...own, ...learned].some((each) => isWithin(each, path)) ? filesOfUser(path) : path,
+  )
+  const all = new Set([...new Set([...ofProjects, ...named])].flatMap((path) => (path ? realPathOf(path) : [])))
+  return [...all].filter(
+    (path) =>
+      statsOf(path) &&
+      !isSharedFolder(path) &&
+      !own.some((each) => isWithin(path, each) || isWithin(each, path)) &&
+      !upwardsFrom(dirname(path)).some((each) => all.has(each)),
+  )
+}
+
+function userFilesOfNode(definition: InProject, node: DefinedNode, directory: string): UserFiles {
   const given = definition.start(node)
   const start = startOf(definition, node, given)
   const commands = Object.values(start.commands)
   const lines = commands.map(({ words }) => words)
+  const programs = wordsOf(lines)
+    .flatMap((word) => realPathOf(resolve(directory, word)))
+    .filter(isFile)
   const projects = projectDirectories(definition, lines).map(realPathOf)
+  if (projects.length === 0 && programs.some((path) => isWithin(path, directory))) projects.push(directory)
   const isInProject = (path: string): boolean => projects.some((project) => isWithin(path, project))
-  const programs = wordsOf(lines).flatMap((word) => (isAbsolute(word) && isFile(word) ? realPathOf(word) : []))
-  const bases = [...new Set([...projects, ...programs.flatMap((program) => foldersAbove(program, isInProject))])]
+  const bases = [
+    ...new Set([...projects, ...programs.flatMap((each) => upwardsFrom(dirname(each)).filter(isInProject))]),
+  ]
   const variables = commands.flatMap((each) => variablesOf(each, envFilesOf(definition, [each.words], start.files)))
   const named = variables.flatMap((each) => pathsIn(each.value, bases).map((path) => ({ ...each, path })))
-  const allowed = named.flatMap(({ name, path }) => (definition.allowOutside?.includes(name) ? path : []))
 
+  // A full path in the definition says that the nodes shall use it.
   const written = Object.values(commandsOf(given)).flat().join(' ')
+  const { allowOutside = [] } = definition
+  const allowed = [
+    ...named.flatMap(({ name, path }) => (allowOutside.includes(name) ? path : [])),
+    ...allowOutside.flatMap((name) => pathsIn(name, projects)),
+  ]
   const inStart = Object.fromEntries(lines.flatMap((words) => Object.entries(variablesIn(words))))
   // A folder with a part of PATH is the installation of a tool.
   const tools = (process.env.PATH ?? '').split(delimiter).filter(isAbsolute)
-  const needed = [...projects, dirname(node.dir), ...tools].map(realPathOf)
+  const needed = [...bases, dirname(node.dir), ...tools].map(realPathOf)
   const folders: NamedFolder[] = []
   const outputs: string[] = []
   for (const { name, path, source, value } of named) {
-    const purpose = purposeOf(name)
-    if (purpose === 'tools' || ofManager.test(name) || ofSession.test(name) || allowed.includes(path)) continue
-    if (!statsOf(path)?.isDirectory() || isSharedFolder(path) || needed.some((each) => isWithin(each, path))) continue
-    // A full path in the definition says that the nodes shall use the folder.
-    if (isAbsolute(value) && written.includes(value)) continue
-    if (purpose !== 'data' && bases.includes(path)) continue
+    if (ofManager.test(name) || ofSession.test(name) || allowed.some((each) => isWithin(path, each))) continue
+    if (isSharedFolder(path) || isWithin(path, realPathOf(dirname(node.dir)))) continue
+    if (needed.some((each) => isWithin(each, path))) continue
     if (!isInProject(path) && /^\/(dev(?!\/shm)|proc|sys|run)(\/|$)/.test(path)) continue
     // Most exported variables belong to other programs.
-    const isOfMachine = source === exported && !isInProject(path)
-    const isUnnamed = purpose === undefined && purposeOf(basename(path)) !== 'data'
-    if (isOfMachine && (isUnnamed || /CACHE/i.test(name) || !isWritable(path))) continue
-    const use = useOf(name, path)
-    if (use === 'output') outputs.push(path)
-    if (use === 'data') folders.push({ path, variable: name, source, isOverridden: (inStart[name] ?? value) !== value })
+    if (source === exported && !(isWritable(path) && (suggestsData(name) || isMentioned(name, projects, programs))))
+      continue
+    if (isAbsolute(value) && written.includes(value)) allowed.push(path)
+    else if (filesOfUser(path).length === 0 && !suggestsData(name)) outputs.push(path)
+    else folders.push({ path, variable: name, source, isOverridden: (inStart[name] ?? value) !== value })
   }
-  return { projects, folders, outputs, allowed }
+  return { projects, programFolders: bases, folders, outputs, allowed }
 }
 
 /** Includes the overridden values of files, because some programs let the file win. */
@@ -108,25 +152,27 @@ function variablesOf({ env = {}, words }: NodeCommand, envFiles: readonly string
   ]
 }
 
-/**
- * Asks the name of the variable, then that of the folder, and then its files. An empty folder has no data to lose. Sources
- * are input, and `NODE_ENV=test` names their folder by chance.
- */
-function useOf(variable: string, folder: string): ReturnType<typeof purposeOf> {
-  const suggested = [variable, basename(folder)].map(purposeOf).find((each) => each && each !== 'any folder')
-  if (suggested !== undefined) return suggested
-  const files = [...listProjectFiles(folder).keys()].filter((path) => !placeholder.test(basename(path)))
-  if (files.length === 0) return 'output'
-  return files.filter((path) => sourceFile.test(path)).length <= files.length / 2 ? 'data' : 'input'
+/** Whether the store may read a variable. A library may add a prefix, so `KV_LOG_DIR` is also found as `logDir`. */
+function isMentioned(name: string, projects: readonly string[], programs: readonly string[]): boolean {
+  const ending = name.match(/[a-z\d]+/gi)?.slice(-2) ?? []
+  const pattern = ending.length > 1 ? new RegExp(ending.join('[-_.]?'), 'i') : new RegExp(`\\b${ending[0]}\\b`)
+  const isSmall = (path: string): boolean => (statsOf(path)?.size ?? Infinity) <= mostSearchedBytes
+  const own = programs.filter((path) => projects.some((project) => isWithin(path, project)))
+  return remembered(['mentions', name, projects], () =>
+    [...own, ...projects.flatMap(filesOfUser).filter(isSmall)].some((path) => pattern.test(textOf(path))),
+  )
+}
+
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, 'latin1')
+  } catch {
+    return '' // The nodes cannot read it either.
+  }
 }
 
 function pathsIn(value: string, bases: readonly string[]): string[] {
   const path = value.replace(/^[\w:]+:(\/\/)?(?=[./])/, '').replace(/^~(?=\/|$)/, () => homedir())
   const paths = new Set(path === '' ? [] : bases.map((base) => resolve(base, path)))
-  return [...paths].filter(statsOf).map(realPathOf)
-}
-
-function foldersAbove(path: string, isIncluded: (folder: string) => boolean): string[] {
-  const folder = dirname(path)
-  return folder !== path && isIncluded(folder) ? [folder, ...foldersAbove(folder, isIncluded)] : []
+  return [...paths].filter((each) => isFile(each) || statsOf(each)?.isDirectory()).map(realPathOf)
 }

@@ -2,34 +2,32 @@
 import { relative } from 'node:path'
 import { masked } from '../../../base/secrets.ts'
 import { UsageError } from '../../../base/usage.ts'
-import { isWithin, type NamedFolder, type UserFiles } from './named-folders.ts'
+import { isWithin } from '../list-files.ts'
+import type { NamedFolder, UserFiles } from './named-folders.ts'
 
 const mostNamed = 10
 
-export function discardedWarning(folder: NamedFolder, files: UserFiles): string {
+/** `copy` is the folder that has the nodes' versions. */
+export function discardedWarning(path: string, files: UserFiles, copy: string | undefined): string {
+  const where = copy === undefined ? 'were discarded' : `went to ${copy} instead`
   return (
-    `The nodes wrote to your folder ${shown(folder.path, files)}, which ${namedBy(folder)}. Their changes were discarded. ` +
-    `They started with your files, and disk faults do not reach that folder. Write ${remedyFor(folder)}.`
+    `The nodes wrote to ${described(path, files)}. Their changes ${where}. ` +
+    `They started with your files, and disk faults do not reach those. ${remedyFor([path], files)}.`
   )
 }
 
-export function unwatchedWarning(folder: NamedFolder, files: UserFiles): string {
-  return `Your folder ${shown(folder.path, files)}, which ${namedBy(folder)}, could not be watched completely. The nodes may have changed it. Write ${remedyFor(folder)}.`
-}
-
-/** `line` is the error of a node, and `folders` are those whose overlays may have caused it. */
-export function overlayError(line: string, folders: readonly NamedFolder[], files: UserFiles): string {
-  const names = folders.map((folder) => `your folder ${shown(folder.path, files)}, which ${namedBy(folder)}`)
-  return `faultline's overlay protects ${names.join(', and ')}. A node has failed on it, which says nothing about the store. Write ${remedyFor(...folders)}.\n${line}`
+/** `line` is the error of a node, and `paths` are those whose overlays may have caused it. */
+export function overlayError(line: string, paths: readonly string[], files: UserFiles): string {
+  const names = paths.map((path) => described(path, files))
+  return `faultline's overlay protects ${names.join(', and ')}. A node has failed on it, which says nothing about the store. ${remedyFor(paths, files)}.\n${line}`
 }
 
 export function temporaryOverlayError(line: string): string {
   return `faultline's overlay gives each node its own /tmp. A node has failed on it, which says nothing about the store. Keep the node's files in {dir}, for example with \`env TMPDIR={dir}\` before the command in \`start\`, or write \`hosts: false\`.\n${line}`
 }
 
-export function hiddenFilesHint(folders: readonly NamedFolder[], files: UserFiles): string {
-  const names = folders.map(({ path }) => path)
-  return `Hint from faultline: an overlay hides from the clients what the nodes wrote to your folder ${listed(names, files)}. If a client reads a file there, write ${remedyFor(...folders)}.`
+export function hiddenFilesHint(paths: readonly string[], files: UserFiles): string {
+  return `Hint from faultline: an overlay hides from the clients what the nodes wrote to your ${listed(paths, files)}. A client may need a file there. ${remedyFor(paths, files)}.`
 }
 
 /** The time of a file does not show which program has changed it. */
@@ -51,22 +49,35 @@ export function simulatedWarnings(paths: readonly string[], files: UserFiles): s
   ]
 }
 
-export function unprotectedError(folder: NamedFolder, { path, why }: Record<'path' | 'why', string>): UsageError {
+/** `path` is a file of the user in that folder. */
+export function unprotectedError({ source, variable }: NamedFolder, path: string): UsageError {
   return new UsageError({
-    given: masked(`a setup in which your own ${path} changed, so the nodes were stopped. Check that file`),
-    expected: `no change in the folder that ${namedBy(folder)}. No overlay protects it, because ${why}`,
-    type: remedyFor(folder),
+    given: masked(`a setup in which the nodes could change your own ${path}, so they were not started`),
+    expected: `none of your files where ${variable} in ${source} leads, because this machine cannot mount an overlay there`,
+    type: overridesOf([variable]),
   })
 }
 
-function namedBy({ source, variable }: NamedFolder): string {
-  return `${variable} in ${source} names`
+function namedAt(path: string, { folders }: UserFiles): NamedFolder[] {
+  return folders.filter((each) => isWithin(path, each.path) || isWithin(each.path, path))
 }
 
-function remedyFor(...folders: readonly NamedFolder[]): string {
-  const variables = [...new Set(folders.map(({ variable }) => variable))]
+function described(path: string, files: UserFiles): string {
+  const [named] = namedAt(path, files)
+  if (named === undefined) return `your ${shown(path, files)}`
+  return `your folder ${shown(named.path, files)}, which ${named.variable} in ${named.source} names`
+}
+
+function remedyFor(paths: readonly string[], files: UserFiles): string {
+  const variables = new Set(paths.flatMap((path) => namedAt(path, files)).map(({ variable }) => variable))
+  if (variables.size > 0) return `Write ${overridesOf([...variables])}`
+  const names = paths.map((path) => shown(path, files))
+  return `Give the nodes {dir} in \`start\`, or write \`allowOutside: [${names.join(', ')}]\` if they may change your files`
+}
+
+function overridesOf(variables: readonly string[]): string {
   const overrides = variables.map((each) => `${each}={dir}`).join(' ')
-  return `\`env ${overrides}\` before the command in \`start\`, or \`allowOutside: [${variables.join(', ')}]\` if the nodes may change the folder`
+  return `\`env ${overrides}\` before the command in \`start\`, or \`allowOutside: [${variables.join(', ')}]\` if the nodes only read there, or may change it`
 }
 
 function listed(paths: readonly string[], files: UserFiles): string {
@@ -78,5 +89,5 @@ function listed(paths: readonly string[], files: UserFiles): string {
 
 function shown(path: string, { projects }: UserFiles): string {
   const project = projects.find((each) => isWithin(path, each))
-  return project === undefined ? path : relative(project, path)
+  return project === undefined ? path : relative(project, path) || '.'
 }

@@ -1,11 +1,11 @@
-/** Remembers which files are the output of nodes or of faultline. Each such file has a note in the user's cache. */
+/** Remembers which files a run, a build or faultline has written. Each such file has a note in the user's cache. */
 import { constants, lstatSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { makeDirectory } from '../../base/make-directory.ts'
-import { nameFor, writeWhole } from '../../base/scratch.ts'
-import { userDirectory } from '../../base/user-directories.ts'
-import { entriesOf, realPathOf, statsOf } from '../../definitions/project/list-files.ts'
+import { makeDirectory } from '../../../base/make-directory.ts'
+import { nameFor, writeWhole } from '../../../base/scratch.ts'
+import { userDirectory } from '../../../base/user-directories.ts'
+import { entriesOf, isUnchanged, listProjectFiles, realPathOf, statsOf } from '../list-files.ts'
 
 export interface OutputNote {
   readonly path: string
@@ -13,6 +13,12 @@ export interface OutputNote {
   readonly hash?: string | undefined
   /** If present, the note holds only while the file has this time of modification. */
   readonly mtimeMs?: number | undefined
+  /** The file did not exist before, and has none of the user's data. */
+  readonly isNew?: boolean
+  /** The user may have saved this source during the run, so it still counts as an edit. */
+  readonly isDoubted?: boolean
+  /** The path is a folder to which nodes only add files, and they have failed on its overlay. */
+  readonly needsRealFolder?: boolean
 }
 
 export function writeNote(note: OutputNote): void {
@@ -31,17 +37,38 @@ export function removeNote(path: string): void {
   for (const folder of noteFolders()) ifPossible(() => rmSync(join(folder, nameFor(path))))
 }
 
+/** The last note of a file, whether or not it still holds. */
+export function noteOf(path: string): OutputNote | undefined {
+  return noteFolders()
+    .map((folder) => noteIn(join(folder, nameFor(path))))
+    .find(Boolean)
+}
+
 /** The notes that hold, by path. Removes those of deleted files. */
 export function readNotes(): Map<string, OutputNote> {
   const notes = new Map<string, OutputNote>()
-  for (const file of noteFolders().flatMap((folder) => entriesOf(folder).map(({ name }) => join(folder, name))))
-    ifPossible(() => {
-      const note: OutputNote = JSON.parse(readFileSync(file, 'utf8'))
-      const stats = statsOf(note.path)
-      if (stats === undefined) rmSync(file)
-      else if ((note.mtimeMs ?? stats.mtimeMs) === stats.mtimeMs) notes.set(note.path, note)
-    })
+  const files = noteFolders().flatMap((folder) => entriesOf(folder).map(({ name }) => join(folder, name)))
+  for (const note of files.flatMap((file) => noteIn(file) ?? [])) {
+    const stats = statsOf(note.path)
+    if (stats === undefined) removeNote(note.path)
+    else if ((note.mtimeMs ?? stats.mtimeMs) === stats.mtimeMs) notes.set(note.path, note)
+  }
   return notes
+}
+
+export function neededFolders(): string[] {
+  return [...readNotes().values()].flatMap(({ needsRealFolder, path }) => (needsRealFolder ? path : []))
+}
+
+/** Runs a build, and notes the files of the project that it writes. */
+export function notingOutput<Result>(project: string, build: () => Result): Result {
+  const [before, notes] = [listProjectFiles(project), readNotes()]
+  const result = build()
+  for (const [path, facts] of listProjectFiles(project)) {
+    const isNew = !before.has(path) || notes.get(path)?.isNew === true
+    if (!isUnchanged(before.get(path), facts)) writeNote({ path, mtimeMs: facts.mtimeMs, isNew })
+  }
+  return result
 }
 
 /** Notes the files in these folders that get the output of this process, as with `> night.txt` or `| tee night.txt`. */
@@ -54,6 +81,10 @@ export function noteRedirections(folders: readonly string[]): void {
     inputs ??= entriesOf('/proc').flatMap(({ name }) => (/^\d/.test(name) ? [[name, targetOf(name, 0)] as const] : []))
     for (const [pid, input] of inputs) if (input === target) for (const next of writtenBy(pid)) targets.add(next)
   }
+}
+
+function noteIn(file: string): OutputNote | undefined {
+  return ifPossible(() => JSON.parse(readFileSync(file, 'utf8')))
 }
 
 function writtenBy(pid: string): string[] {
