@@ -69,6 +69,10 @@ interface Part {
   readonly longRuns: LongRuns
   /** The simulated runs that have failed, and have not ended yet. */
   readonly failing: Set<string>
+  /** The runs in progress, by their ids. */
+  readonly running: Map<string, Attempt>
+  /** The runs during which the store has changed. Their plans come next. */
+  readonly edited: Attempt[]
   /** The work on findings for which time is reserved. */
   pending: ReturnType<WorkQueue['pending']>
   given: number
@@ -78,6 +82,13 @@ interface Part {
   print(line: string): void
 }
 
+interface Attempt {
+  readonly planned: PlannedRun
+  readonly repeats: number
+}
+
+/** After so many repeats, a run counts although the store has changed during it. */
+const mostRepeats = 3
 /** A campaign without a list of runs ends after so many failures of the tester in a row, as more would only fill the disk. */
 const mostBrokenRuns = 5
 /** The edit loop has no time limit. Its waits that cannot fail are those of a campaign of this length. */
@@ -147,7 +158,8 @@ export class Search {
         removesInterrupted: isEditLoop,
         ...(consent && { consent }),
         // The first run always begins, so that a short campaign has a result.
-        next: () => (!this.isOver && (hasTime() || part.given === 0) ? this.#next(part) : undefined),
+        next: () =>
+          !this.isOver && (hasTime() || part.given === 0 || part.edited.length > 0) ? this.#next(part) : undefined,
         isAnswered: () => this.#isOver,
         isTimeOver: () => signal.aborted || (part.ended > 0 && !hasTime()),
         onProgress: (run, now) => part.longRuns.update(run, now),
@@ -184,12 +196,23 @@ export class Search {
     const state = { longRuns: new LongRuns(), failing: new Set<string>(), given: 0, ended: 0, broken: 0 }
     const waits = this.#waits.get(planned.mode) ?? new MajorityWaits(isEditLoop ? editLoopMs : forMs)
     this.#waits.set(planned.mode, waits)
-    return { ...state, planned, tests, budget, waits, pending: queue.pending(budget), print: console.log }
+    return {
+      ...state,
+      running: new Map(),
+      edited: [],
+      planned,
+      tests,
+      budget,
+      waits,
+      pending: queue.pending(budget),
+      print: console.log,
+    }
   }
 
   #next(part: Part): PlannedRun | undefined {
-    const next = this.#host.results.next()
+    const { planned: next, repeats } = part.edited.shift() ?? { planned: this.#host.results.next(), repeats: 0 }
     if (next === undefined) return undefined
+    part.running.set(next.id, { planned: next, repeats })
     if (next.mode === 'sim' && !this.#options.doRuns) part.longRuns.update(next, { nowUs: 0 })
     const afterMs = part.given++ > 0 && mayBeCut(next.plan) ? part.budget.faultsEndMs(part.pending) : undefined
     return part.waits.limited({ ...next, ending: { ...this.#endingOf(next, part), ...next.ending, afterMs } })
@@ -260,7 +283,8 @@ export class Search {
   }
 
   /** Whether a run says something about the store. */
-  async #counts(finished: FinishedRun, { print, tests }: Part): Promise<boolean> {
+  async #counts(finished: FinishedRun, part: Part): Promise<boolean> {
+    const { print } = part
     const { responses, results } = this.#host
     const { doRuns: workers, isEditLoop } = this.#options
     const { outcome, run } = finished
@@ -268,12 +292,11 @@ export class Search {
     // A real run that Ctrl-C or the first failure has interrupted lacks its final reads.
     if (isEditLoop && this.isOver && mode === 'real' && outcome.isInterrupted) return false
     // A node that restarts after the user has saved a file loads code that is half edited.
-    if (isEditLoop && isOfTwoVersions(run.codeFingerprint)) {
-      print(visible(`${run.id} is not counted (${run.outcome}), because the store changed during it`))
-      tests?.learn(
-        { run: { ...run, outcome: 'unknown', failures: [], cause: 'the store changed during it' } },
-        'unknown',
-      )
+    const begun = part.running.get(run.id)
+    part.running.delete(run.id)
+    if (isEditLoop && isOfTwoVersions(run.codeFingerprint) && begun && begun.repeats < mostRepeats) {
+      print(visible(`${run.id} runs again, because the store changed during it (${run.outcome})`))
+      part.edited.push({ ...begun, repeats: begun.repeats + 1 })
       return false
     }
     // The definition was tested when a finding was new. With workers, this machine may be unable to start the nodes.
