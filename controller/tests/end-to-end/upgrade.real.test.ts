@@ -1,17 +1,28 @@
 /**
- * Ordinary projects get the same exit codes from released versions and from this code. The releases come from the git
+ * Ordinary projects get the same exit codes from released versions and from this code, which leaves their files as
+ * they are. The releases come from the git
  * history. FAULTLINE_CURRENT names a commit to test instead of this code. With a018906, the test must fail.
  *
  * @module-tag slow
  */
-import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import {
+  appendFileSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, type TestContext, test, vi } from 'vitest'
 import { fixDrawsIn } from '../fixtures/fixed-draws.ts'
 import { killAll, launch } from '../fixtures/launch.ts'
 
-const commits = { '0.7.0': '977253b', '0.8.0': 'a018906' }
+const commits = { '0.8.0': 'a018906', '0.9.0': 'ae5c631' }
 
 type Release = keyof typeof commits
 
@@ -23,6 +34,8 @@ interface Case {
   readonly without?: string
   readonly command: string
   readonly exitCode: number
+  /** The files that the nodes leave in the project. */
+  readonly adds?: readonly string[]
   /** The releases that give this exit code. The others lack a feature of the case, or have a bug that it shows. */
   readonly releases: readonly Release[]
 }
@@ -36,21 +49,23 @@ const cases: readonly Case[] = [
     project: 'env-folders',
     command: `run --system ./kv.yaml ${patientRun}`,
     exitCode: 0,
-    releases: ['0.7.0'],
+    adds: ['logs/requests.log'],
+    releases: ['0.9.0'],
   },
   {
     title: 'a store whose clients read a token from a folder in its .env',
     project: 'token',
     command: `run --system ./system.mjs ${patientRun}`,
     exitCode: 0,
-    releases: ['0.7.0'],
+    adds: ['run/token'],
+    releases: ['0.9.0'],
   },
   {
     title: 'a store of integers that turns payloads off',
     project: 'integers',
     command: 'simulate --system ./kv.yaml --first-seed v6-1 --runs 4 --with payloads=none --jobs 1',
     exitCode: 0,
-    releases: ['0.8.0'],
+    releases: ['0.8.0', '0.9.0'],
   },
   {
     // The probe of 0.8.0 takes the refused reads for a limit of the store, so only later versions write payloads.
@@ -58,14 +73,14 @@ const cases: readonly Case[] = [
     project: 'forwarding',
     command: 'simulate --system ./kv.yaml --first-seed v6-1 --runs 3 --with payloads=all --jobs 1',
     exitCode: 0,
-    releases: ['0.8.0'],
+    releases: ['0.8.0', '0.9.0'],
   },
   {
     title: 'a reproducer that 0.7.0 saved for a bug that is fixed',
     project: 'integers',
     command: 'verify lost-write.yaml --jobs 1',
     exitCode: 0,
-    releases: ['0.7.0'],
+    releases: ['0.9.0'],
   },
   {
     title: 'a bug that is not listed',
@@ -73,7 +88,7 @@ const cases: readonly Case[] = [
     command: 'simulate --system ./kv.yaml --first-seed v6-plain-2 --runs 1 --jobs 1',
     without: 'faultline-known-issues.yaml',
     exitCode: 1,
-    releases: ['0.7.0', '0.8.0'],
+    releases: ['0.8.0', '0.9.0'],
   },
 ]
 
@@ -109,10 +124,17 @@ for (const { title, releases, ...given } of cases) {
       context.onTestFinished(() => killAll(cwd))
       cpSync(join(import.meta.dirname, '../fixtures/projects', given.project), cwd, { recursive: true })
       if (given.without !== undefined) rmSync(join(cwd, given.without))
-      // The newest planner of 0.7.0 has another prefix.
-      const command = version === '0.7.0' ? given.command.replace('v6-', 'v5-') : given.command
-      const { exitCode, stdout, stderr } = await launch(command.split(' '), { cwd, draws, launcher })
-      context.expect(exitCode, `the exit code of ${version}, after:\n${stdout}\n${stderr}\n`).toBe(given.exitCode)
+      const before = contentsOf(cwd)
+      // A second call meets the logs and tokens of the first.
+      for (const call of version === 'the current code' && given.adds ? [1, 2] : [1]) {
+        const { exitCode, stdout, stderr } = await launch(given.command.split(' '), { cwd, draws, launcher })
+        const what = `call ${call} of ${version}, after:\n${stdout}\n${stderr}\n`
+        context.expect(exitCode, what).toBe(given.exitCode)
+        const after = contentsOf(cwd)
+        context.expect(after, what).toMatchObject(before)
+        const added = Object.keys(after).filter((name) => !(name in before))
+        context.expect(added, what).toEqual(given.adds ?? [])
+      }
     }
   })
 }
@@ -128,6 +150,14 @@ test('a known issue with a name of 0.7.0 applies after the line that the campaig
   context.expect((await simulate()).exitCode).toBe(0)
 })
 
+/** By name. Leaves out the results, and the temporary file that a killed node may leave. */
+function contentsOf(project: string): Record<string, string> {
+  const names = readdirSync(project, { recursive: true, encoding: 'utf8' }).filter(
+    (name) => !/^(results\b|tmp\/state-)/.test(name) && statSync(join(project, name)).isFile(),
+  )
+  return Object.fromEntries(names.map((name) => [name, readFileSync(join(project, name), 'utf8')]))
+}
+
 const unpacked = new Set<string>()
 
 /** Unpacks a commit once. Skips the test if git does not have it. */
@@ -140,7 +170,7 @@ async function launcherOf(commit: string, { skip }: TestContext): Promise<string
     await execa('git', ['archive', '--output', `${copy}.tar`, commit], { cwd: root })
     await execa('tar', ['-xf', `${copy}.tar`, '-C', copy])
     linkDependencies(copy)
-    fixDrawsIn(copy) // 0.8.0 reads the draws itself, and 0.7.0 draws at random.
+    fixDrawsIn(copy) // 0.8.0 reads the draws itself.
     unpacked.add(commit)
   }
   return join(copy, 'controller/launch.js')
