@@ -1,4 +1,4 @@
-/** Judges whether a connected majority served. Only a liveness check can fail the run, and a stall alone is a warning. */
+/** Judges whether a connected majority served. Only a liveness check can fail the run or leave it undecided, and a stall alone is a warning. */
 import { type Absence, hasFailed } from '../../../../nemesis/plan/liveness-check.ts'
 import { refusalsText } from '../../../../nemesis/recovery/refusals.ts'
 import { overlap } from '../../../../results/analysis/timeline/timeline.ts'
@@ -33,6 +33,13 @@ export function judgeProgress(periods: RunPeriods, kind: Promising): (Problem | 
       isPartial: first.isPartial === true,
     },
   ]
+}
+
+/** A majority has stalled for the whole bound, but may have consisted of learners. */
+export function undecidedProgress(periods: RunPeriods): string[] {
+  const absence = periods.absences.find(({ excuse }) => excuse?.remedy)
+  if (absence?.excuse === undefined) return []
+  return [`${stallText(absence, periods)} This may be a failure, but ${absence.excuse.text}. ${absence.excuse.remedy}`]
 }
 
 function whyUndecided({ absent }: Stall, absences: readonly Absence[]): string {
