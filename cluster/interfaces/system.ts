@@ -151,6 +151,8 @@ export interface FaultCommands {
 export interface LeaderClaim {
   readonly node: NodeId
   readonly leads: boolean
+  /** The definition names the path to a term, and the response has no integer there. */
+  readonly lacksTerm?: boolean
   readonly group?: string | number | undefined
   /** What `leads` has returned for which response, or the error. */
   readonly text: string

@@ -17,7 +17,7 @@ import { systemNamed } from '../planning/inputs/parts.ts'
 import { misreadNotes } from '../run/judge/notes.ts'
 import type { ProbeFacts } from '../run/probe/facts.ts'
 import { probe } from '../run/probe/probe.ts'
-import { type Finding, firstMisread, judgeLeaders } from '../run/probe/verdicts.ts'
+import { type Finding, firstMisread } from '../run/probe/verdicts.ts'
 import { probers } from '../run/simulate/probers.ts'
 
 interface Judged {
@@ -59,7 +59,7 @@ export class ResponseTests {
       earlier ?? probe({ plan }, { prober: probers[mode], root: run?.dir && dirname(run.dir), signal: this.#signal })
     this.#facts.set(plan.workload.name, facts)
     const { leaders, responses } = await facts
-    const ofLeaders = hasRivals ? firstMisread(judgeLeaders(leaders)) : undefined
+    const ofLeaders = hasRivals ? firstMisread(leaders) : undefined
     const misread = ofLeaders ?? (hasAnomaly ? firstMisread(responses) : undefined)
     if (misread && run?.dir !== undefined) noteSuspicion(run.dir, misread)
     if (!misread?.isEvident) {

@@ -4,6 +4,7 @@ import type { LeaderClaim, NodeAccess } from '../../interfaces/system.ts'
 import { describeValue } from '../../interfaces/user-code.ts'
 import { readable } from '../../machine/processes/program-output.ts'
 import type { DefinedNode, SystemDefinition } from '../definition.ts'
+import { writtenOf } from './advice.ts'
 import { closeClient } from './client-connection.ts'
 import { textOf } from './client-errors.ts'
 import { RawResponses } from './raw-responses.ts'
@@ -20,7 +21,14 @@ export function nodeAccess(definition: SystemDefinition, nodes: readonly Defined
       const answer = await responses.observe(async () => definition.leads?.(await client, node))
       const text = [`leads returned ${describeValue(answer)}`, ...responses.texts.slice(-1)].join(' for ')
       const group = await definition.group?.(await client, node)
-      return { node: node.id, leads: answer !== undefined && answer !== false, group, text: readable(text.trim()) }
+      const lacksTerm = answer === true && Object(writtenOf(definition).fields.leads).term !== undefined
+      return {
+        node: node.id,
+        leads: answer !== undefined && answer !== false,
+        lacksTerm,
+        group,
+        text: readable(text.trim()),
+      }
     } catch (error) {
       return { node: node.id, leads: false, text: textOf(error) }
     } finally {

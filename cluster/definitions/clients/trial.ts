@@ -38,8 +38,6 @@ interface Subject {
   readonly signal?: AbortSignal
   /** The time for the first election, if more than the usual one is affordable. */
   readonly electionLimitMs?: number
-  /** Whether the caller knows why no node serves. The error then leaves out its own guesses. */
-  hasKnownCause?(): boolean
   /** The timeout of operations in the run. */
   readonly opTimeoutMs?: number | undefined
   readonly onRefusal?: RealSetup['onRefusal']
@@ -183,7 +181,7 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
   }
   for (const [node, failure] of failures)
     if (isDeferred(failure)) await refuseLastingError(subject, failure, { node, nodes })
-  const calls = subject.hasKnownCause?.() ? [] : [...failures.values()].flatMap(({ call }) => call ?? [])
+  const calls = [...failures.values()].flatMap(({ call }) => call ?? [])
   const remedy = calls.length === nodes.length ? failuresAdvice(calls, withinMs) : refusedRequest(calls)
   const remedies = new Set(Array.from(failures.values(), (each) => (each.remedy ? `\n  ${each.remedy}` : '')))
   const slowAdvice = calls.some(isTimeout)

@@ -4,7 +4,7 @@ import pc from 'picocolors'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import type { ProbeFacts } from '../../run/probe/facts.ts'
-import { judgeLeaders, untilMisread } from '../../run/probe/verdicts.ts'
+import { untilMisread } from '../../run/probe/verdicts.ts'
 
 export interface CheckLine {
   readonly mark: 'passed' | 'advice' | 'note' | 'failed'
@@ -59,7 +59,7 @@ export class Checklist {
     for (const { cause, outcome } of failures)
       if (outcomes[outcome].exitCode === outcomes.illegal.exitCode) this.failStore(`without any fault, ${cause}`)
       else this.fail(`without any fault, ${cause}`)
-    for (const { text, type } of failures.length > 0 ? [] : untilMisread([...judgeLeaders(leaders), ...responses])) {
+    for (const { text, type } of failures.length > 0 ? [] : untilMisread([...leaders, ...responses])) {
       if (type === 'passed') this.pass(text)
       else if (type === 'warning') this.advise(text)
       else this.fail(text)

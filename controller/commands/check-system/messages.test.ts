@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest'
 import { parseYaml } from '../../../cluster/base/yaml-text.ts'
 import type { AuditSettings } from '../../../cluster/interfaces/audit-settings.ts'
-import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { Script } from '../../../cluster/messages/audit/script.fixture.ts'
-import { judgeMessages, missingTermNote } from './messages.ts'
+import { judgeMessages } from './messages.ts'
 
 test('traffic that looks like Raft suggests the protocol, and other traffic does not', () => {
   const other = new Script()
@@ -88,16 +87,6 @@ test.each(['port', 'reply_port', 'responsePort'])('the field %s is never propose
   const [, ...problems] = judgeMessages(s.audit, { protocol: 'raft' })
   expect(problems.map(({ text }) => text).join()).toContain('a field for prevIndex')
   expect(problems.map(({ text }) => text).join()).not.toContain(`: ${name}`)
-})
-
-test.each([
-  ['a path that the response lacks', { term: 'raft.trm' }, { isAmbiguous: true }, /at raft\.trm.*`leads\.term`/],
-  ['the right path', { term: 'raft.term' }, {}, /^$/],
-  ['no path', {}, { isAmbiguous: true }, /^$/],
-] as const)('the note on the term of a leader, with %s', (_title, leads, reported, note) => {
-  const event = { type: 'role', role: 'leader', term: 1, ...reported } as const
-  const events: SystemEvent[] = [{ type: 'trace', node: 'n1', timeUs: 0, event }]
-  expect(missingTermNote(events, { written: { format: 'YAML', fields: { leads } } }) ?? '').toMatch(note)
 })
 
 test('candidates whose last index is too high are suspected, beside the definition', () => {

@@ -1,9 +1,7 @@
 /** The step of `check-system` that shows how the messages between the nodes were read, or suggests `protocol: raft`. */
 
-import { isObject } from '../../../cluster/base/schema.ts'
 import { advice } from '../../../cluster/definitions/clients/advice.ts'
 import { messageKinds } from '../../../cluster/interfaces/audit-settings.ts'
-import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import { quoteOf } from '../../../cluster/messages/audit/quote.ts'
@@ -16,22 +14,6 @@ import { auditNotes } from '../../run/judge/rules/message-notes.ts'
 export interface Verdict {
   readonly works: boolean
   readonly text: string
-}
-
-/** A leader whose response lacks the path in `leads.term` is reported without its term, so the rules on terms miss it. */
-export function missingTermNote(
-  events: readonly SystemEvent[],
-  { written }: Pick<SystemKind, 'written'>,
-): string | undefined {
-  const { group, leads } = written?.fields ?? {}
-  if (!isObject(leads) || leads.term === undefined) return undefined
-  const reported = events.flatMap((each) => (each.type === 'trace' ? each.event : []))
-  // A leader whose shard is not known yet is ambiguous too.
-  const leaders = reported.flatMap((event) =>
-    event.type === 'role' && event.role === 'leader' && (group === undefined || event.group !== undefined) ? event : [],
-  )
-  if (leaders.length === 0 || !leaders.every(({ isAmbiguous }) => isAmbiguous)) return undefined
-  return `the leader's response has no integer at ${leads.term}, so its term is not known. Correct \`leads.term\``
 }
 
 const lackingProto =

@@ -19,9 +19,9 @@ test.each([
   expect(fittingPace(failover, preset)).toEqual(expected)
 })
 
-test('the settings are printed as a line of a definition, and become options of a run', () => {
+test('the settings are printed as a line of a definition', () => {
   const { checklist, lines } = recordingChecklist()
-  const options = recommend(checklist, { faultLengthMs: 16_000, timeLimitS: 96 })
-  expect([options, checklist.exitCode]).toEqual([{ faultLengthMs: 16_000, durationMs: 96_000 }, 0])
+  recommend(checklist, { faultLengthMs: 16_000, timeLimitS: 96 })
+  expect(checklist.exitCode).toBe(0)
   expect(lines.join().split('\n').at(-1)).toBe('    defaults: { faultLengthMs: 16000, timeLimitS: 96 }')
 })

@@ -3,7 +3,7 @@
 import type { RunSettings } from '../../../cluster/base/settings.ts'
 import { advice } from '../../../cluster/definitions/clients/advice.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
-import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
+import { defaults } from '../../planning/inputs/options.ts'
 import type { Failover } from '../../run/probe/failover.ts'
 import type { Checklist } from './checklist.ts'
 
@@ -30,14 +30,8 @@ export function fittingPace({ hasOneWriter, ms }: Failover, preset: RunSettings)
   }
 }
 
-/** Prints the settings as a line for YAML or TypeScript, and returns them as options of a run. */
-export function recommend(
-  checklist: Checklist,
-  pace: Pace,
-  kind: Pick<SystemKind, 'written'> = {},
-): Partial<PlanOptions> {
+/** Prints the settings as a line for YAML or TypeScript. */
+export function recommend(checklist: Checklist, pace: Pace, kind: Pick<SystemKind, 'written'> = {}): void {
   if (Object.keys(pace).length > 0)
     checklist.advise(`faults would end before a failover. ${advice.defaults(kind, pace)}`)
-  const { timeLimitS, ...others } = pace
-  return { ...others, ...(timeLimitS !== undefined && { durationMs: timeLimitS * 1000 }) }
 }

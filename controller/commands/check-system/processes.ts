@@ -1,13 +1,13 @@
 /** The check on real processes. It prints the facts of the probe, and `check-system` then tries the faults. */
 
+import { relative } from 'node:path'
 import { advice } from '../../../cluster/definitions/clients/advice.ts'
 import type { System } from '../../../cluster/interfaces/system.ts'
-import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { baselineNotes, hasTimedOut } from '../../../nemesis/recovery/baseline.ts'
-import { plural } from '../../../results/format/figures.ts'
+import { plural, shortened } from '../../../results/format/figures.ts'
 import { fieldsText } from '../../../results/text/campaign/coverage-table.ts'
 import { misspellingNotes } from '../../../workloads/index.ts'
 import { refuseUnknownLevels } from '../../planning/inputs/expected-isolation.ts'
@@ -21,15 +21,14 @@ import { realProber, type Watcher } from '../../run/probe/cluster.ts'
 import { cutMs } from '../../run/probe/experiments.ts'
 import type { ProbeFacts } from '../../run/probe/facts.ts'
 import { probe } from '../../run/probe/probe.ts'
-import { firstMisread, judgeLeaders } from '../../run/probe/verdicts.ts'
+import { firstMisread } from '../../run/probe/verdicts.ts'
 import { inProjectTurn } from '../../run/project-turn.ts'
-import { wireTo } from '../../run/wire.ts'
 import { requireConsent } from '../../terminal/consent.ts'
 import type { Checklist } from './checklist.ts'
 import { adviseExclusions, isRuledOut, tryFaults } from './faults.ts'
 import { grpcAdvice } from './grpc.ts'
 import { loggedErrors } from './logs.ts'
-import { judgeMessages, missingTermNote } from './messages.ts'
+import { judgeMessages } from './messages.ts'
 import { fittingPace, recommend } from './pace.ts'
 import { tryPayloads } from './payloads.ts'
 import { trySimulation } from './simulation.ts'
@@ -66,16 +65,11 @@ export async function checkReal(
   if (runtime.network) checklist.pass(runtime.network([]))
   await requireConsent(name, runtime.consent?.(plan.system.options), { isGiven: yes, mayAsk: true })
   const audit = new MessageAudit(kind.audit || {})
-  const events: SystemEvent[] = []
   const watcher: Watcher = {
-    wire: wireTo(audit, kind),
+    audit,
     // The traffic of a user's store may suggest `protocol: raft`.
     recordsMessages: !Object.hasOwn(systems, name),
     onRefusal: (text) => checklist.note(text),
-    onEvent(event) {
-      events.push(event)
-      audit.observe(event)
-    },
     async onFacts(facts, system, logDirectory) {
       await (facts.startError ? tellFailedStart : tellServing)(checklist, { facts, plan, system })
       if (checklist.exitCode !== 0) console.log(`The node logs are in ${logDirectory}`)
@@ -90,27 +84,24 @@ export async function checkReal(
     const run = repeatCommand({ ...given, faults: facts.usedLinks ? ['partition'] : [] })
     checklist.conclusion = `Fix the definition. If it is right, a run shows the bug: ${run}`
   }
-  if (checklist.exitCode !== 0) return facts
-  const termNote = missingTermNote(events, kind)
-  if (termNote) checklist.advise(termNote)
-  if (!isWhole) return facts
+  if (checklist.exitCode !== 0 || !isWhole) return facts
 
   for (const { text, works } of plan.system.nodes > 1 ? judgeMessages(audit, kind) : []) {
     if (works) checklist.pass(text)
     else checklist.advise(text)
   }
+  for (const field of facts.fields ?? [])
+    if (field.standing === 'unconfirmed' && kind.protocol)
+      checklist.note(`${field.path} in ${field.kind} is unconfirmed: ${field.why}`)
   await tryFaults(checklist, plan, given, facts.startMs ?? 0)
   const fields = fieldsToAdd(subjectOf(given), plan.system.nodes)
   if (Object.keys(fields).length > 0) checklist.note(`runs leave out these faults: ${fieldsText(fields)}`)
   if (checklist.exitCode === 0 && kind.runtimes.sim?.isolation) await trySimulation(checklist, plan, given)
   if (checklist.exitCode === 0 && runtime.startsNodes) await tryPayloads(checklist, plan, 'real')
   const { failover } = facts
-  const pace =
-    failover && 'ms' in failover ? recommend(checklist, fittingPace(failover, subjectOf(given).preset), kind) : {}
+  if (failover && 'ms' in failover) recommend(checklist, fittingPace(failover, subjectOf(given).preset), kind)
   checklist.conclusion =
-    checklist.exitCode === 0
-      ? `Run a test: ${loopCommand({ ...given, ...pace })}`
-      : 'Fix what has failed, and check again.'
+    checklist.exitCode === 0 ? `Run a test: ${loopCommand(given)}` : 'Fix what has failed, and check again.'
   return facts
 }
 
@@ -138,6 +129,11 @@ function tellServing(checklist: Checklist, probed: Probed): void {
   if (facts.failures.length === 0) tellBaseline(checklist, probed)
   checklist.addFacts(facts)
   if (checklist.exitCode !== 0) return
+  const written = [...(facts.written?.discarded ?? []), ...(facts.written?.real ?? [])].map((path) =>
+    relative('', path),
+  )
+  if (written.length > 0)
+    checklist.note(`the nodes wrote outside their directories: ${shortened(written.join(', '), 300)}`)
   if (usedLinks?.length) checklist.pass(`connections can be cut: ${usedLinks.join(', ')}`)
   else if (usedLinks)
     checklist.advise(
@@ -166,7 +162,8 @@ function tellBaseline(checklist: Checklist, { facts: { baseline, leaders }, syst
       `${silent.join(', ')} did not respond to reads. A run would be stuck${loggedErrors(system)}${slow}. Exclude an arbiter with \`servesClients\``,
     )
   // The line about the leaders says more.
-  else if (judgeLeaders(leaders).length === 0) for (const note of baselineNotes(baseline)) checklist.advise(note)
+  else if (leaders.length === 0 || baseline.hasOneLeader)
+    for (const note of baselineNotes(baseline)) checklist.advise(note)
 }
 
 function seconds(ms: number): string {

@@ -17,7 +17,6 @@ import { definitionOf, NotSimulated, systemNamed } from '../../planning/inputs/p
 import { randomSeed } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { noFacts, type ProbeFacts } from '../../run/probe/facts.ts'
-import { judgeLeaders } from '../../run/probe/verdicts.ts'
 import { checkSimulable } from '../../run/simulate/simulate.ts'
 import { simulatedFacts, type Trial, trialOf, withRemedy } from '../../run/simulate/trial.ts'
 import { wrapped } from '../../terminal/display.ts'
@@ -78,7 +77,7 @@ export async function setUp({ given, label, obstacle, root, yes }: SetupOptions)
   }
   const { exitCode, lines } = checklist
   if (exitCode === 0) noteTested(root, label, { passed: { definition, mode: setup.mode } })
-  const isEvident = [...judgeLeaders(facts.leaders), ...facts.responses].some((each) => each.isEvident)
+  const isEvident = [...facts.leaders, ...facts.responses].some((each) => each.isEvident)
   const isBroken = exitCode === outcomes.harness.exitCode && (facts.startMs === undefined || isEvident)
   return { ...setup, checks: lines, exitCode, isBroken }
 }

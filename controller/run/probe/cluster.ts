@@ -6,12 +6,13 @@ import { join } from 'node:path'
 import { removeAfterExit } from '../../../cluster/base/scratch.ts'
 import type { EndlessLoop, Mode, RealSetup } from '../../../cluster/interfaces/runtime.ts'
 import type { System } from '../../../cluster/interfaces/system.ts'
-import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
+import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import { setupOf } from '../../../nemesis/setup.ts'
 import { cleanDirectory } from '../../../results/store/clean.ts'
 import { withGuardedResults } from '../../../workloads/definition/guard.ts'
 import { type Parts, partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
+import { wireTo } from '../wire.ts'
 import { type Experiment, examine, noFacts, type ProbeFacts } from './facts.ts'
 import { createNodeDirectory } from './node-directory.ts'
 import type { TriedSample } from './payload-samples.ts'
@@ -27,8 +28,9 @@ export interface ClusterOptions {
 }
 
 /** A check that follows the probe on its screen. */
-export interface Watcher extends Pick<RealSetup, 'onRefusal' | 'recordsMessages' | 'wire'> {
-  onEvent(event: SystemEvent): void
+export interface Watcher extends Pick<RealSetup, 'onRefusal' | 'recordsMessages'> {
+  /** Reads the messages between the nodes. */
+  readonly audit: MessageAudit
   /** Gets the cluster before it is stopped. Returns whether the logs in `logDirectory` must stay. */
   onFacts(facts: ProbeFacts, system: System, logDirectory: string): Promise<boolean>
 }
@@ -53,20 +55,22 @@ async function onProcesses(
   const clock = realClock()
   const aborted = new Promise<ProbeFacts>((done) => signal?.addEventListener('abort', () => done(noFacts)))
   // Without a watcher, the run itself says that it waits for an election.
-  const { onEvent, onFacts, ...watching }: Partial<Watcher> = watcher ?? { onRefusal: () => undefined }
+  const { audit, onFacts, ...watching }: Partial<Watcher> = watcher ?? { onRefusal: () => undefined }
   let keepsLogs = false
   try {
     const system = await runtimeOf(plan.system.name, kind, 'real').create({
       ...setupOf(plan, withGuardedResults(workload), faults),
       ...watching,
+      wire: audit && wireTo(audit, kind),
       usedControls: [],
       directory,
       logDirectory,
       clock,
     })
     try {
-      if (onEvent) system.subscribe(onEvent)
-      const facts = await Promise.race([examine({ parts, system, clock, signal }, experiment), aborted])
+      system.subscribe((event) => audit?.observe(event))
+      const examined = await Promise.race([examine({ parts, system, clock, signal }, experiment), aborted])
+      const facts = { ...examined, written: system.writtenFiles?.(), fields: audit?.confirmedFields() }
       keepsLogs = (await onFacts?.(facts, system, logDirectory)) === true
       return facts
     } finally {

@@ -4,9 +4,10 @@ import { DefinitionError } from '../../../cluster/base/definition-error.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { TrialError } from '../../../cluster/definitions/clients/trial.ts'
 import { CrashAtStart, crashesIn } from '../../../cluster/interfaces/crashes.ts'
-import { type LeaderClaim, type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
+import { type LeaderClaim, type System, servingNodesOf, type WrittenFiles } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { scratchRequests } from '../../../cluster/interfaces/workload-spec.ts'
+import type { ConfirmedField } from '../../../cluster/messages/audit/assumptions/confirmed-fields.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { type Baseline, hasTimedOut, measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
 import type { Reason } from '../../../results/store/problems.ts'
@@ -17,7 +18,7 @@ import { type Failover, measureFailover, type NoFailover } from './failover.ts'
 import { checkHealthy } from './healthy.ts'
 import { callIsolated } from './isolated.ts'
 import { type Sample, type SampledCluster, type TriedSample, trySamples } from './payload-samples.ts'
-import { type Finding, judgeIsolated } from './verdicts.ts'
+import { type Finding, judgeIsolated, judgeLeaders } from './verdicts.ts'
 
 export interface Experiment {
   /** Gives the system, its options and the workload. */
@@ -42,14 +43,18 @@ export interface ProbeFacts {
   /** What the judge of runs says about the nodes before any fault, such as a crash. */
   readonly failures: readonly Reason[]
   readonly baseline?: Baseline
-  /** What each node says to `leads`, if they have not agreed on one leader. */
-  readonly leaders: readonly LeaderClaim[]
+  /** What is wrong with the answers of the nodes to `leads`. */
+  readonly leaders: readonly Finding[]
   /** Whether the definition reads each response as what has happened to its key. */
   readonly responses: readonly Finding[]
   /** The pairs of nodes that exchanged data while all links were cut. Absent if none was cut. */
   readonly usedLinks?: readonly string[]
   readonly failover?: Failover | NoFailover | undefined
   readonly payloads: readonly TriedSample[]
+  /** What real nodes have written outside their directories. */
+  readonly written?: WrittenFiles | undefined
+  /** The fields of the messages between the nodes. Only a check on real processes reads them. */
+  readonly fields?: readonly ConfirmedField[] | undefined
 }
 
 export interface StartError {
@@ -86,7 +91,7 @@ export async function examine(
   const probes = probesOf(plan, parts.workload, operations)
   const baseline = await new Promise<Baseline>((done) => measureBaseline({ ...probes, system, clock, done }))
   const serves = baseline.unserved === undefined && !baseline.refusals.some(hasTimedOut)
-  const leaders = baseline.hasOneLeader ? [] : await claimsIn(system)
+  const leaders = judgeLeaders(await claimsIn(system), baseline.hasOneLeader)
   const subject = { workload: parts.workload, operations, written, timeoutMs: probes.timeoutMs }
   const responses = serves ? await checkHealthy(system, subject) : []
   const healthy = { ...noFacts, startMs, baseline, leaders, responses, failures: nodeFailures(cluster, events) }

@@ -62,3 +62,9 @@ test.each<[string, [leads: boolean, group?: string][], string | undefined]>([
   const claims = roles.map(([leads, group], at) => ({ node: `n${at + 1}`, leads, group, text: '' }))
   expect(judgeLeaders(claims)[0]?.type).toBe(type)
 })
+
+test('a cluster that has agreed on a leader gets a warning only for a missing term', () => {
+  const claim = { node: 'n1', leads: true, text: '' }
+  expect(judgeLeaders([claim, { ...claim, node: 'n2' }], true)).toEqual([])
+  expect(judgeLeaders([{ ...claim, lacksTerm: true }], true)[0]?.text).toContain('no integer at `leads.term`')
+})

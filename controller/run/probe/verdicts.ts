@@ -34,9 +34,11 @@ export function untilMisread(findings: readonly Finding[]): Finding[] {
   return misread ? [misread] : [...findings]
 }
 
-/** `claims` come from a healthy cluster that has had time to agree on a leader. */
-export function judgeLeaders(claims: readonly LeaderClaim[]): Finding[] {
+/** `claims` come from a healthy cluster. If it has agreed on a leader before, others may only show a later election. */
+export function judgeLeaders(claims: readonly LeaderClaim[], hasAgreed = false): Finding[] {
   const leaders = claims.filter(({ leads }) => leads)
+  const noTerm = "the leader's response has no integer at `leads.term`, so its term is not known. Correct that path"
+  if (hasAgreed) return leaders.some(({ lacksTerm }) => lacksTerm) ? [{ type: 'warning', text: noTerm }] : []
   const rivals = leaders.filter((claim) => leaders.some((other) => other !== claim && other.group === claim.group))
   const quotes = claims.map(({ node, text }) => `\n  ${node}: ${text}`).join('')
   if (rivals.length > 0) {
