@@ -101,6 +101,6 @@ test.each([
   { tags: ['slow'] },
   async (path, version, end) => {
     const found = await trial(operations.replace('version: index', `version: ${path}`), version, 409)
-    expect(found.end.replace(/\n {2}The last request to n1 was:\n.*\n.*$/, '')).toMatch(end)
+    expect(found.end.replace(/\n {2}Check the requests that were refused:\n.*\n.*$/, '')).toMatch(end)
   },
 )
