@@ -1,5 +1,6 @@
 /** Prints the lines of `check-system`, and derives its exit code from them. The code is 0 unless a line has the mark ✘. */
 
+import { relative } from 'node:path'
 import pc from 'picocolors'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
@@ -55,7 +56,7 @@ export class Checklist {
   }
 
   /** Adds the facts that a real and a simulated probe have alike. A crash comes alone, as it explains all else. */
-  addFacts({ failures, leaders, responses }: ProbeFacts): void {
+  addFacts({ failures, leaders, responses, written }: ProbeFacts): void {
     for (const { cause, outcome } of failures)
       if (outcomes[outcome].exitCode === outcomes.illegal.exitCode) this.failStore(`without any fault, ${cause}`)
       else this.fail(`without any fault, ${cause}`)
@@ -64,6 +65,8 @@ export class Checklist {
       else if (type === 'warning') this.advise(text)
       else this.fail(text)
     }
+    const paths = [...(written?.discarded ?? []), ...(written?.real ?? [])].map((path) => relative('.', path))
+    if (paths.length > 0) this.note(`written outside the directories of the nodes: ${paths.slice(0, 10).join(', ')}`)
   }
 
   #add(mark: CheckLine['mark'], text: string): void {

@@ -8,6 +8,7 @@ import type { EndlessLoop, Mode, RealSetup } from '../../../cluster/interfaces/r
 import type { System } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
+import { withNeededFolders } from '../../../cluster/runtimes/third-party/own-data/protection.ts'
 import { setupOf } from '../../../nemesis/setup.ts'
 import { cleanDirectory } from '../../../results/store/clean.ts'
 import { withGuardedResults } from '../../../workloads/definition/guard.ts'
@@ -39,10 +40,19 @@ export interface Prober {
   run(experiment: Experiment, options?: ClusterOptions): Promise<ProbeFacts>
 }
 
-export const realProber: Prober = { mode: 'real', run: onProcesses }
+export const realProber: Prober = {
+  mode: 'real',
+  run: (experiment, options) =>
+    withNeededFolders((hasUncovered) => onProcesses(experiment, hasUncovered, options), hasFailed),
+}
+
+function hasFailed({ failures, startError }: ProbeFacts): boolean {
+  return startError !== undefined || failures.length > 0
+}
 
 async function onProcesses(
   experiment: Experiment,
+  hasUncovered: () => boolean,
   { parts = partsOf(experiment.plan), root, signal, watcher }: ClusterOptions = {},
 ): Promise<ProbeFacts> {
   const { plan } = experiment
@@ -66,7 +76,9 @@ async function onProcesses(
     })
     try {
       if (onEvent) system.subscribe(onEvent)
-      const facts = await Promise.race([examine({ parts, system, clock, signal }, experiment), aborted])
+      const examined = await Promise.race([examine({ parts, system, clock, signal }, experiment), aborted])
+      const facts = { ...examined, written: system.writtenFiles?.() }
+      if (hasUncovered() && hasFailed(facts)) return facts // The watcher gets the next cluster.
       keepsLogs = (await onFacts?.(facts, system, logDirectory)) === true
       return facts
     } finally {

@@ -4,7 +4,7 @@ import { DefinitionError } from '../../../cluster/base/definition-error.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { TrialError } from '../../../cluster/definitions/clients/trial.ts'
 import { CrashAtStart, crashesIn } from '../../../cluster/interfaces/crashes.ts'
-import { type LeaderClaim, type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
+import { type LeaderClaim, type System, servingNodesOf, type WrittenFiles } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { scratchRequests } from '../../../cluster/interfaces/workload-spec.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
@@ -50,6 +50,8 @@ export interface ProbeFacts {
   readonly usedLinks?: readonly string[]
   readonly failover?: Failover | NoFailover | undefined
   readonly payloads: readonly TriedSample[]
+  /** What real nodes have written outside their directories. */
+  readonly written?: WrittenFiles | undefined
 }
 
 export interface StartError {

@@ -122,13 +122,14 @@ withNamespaces('the probe of payloads lets a node rename a temporary file too (n
 
 withNamespaces('so does check-system, which leaves no folder behind (needs namespaces)', async () => {
   const fields = 'nodes: 1\nvary: { exclude: { kill: short, restart: short } }'
-  const { cwd } = project('TMP_DIR=./tmp\nMOVES=from-tmp\nIN_NODE=1', fields)
+  const { cwd } = project('TMP_DIR=./tmp\nMOVES=from-tmp\nIN_NODE=1', fields, '/var/tmp', { 'tmp/left-over': '' })
   const before = readdirSync(cwd)
   const { all, exitCode } = await typedIn(
     cwd,
     `XDG_CACHE_HOME='${projectWith({})}' npx faultline check-system ./kv.yaml`,
   )
   expect([exitCode, readdirSync(cwd)], all).toEqual([0, before])
+  expect(all).toMatch(/written outside the directories of the nodes: .*tmp\/state\.log/)
 })
 
 test('a node may remove and create its cache, also the one of the run before', async () => {
