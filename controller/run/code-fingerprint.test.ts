@@ -186,7 +186,7 @@ test.each(['results/runs', 'runs', 'src', '.'])('results in %s and saved files a
   const dir = project(script, { 'main.js': '', 'src/log.js': '' })
   const first = await fingerprintIn(dir)
   write(join(dir, results), {
-    'definitions.json': '{ "definitions": [{ "label": "kv" }] }',
+    'definitions.json': '{ "definitions": [{ "tested": {},\n "label": "kv" }] }',
     '../campaigns/1/junit.xml': '',
   })
   expect(await fingerprintIn(dir)).toBe(first)

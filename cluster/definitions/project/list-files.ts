@@ -113,7 +113,7 @@ function isLeftOut(names: readonly string[]): boolean {
 function isIndexOfResults(folder: string, name: string): boolean {
   if (name !== 'definitions.json' && name !== 'findings.json') return false
   try {
-    return /^\{\s*"(faultline-|definitions":\s*\[\s*\{\s*"label")/.test(readFileSync(join(folder, name), 'utf8'))
+    return /^\{\s*"(faultline-|definitions":\s*\[.*"label")/s.test(readFileSync(join(folder, name), 'utf8'))
   } catch {
     return false
   }
