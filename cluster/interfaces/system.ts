@@ -148,6 +148,16 @@ export interface FaultCommands {
   observed(fault: CommandedFault): Observation | undefined
 }
 
+export interface LeaderClaim {
+  readonly node: NodeId
+  readonly leads: boolean
+  /** The definition names the path to a term, and the response has no integer there. */
+  readonly lacksTerm?: boolean
+  readonly group?: string | number | undefined
+  /** What `leads` has returned for which response, or the error. */
+  readonly text: string
+}
+
 /** How the faults of users reach the nodes. */
 export interface NodeAccess {
   readonly nodes: readonly DefinedNode[]
@@ -158,8 +168,8 @@ export interface NodeAccess {
    * rejects with `SimulationRefused`, and the simulation goes on.
    */
   readonly guard?: <Result>(run: () => Promise<Result>) => Promise<Result>
-  /** What the node responds to the question `leads`, or the error. Absent if the definition has no `leads`. */
-  leadsResponse?(node: DefinedNode): Promise<string>
+  /** Asks a node `leads`. Absent if the definition has no `leads`. */
+  claimOf?(node: DefinedNode): Promise<LeaderClaim>
   /**
    * Exists if the nodes outlive the tester. Must be called before a fault begins on a node, and the returned function
    * when it has ended.
@@ -209,8 +219,8 @@ export interface System {
   untestedInHost?(): readonly HostFunction[]
   /** Exists if the logs or these errors show that a node has met an error of faultline's overlays. Also works after `stop`. */
   protectionError?(clientErrors: readonly string[]): string | undefined
-  /** Exists if the nodes were stopped to protect the user's data. It ends the command, as further runs would do harm too. */
-  refusal?(): Error | undefined
+  /** What real nodes have written outside their directories. Also works after `stop`. */
+  writtenFiles?(): WrittenFiles | undefined
   /** The client address of each node: `{ n1: 'http://127.0.0.1:40001' }`; empty in simulation. */
   addresses(): Readonly<Record<NodeId, string>>
   /** The log file of each node; empty if the system writes no log files. */
@@ -260,3 +270,11 @@ export interface MessageCounts {
 
 /** An optional function of a Raft library in the host of `init --host`. */
 export type HostFunction = 'read' | 'members'
+
+/** Full paths in the project, or in the folders that variables name. */
+export interface WrittenFiles {
+  /** The user's folders and files whose changes an overlay has taken. */
+  readonly discarded: readonly string[]
+  /** The files that were created, changed or removed where no overlay is. The user may have done that too. */
+  readonly real: readonly string[]
+}

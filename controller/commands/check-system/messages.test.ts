@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest'
 import { parseYaml } from '../../../cluster/base/yaml-text.ts'
 import type { AuditSettings } from '../../../cluster/interfaces/audit-settings.ts'
-import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { Script } from '../../../cluster/messages/audit/script.fixture.ts'
-import { judgeMessages, missingTermNote } from './messages.ts'
+import { judgeMessages } from './messages.ts'
 
 test('traffic that looks like Raft suggests the protocol, and other traffic does not', () => {
   const other = new Script()
@@ -42,16 +41,6 @@ test('gRPC without its schema gets the line that names it', () => {
   expect(judgeMessages(s.audit, { protocol: 'raft' })).toEqual([
     { works: false, text: expect.stringMatching(/^the audit .* any rule, .*\.proto file .*`messages\.proto`/) },
   ])
-})
-
-test('the rules that the check itself limits by a change of the members are not reported', () => {
-  const s = new Script().begin()
-  const notesWith = (events: readonly SystemEvent[]) => judgeMessages(s.audit, { protocol: 'raft' }, events).slice(1)
-  const removal = { type: 'member', node: 'n3', state: 'leaving', why: 'check-system', timeUs: s.nowUs } as const
-  s.audit.observe(removal)
-  s.append('n1', 'n2', { term: 1, prev: '12/1', commit: 12 })
-  expect(notesWith([])).toHaveLength(1)
-  expect(notesWith([removal])).toEqual([])
 })
 
 function adviceAfter(audit: AuditSettings, play: (s: Script) => void): string {
@@ -98,16 +87,6 @@ test.each(['port', 'reply_port', 'responsePort'])('the field %s is never propose
   const [, ...problems] = judgeMessages(s.audit, { protocol: 'raft' })
   expect(problems.map(({ text }) => text).join()).toContain('a field for prevIndex')
   expect(problems.map(({ text }) => text).join()).not.toContain(`: ${name}`)
-})
-
-test.each([
-  ['a path that the response lacks', { term: 'raft.trm' }, { isAmbiguous: true }, /at raft\.trm.*`leads\.term`/],
-  ['the right path', { term: 'raft.term' }, {}, /^$/],
-  ['no path', {}, { isAmbiguous: true }, /^$/],
-] as const)('the note on the term of a leader, with %s', (_title, leads, reported, note) => {
-  const event = { type: 'role', role: 'leader', term: 1, ...reported } as const
-  const events: SystemEvent[] = [{ type: 'trace', node: 'n1', timeUs: 0, event }]
-  expect(missingTermNote(events, { written: { format: 'YAML', fields: { leads } } }) ?? '').toMatch(note)
 })
 
 test('candidates whose last index is too high are suspected, beside the definition', () => {

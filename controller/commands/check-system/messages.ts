@@ -1,9 +1,7 @@
 /** The step of `check-system` that shows how the messages between the nodes were read, or suggests `protocol: raft`. */
 
-import { isObject } from '../../../cluster/base/schema.ts'
 import { advice } from '../../../cluster/definitions/clients/advice.ts'
 import { messageKinds } from '../../../cluster/interfaces/audit-settings.ts'
-import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import { quoteOf } from '../../../cluster/messages/audit/quote.ts'
@@ -18,29 +16,12 @@ export interface Verdict {
   readonly text: string
 }
 
-/** A leader whose response lacks the path in `leads.term` is reported without its term, so the rules on terms miss it. */
-export function missingTermNote(
-  events: readonly SystemEvent[],
-  { written }: Pick<SystemKind, 'written'>,
-): string | undefined {
-  const { group, leads } = written?.fields ?? {}
-  if (!isObject(leads) || leads.term === undefined) return undefined
-  const reported = events.flatMap((each) => (each.type === 'trace' ? each.event : []))
-  // A leader whose shard is not known yet is ambiguous too.
-  const leaders = reported.flatMap((event) =>
-    event.type === 'role' && event.role === 'leader' && (group === undefined || event.group !== undefined) ? event : [],
-  )
-  if (leaders.length === 0 || !leaders.every(({ isAmbiguous }) => isAmbiguous)) return undefined
-  return `the leader's response has no integer at ${leads.term}, so its term is not known. Correct \`leads.term\``
-}
-
 const lackingProto =
   'the nodes use gRPC between them, and the definition lacks the .proto file of that service. To decode their messages, add `messages: { proto: FILE.proto }`'
 
 export function judgeMessages(
   audit: MessageAudit,
   kind: Pick<SystemKind, 'protocol' | 'audit' | 'written'>,
-  events: readonly SystemEvent[] = [],
 ): Verdict[] {
   // This command has no main phase, so all its times lie before the start, and none is printed.
   const result = audit.result(Number.POSITIVE_INFINITY)
@@ -54,10 +35,7 @@ export function judgeMessages(
     return has('vote') && has('append') ? [{ works: true, text }] : []
   }
   if (kind.audit === false) return []
-  const own = ownBlindSpots(audit, events)
-  const switchedOff = result.switchedOff.filter(({ why }) => !own.includes(why))
-  const texts = auditNotes({ ...result, switchedOff })
-  const notes = texts.map((text) => ({ works: false, text: visible(text) }))
+  const notes = auditNotes(result).map((text) => ({ works: false, text: visible(text) }))
   if (understood === 0 && kinds.every(({ example }) => example.body === undefined)) return notes
   const share = `${count(understood)} of ${plural(messages, 'message')} between the nodes were read as Raft`
   const isKnown = kinds.some(({ example }) => example.library)
@@ -72,14 +50,6 @@ export function judgeMessages(
       text: `${sentence}. If the messages were read correctly, that breaks the rule ${rule}, and a run will report it`,
     })),
   ]
-}
-
-/** The reasons of the blind spots that began when `check-system` itself killed a node or changed the members. */
-function ownBlindSpots(audit: MessageAudit, events: readonly SystemEvent[]): string[] {
-  const own = events.filter((event) => event.type === 'member' || (event.type === 'node-dead' && event.wanted))
-  return audit
-    .result()
-    .switchedOff.flatMap(({ fromUs, why }) => (own.some(({ timeUs }) => timeUs === fromUs) ? why : []))
 }
 
 /** `append  1,200  term, prevIndex: prev_log_index`, and an example. */
