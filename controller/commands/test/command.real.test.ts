@@ -157,13 +157,17 @@ test('a store whose runs do not repeat does not pass in simulation', { timeout: 
 })
 
 test('a known issue does not stop it, and the library returns the same result', { timeout: 400_000 }, async () => {
-  const { cwd, root } = project()
+  const { cwd, fix, root } = project()
+  // Each call has new seeds, and only the crash has the same name with all of them.
+  fix('DROP')
   const options = { system: join(cwd, 'store.yaml'), root, jobs: 1 }
   const { failure } = await testStore(options)
+  expect(failure?.finding).toMatch(/^store\/node-crash\//)
   await launch(['issue', failure?.finding ?? '', '--known', '7'], { cwd })
   const next = await testStore(options)
   expect(statusesOf(next)).toEqual([[failure?.finding, 'known issue']])
-  expect([next.failure?.finding, ...next.otherFindings]).toContainEqual(expect.stringContaining('node-crash'))
+  expect(next.failure).toBeUndefined()
+  expect(next.tests.filter(({ state }) => state === 'not run')).toEqual([])
   await expect(testStore({ ...options, system: join(cwd, 'absent.yaml') })).rejects.toThrow(UsageError)
 })
 
