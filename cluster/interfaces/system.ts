@@ -102,8 +102,6 @@ export interface BrokenInvariant {
   readonly isFromEvents?: boolean
   /** The messages that prove it, if the audit of messages found it. */
   readonly lines?: readonly QuotedLine[]
-  /** The fields of messages that it rests on and whose roles were guessed, by role. */
-  readonly guessed?: Readonly<Record<string, string>>
 }
 
 /** A pattern that points to a bug or a bad setting, with the lines that show it and the place to look at in the code. */
@@ -153,6 +151,8 @@ export interface FaultCommands {
 export interface LeaderClaim {
   readonly node: NodeId
   readonly leads: boolean
+  /** The definition names the path to a term, and the response has no integer there. */
+  readonly lacksTerm?: boolean
   readonly group?: string | number | undefined
   /** What `leads` has returned for which response, or the error. */
   readonly text: string

@@ -10,8 +10,10 @@ import {
   refusalCondition,
   successCondition,
 } from '../../../cluster/definitions/clients/yaml-advice.ts'
+import { lacksResponse } from '../../../cluster/interfaces/operation.ts'
 import type { LeaderClaim } from '../../../cluster/interfaces/system.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
+import { unservedNote } from '../../../nemesis/recovery/baseline.ts'
 import { type CutCalls, claimsChange, hasEffect, isNew, type ObservedCall } from './experiments.ts'
 
 export interface Finding {
@@ -32,9 +34,11 @@ export function untilMisread(findings: readonly Finding[]): Finding[] {
   return misread ? [misread] : [...findings]
 }
 
-/** `claims` come from a healthy cluster that has had time to agree on a leader. */
-export function judgeLeaders(claims: readonly LeaderClaim[]): Finding[] {
+/** `claims` come from a healthy cluster. If it has agreed on a leader before, others may only show a later election. */
+export function judgeLeaders(claims: readonly LeaderClaim[], hasAgreed = false): Finding[] {
   const leaders = claims.filter(({ leads }) => leads)
+  const noTerm = "the leader's response has no integer at `leads.term`, so its term is not known. Correct that path"
+  if (hasAgreed) return leaders.some(({ lacksTerm }) => lacksTerm) ? [{ type: 'warning', text: noTerm }] : []
   const rivals = leaders.filter((claim) => leaders.some((other) => other !== claim && other.group === claim.group))
   const quotes = claims.map(({ node, text }) => `\n  ${node}: ${text}`).join('')
   if (rivals.length > 0) {
@@ -81,8 +85,15 @@ export function judgeWrites(
   const unclear = writes.find((write) => write.reply.type === 'info' && !hasEffect(write) && write.response?.last)
   return [
     { type: 'passed', text: `${f} through ${namesOf(served)} took effect${refused}` },
-    ...(unclear ? [unclearRefusal(unclear, writes)] : []),
+    ...(unclear ? [unclearRefusal(unclear, writes)] : writes.flatMap(unservedNode)),
   ]
+}
+
+/** A node that serves nothing may have a wrong address. A follower's refusal is a certain failure, and says no such thing. */
+function unservedNode({ after, node, reply }: ObservedCall): Finding[] {
+  if (reply.type === 'ok' || after.some((read) => read.node === node)) return []
+  const isRefused = reply.type === 'fail' && !lacksResponse(reply.contact)
+  return isRefused ? [] : [{ type: 'warning', text: unservedNote(node, [reply]) }]
 }
 
 /** A register must be absent before its first write. In other workloads, a read may have any result then. */

@@ -6,21 +6,27 @@ import type { Promising } from './exemptions.ts'
 import { judgeIdleElections, judgeIdleLag } from './idleness.ts'
 import { type NeedlessElection, needlessElectionsIn } from './needless-elections.ts'
 import { isSharded, type LivenessRun, periodsOfRun, type RunPeriods } from './periods.ts'
-import { judgeProgress } from './progress.ts'
+import { judgeProgress, undecidedProgress } from './progress.ts'
 
 export interface Liveness {
   readonly problems: readonly Problem[]
+  /** The causes of the outcome `unknown`. */
+  readonly undecided: readonly string[]
   readonly warnings: readonly Warning[]
 }
 
 export function livenessOf(run: LivenessRun, kind: Promising): Liveness {
   const periods = periodsOfRun(run)
-  if (isSharded(periods.reigns)) return { problems: [], warnings: [] }
+  if (isSharded(periods.reigns)) return { problems: [], undecided: [], warnings: [] }
   // A run has one result about elections, and a failure comes before a warning.
   const elections = [...judgeIdleElections(periods, kind), ...judgeElections(periods, kind)]
   const election = elections.find((each) => 'type' in each) ?? elections[0] ?? []
   const found = [judgeProgress(periods, kind), judgeIdleLag(periods, kind), election].flat()
-  return { problems: found.filter((each) => 'type' in each), warnings: found.filter((each) => 'kind' in each) }
+  return {
+    problems: found.filter((each) => 'type' in each),
+    undecided: undecidedProgress(periods),
+    warnings: found.filter((each) => 'kind' in each),
+  }
 }
 
 function judgeElections(periods: RunPeriods, { promises = {}, protocol }: Promising): (Problem | Warning)[] {
