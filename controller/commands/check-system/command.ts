@@ -3,6 +3,7 @@
 import { Command } from 'commander'
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { exitOnSignals } from '../../terminal/interrupt.ts'
 import { withJson } from '../../terminal/json-output.ts'
 import {
   addSystemArgument,
@@ -31,6 +32,7 @@ export function checkSystemCommand(): Command {
     .addOption(jsonOption('the lines'))
   return addSystemArgument(addYes(command)).action(
     async (_system: unknown, options: SetupOptions & { readonly yes: boolean; readonly json: boolean }) => {
+      exitOnSignals() // The logs of the nodes may have secrets, and are removed at the exit.
       const { exitCode } = await withJson(options.json, async () => {
         const { system } = options
         if (system === undefined)

@@ -1,13 +1,12 @@
 /** The check on real processes. It prints the facts of the probe, and `check-system` then tries the faults. */
 
-import { relative } from 'node:path'
 import { advice } from '../../../cluster/definitions/clients/advice.ts'
 import type { System } from '../../../cluster/interfaces/system.ts'
 import { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { baselineNotes, hasTimedOut } from '../../../nemesis/recovery/baseline.ts'
-import { plural, shortened } from '../../../results/format/figures.ts'
+import { plural } from '../../../results/format/figures.ts'
 import { fieldsText } from '../../../results/text/campaign/coverage-table.ts'
 import { misspellingNotes } from '../../../workloads/index.ts'
 import { refuseUnknownLevels } from '../../planning/inputs/expected-isolation.ts'
@@ -129,11 +128,6 @@ function tellServing(checklist: Checklist, probed: Probed): void {
   if (facts.failures.length === 0) tellBaseline(checklist, probed)
   checklist.addFacts(facts)
   if (checklist.exitCode !== 0) return
-  const written = [...(facts.written?.discarded ?? []), ...(facts.written?.real ?? [])].map((path) =>
-    relative('', path),
-  )
-  if (written.length > 0)
-    checklist.note(`the nodes wrote outside their directories: ${shortened(written.join(', '), 300)}`)
   if (usedLinks?.length) checklist.pass(`connections can be cut: ${usedLinks.join(', ')}`)
   else if (usedLinks)
     checklist.advise(
