@@ -557,11 +557,12 @@ describe('other programs for the last release find', { tags: ['slow'] }, () => {
   })
 
   test('the fields of findings --json and test --json', async () => {
-    expectShape('findings --json', (await typed('findings', '--json', '--root', runs)).out)
     const project = join(cwd, 'tested')
     unpacked(release, project)
     const { stdout } = await launch(['test', 'raft.yaml', '--json', '--jobs', '1', '--root', 'runs'], { cwd: project })
     expectShape('test --json', stdout)
+    // The fingerprints of that release are unknown now, so only the new sighting has `failedCode`.
+    expectShape('findings --json', (await typed('findings', '--json', '--root', join(project, 'runs'))).out)
   })
 
   test.each([
