@@ -160,6 +160,25 @@ test('an inherited variable with the name of a secret is masked, unless it is a 
   expect(masked('MadeUpOtter MadeUpHost otterdb')).toBe('{env.BACKUP_KEY} MadeUpHost otterdb')
 })
 
+test.each([
+  ['SECRET_KEY_BASE', 'MadeUpBase', '{env.SECRET_KEY_BASE}'],
+  ['DB_PASSWORD_PROD', 'MadeUpProd', '{env.DB_PASSWORD_PROD}'],
+  ['GITHUB_PAT', 'MadeUpPat', '{env.GITHUB_PAT}'],
+  ['stripe_key', 'MadeUpStripe', '{env.stripe_key}'],
+  ['SORT_KEYS', 'surname', 'surname'],
+  ['TOKEN_FILE', '/run/made-up', '/run/made-up'],
+])('the inherited %s=%s is shown as %s', (name, value, shown) => {
+  vi.stubEnv(name, value)
+  maskInheritedSecrets()
+  expect(masked(value)).toBe(shown)
+})
+
+test('the password of an inherited URL is also masked alone', () => {
+  vi.stubEnv('BACKUP_URL', 'postgres://me:MadeUpAlone@localhost/db')
+  maskInheritedSecrets()
+  expect(masked('refused MadeUpAlone')).toBe('refused {password in BACKUP_URL}')
+})
+
 test('an option that fills a secret variable stays in the plan', () => {
   maskSecretVariables({ SIGNING_KEY: 'from an option' }, 'a test')
   expect(storedOption('signing', 'from an option')).toBe('from an option')

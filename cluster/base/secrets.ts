@@ -61,7 +61,7 @@ export function addSecret(value: string, placeholder: string): void {
 /** Masks the values of the variables that have the name of a secret from now on, as `{NAME in SOURCE}`. */
 export function maskSecretVariables(variables: Readonly<Record<string, string | undefined>>, source: string): void {
   for (const [name, value = ''] of Object.entries(variables))
-    if (isSecretVariable(name)) addSecret(value, `{${name} in ${source}}`)
+    if (isSecretVariable(name, value)) addSecret(value, `{${name} in ${source}}`)
 }
 
 /**
@@ -70,15 +70,22 @@ export function maskSecretVariables(variables: Readonly<Record<string, string | 
  */
 export function maskInheritedSecrets(): void {
   const shown = [process.env.PWD ?? '', ...process.argv].flatMap((text) => text.split(/[^a-z]+/))
-  for (const [name, value = ''] of Object.entries(process.env))
-    if (isSecretVariable(name) && !shown.includes(value)) addSecret(value, `{env.${name}}`)
+  const add = (value: string, placeholder: string): string => {
+    if (!shown.includes(value)) addSecret(value, placeholder)
+    return value
+  }
+  for (const [name, value = ''] of Object.entries(process.env)) {
+    if (isSecretVariable(name, value)) add(value, `{env.${name}}`)
+    // A program may print the password of a URL alone.
+    else replacePasswords(value, (password) => add(password, `{password in ${name}}`))
+  }
 }
 
 /** The same for each `NAME=VALUE` in a command, or in a line for a shell. */
 export function maskAssignedSecrets(text: string, source: string): void {
   replaceAssigned(text, (name, value) => {
     maskSecretVariables({ [name]: value }, source)
-    return isSecretVariable(name) ? `{${name}}` : undefined
+    return isSecretVariable(name, value) ? `{${name}}` : undefined
   })
 }
 
@@ -112,7 +119,7 @@ export function maskedBytes(bytes: Buffer): Buffer {
 export function maskedDefinition(text: string): string {
   const fields =
     /(?<![\w/-])(([\w-]+)["']?(?:: +|(?<=["']):))("[^"\n]*"|'[^'\n]*'|[^\s,{}'"][^\n,{}]*?(?= *(?:[,}]|$)))/gm
-  const plain = replaceAssigned(text, (name) => (isSecretVariable(name) ? 'PASSWORD' : undefined))
+  const plain = replaceAssigned(text, (name, value) => (isSecretVariable(name, value) ? 'PASSWORD' : undefined))
   return replacePasswords(withoutBlocks(plain), () => 'PASSWORD').replace(
     fields,
     (found, before: string, name: string, value: string) => {
@@ -180,9 +187,19 @@ export function isSecretName(name: string): boolean {
   return secretName.test(`_${upperCase(name)}`)
 }
 
-/** `PWD` is the working directory, and the token of an etcd cluster is only its name. */
-function isSecretVariable(name: string): boolean {
-  return (isSecretName(name) || name.endsWith('_KEY')) && !/^PWD$|CLUSTER_TOKEN$/.test(name)
+/**
+ * `PWD` is the working directory, and the token of an etcd cluster is only its name. Names such as `SECRET_KEY_BASE` and
+ * `API_KEYS` only resemble a secret, so they do not count if their value is a path, a URL or a plain word.
+ */
+function isSecretVariable(name: string, value: string): boolean {
+  if (/^PWD$|CLUSTER_TOKEN$/.test(name)) return false
+  const words = upperCase(name).split('_')
+  const resembles = /_(KEYS?|PAT)$/i.test(name) || words.some((_word, at) => isSecretName(words.slice(0, at).join('_')))
+  return (
+    isSecretName(name) ||
+    name.endsWith('_KEY') ||
+    (resembles && !/^(\.{0,2}\/[\w./-]*$|\w+:\/\/|[a-z]{1,9}$)/.test(value))
+  )
 }
 
 const secretName =

@@ -212,8 +212,8 @@ test('a check on real processes says why, and keeps its nodes beside the runs of
 test('the simulated check quotes the responses that `leads` misreads', { timeout: 400_000 }, async () => {
   const { call, edit } = project()
   edit('store.yaml', (text) => `${text}leads: { request: POST /, body: { key: role }, when: { value: LEADER } }\n`)
-  const { checks, mode } = await call('--for', '0s')
-  expect(mode).toBe('sim')
+  const { checks, exitCode, mode } = await call()
+  expect([mode, exitCode]).toEqual(['sim', 3])
   expect(checks?.map(({ text }) => text)).toContainEqual(expect.stringMatching(/^no node is the leader .*\n {2}n1: /))
 })
 

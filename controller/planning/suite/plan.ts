@@ -108,10 +108,10 @@ export function planFor(suite: Suite, tests: readonly SuiteTest[], place: Place)
 }
 
 function rangesFor({ ranges, workloads }: Suite, test: SuiteTest | undefined, { at, nodes }: Place): Ranges {
-  const { setup } = declaredBy(test)
+  const setup = test?.setup ?? declaredBy(test).setup
   const load = (setup && loads[setup]) ?? usualLoad
   const inTurn = workloads.find((name) => name === load.workload) ?? workloads[at % workloads.length] ?? ''
-  const name = test?.kind === 'workload' ? test.name : inTurn
+  const name = test?.kind === 'workload' && setup === undefined ? test.name : inTurn
   const { inline, kind, preset } = ranges.subject
   // A refused request costs time and shows nothing. Other workloads may keep a client at one node on purpose.
   const isAtLeader =

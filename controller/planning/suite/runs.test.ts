@@ -8,6 +8,7 @@ import { testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { checkedPlan } from '../inputs/read-plan.ts'
 import { runsFor, type SuiteRun } from './runs.ts'
+import { definitionWith } from './suite.fixture.ts'
 import { type SuiteTest, suiteOf } from './suite.ts'
 
 beforeAll(() => assumeMachine({}))
@@ -20,7 +21,8 @@ function runsOf(options: Partial<PlanOptions>, seed = '1'): SuiteRun[] {
   return runsFor(suite, suite.tests, seed)
 }
 
-function plays(plan: Plan, { kind, name, pick, sizes }: SuiteTest): boolean {
+function plays(plan: Plan, { kind, name, pick, setup, sizes }: SuiteTest): boolean {
+  if (setup === 'payloads') return plan.workload.options.payloads === 'all'
   if (!sizes.includes(plan.system.nodes) && kind !== 'workload') return false
   if (kind === 'scenario') return plan.scenarios?.list.some((each) => each.name === name) ?? false
   if (kind === 'fault')
@@ -74,6 +76,12 @@ test('no run has a fault that the definition leaves out, also for its sweep', ()
   const plans = runsOf({ system: `${stores}/raft.yaml`, isSimulated: true }).map(({ plan }) => plan)
   expect(new Set(plans.flatMap(faultsOf).map(({ fault }) => fault))).toEqual(new Set(['partition', 'pause']))
   expect(plans.filter(({ sweep }) => sweep)).toEqual([])
+})
+
+test.each<Partial<PlanOptions>>([{}, { nodes: 1 }])('with %j, one run has payloads, and kills nodes', (options) => {
+  const plans = runsOf({ system: definitionWith(), isSimulated: true, ...options }).map(({ plan }) => plan)
+  const withPayloads = plans.filter(({ workload }) => workload.options.payloads === 'all')
+  expect(withPayloads.map((plan) => faultsOf(plan).some(({ fault }) => fault === 'kill'))).toEqual([true])
 })
 
 test('a test of load gets its clients, unless a flag sets them', () => {

@@ -63,7 +63,10 @@ test.each<[Given, string[]]>([
   [{ faults: [] }, ['register', 'append', '3', '5']],
   [{ scenarios: ['tie', 'long-log'] }, ['tie', 'long-log']],
   [{ hasScenarios: false, faults: ['kill'] }, ['kill', 'register', 'append', '3', '5']],
-  [{ line: 'vary: { faults: [disk:full], nodes: [3], workloads: [register] }' }, ['single', 'disk:full', 'register']],
+  [
+    { line: 'vary: { faults: [disk:full], nodes: [3], workloads: [register] }' },
+    ['single', 'disk:full', 'register', 'register with payloads'],
+  ],
 ])('%j narrows the suite to %j', (given, names) => {
   expect(suiteWith(given).tests.map(({ name }) => name)).toEqual(names)
 })

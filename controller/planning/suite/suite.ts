@@ -12,15 +12,18 @@ import type { PlanOptions } from '../inputs/options.ts'
 import { workloadFor } from '../inputs/parts.ts'
 import { subjectOf, supportOf } from '../inputs/subject.ts'
 import { checkedSystem } from '../inputs/validate.ts'
+import { drawsPayloads } from '../planner/profiles.ts'
 import { keepsToDefaults } from '../planner/ranges/candidates.ts'
 import { addable, highestNamedNode, wantedFaults } from '../planner/ranges/needs.ts'
 import { type Ranges, rangesOf } from '../planner/ranges/ranges.ts'
 import { allScenarios, generalScenarios, minNodesOf, scenariosByShownName } from '../planner/scenarios/scenarios.ts'
-import { allows, type Scenario } from '../planner/scenarios/script.ts'
+import { allows, type Scenario, type TestSetup } from '../planner/scenarios/script.ts'
 
 export interface SuiteTest extends TestName {
   /** The scenario that plays it. A workload or a size has none, and takes any run. */
   readonly scenario?: string
+  /** Default: that of its scenario. */
+  readonly setup?: TestSetup
   /** The target of a fault, as its evidence names it. Default: any. */
   readonly pick?: string | undefined
   /** The numbers of nodes on which it can run, the smallest first. */
@@ -51,7 +54,9 @@ const notNamed = 'not in --scenario'
 export function suiteOf(given: PlanOptions): Suite {
   const ranges = rangesOf(subjectOf(given), given, true)
   const basis = { ranges, workloads: mainWorkloads(ranges) }
-  const candidates = [...scenarioTests(basis), ...faultTests(basis), ...workloadTests(basis), ...sizeTests(basis)]
+  const scenarios = scenarioTests(basis)
+  const workloads = [...workloadTests(basis), ...payloadTests(basis, scenarios)]
+  const candidates = [...scenarios, ...faultTests(basis), ...workloads, ...sizeTests(basis)]
   return {
     ...basis,
     tests: candidates.filter((test) => 'sizes' in test),
@@ -139,6 +144,14 @@ function workloadTests({ ranges }: Basis): Candidate[] {
     ...drawn.map((name) => ({ kind: 'workload' as const, name, ...(given.scenarios ? { why: notNamed } : { sizes }) })),
     ...excluded.map((name) => ({ kind: 'workload' as const, name, why: 'vary excludes it' })),
   ]
+}
+
+/** The scenarios for payloads need a cluster and its links. Without them, payloads get a run like a workload. */
+function payloadTests({ ranges }: Basis, scenarios: readonly Candidate[]): Candidate[] {
+  const isCovered = scenarios.some((test) => 'sizes' in test && allScenarios[test.name]?.test?.setup === 'payloads')
+  if (isCovered || ranges.given.scenarios || ranges.given.faults || !drawsPayloads(ranges)) return []
+  const sizes = preferred(usualSizes(ranges), { needs: [] }, ranges)
+  return [{ kind: 'workload', name: 'register with payloads', setup: 'payloads', sizes }]
 }
 
 function sizeTests({ ranges }: Basis): Candidate[] {

@@ -57,7 +57,7 @@ test.each<[string, [leads: boolean, group?: string][], string | undefined]>([
     ],
     undefined,
   ],
-  ['no leader is worth a warning', [[false], [false]], 'warning'],
+  ['no leader is a mistake', [[false], [false]], 'misread'],
 ])('in a healthy cluster, %s', (_title, roles, type) => {
   const claims = roles.map(([leads, group], at) => ({ node: `n${at + 1}`, leads, group, text: '' }))
   expect(judgeLeaders(claims)[0]?.type).toBe(type)

@@ -47,8 +47,8 @@ export function judgeLeaders(claims: readonly LeaderClaim[], hasAgreed = false):
       '`leads` must return false for a follower, and any object counts as true. If each shard has a leader, define `group`. If several nodes may lead, remove `leads`'
     return [{ type: 'misread', text: `${what}:${quotes}\n  ${remedy}`, isEvident: true }]
   }
-  const text = `no node is the leader according to \`leads\`. Compare it with their responses:${quotes}`
-  return claims.length > 0 && leaders.length === 0 ? [{ type: 'warning', text }] : []
+  const text = `no node is the leader according to \`leads\`, although the cluster serves. Compare it with their responses, or remove it:${quotes}`
+  return claims.length > 0 && leaders.length === 0 ? [{ type: 'misread', text, isEvident: true }] : []
 }
 
 /** Describes each experiment on a register by its request and the state of its key. */

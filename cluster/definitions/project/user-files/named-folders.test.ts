@@ -27,6 +27,8 @@ test.for<[Given, string]>([
   [{ file: 'ANY=own' }, 'src/own!'],
   [{ file: 'ANY=link' }, '../far!'],
   [{ file: 'ANY=file:./data' }, 'data!'],
+  [{ file: 'ANY=file:./data/journal?mode=rwc' }, 'data/journal!'],
+  [{ file: 'XDG_DATA_HOME=data' }, 'data!'],
   [{ file: 'ANY=data/journal' }, 'data/journal!'],
   [{ exported: 'READ_BY_NODE=@@/data' }, 'data!'],
   [{ exported: 'KV_READ_BY_NODE=@@/../far' }, '../far!'],

@@ -44,7 +44,7 @@ interface Variable extends Setting {
 
 const exported = 'your environment'
 /** These describe the user's session, configure faultline, or are search paths. */
-const ofSession = /^((OLD)?PWD$|XDG_|FAULTLINE_|(NODE_|PYTHON|LD_LIBRARY_|CLASS)?PATH$)/
+const ofSession = /^((OLD)?PWD$|XDG_(?!DATA_HOME|STATE_HOME)|FAULTLINE_|(NODE_|PYTHON|LD_LIBRARY_|CLASS)?PATH$)/
 /** These files only keep an empty folder in version control. */
 const placeholder = /^(README.*|\.(git)?keep|\.DS_Store)$/i
 /** A larger file is not searched for the name of a variable, unless a command names it. */
@@ -172,7 +172,7 @@ function textOf(path: string): string {
 }
 
 function pathsIn(value: string, bases: readonly string[]): string[] {
-  const path = value.replace(/^[\w:]+:(\/\/)?(?=[./])/, '').replace(/^~(?=\/|$)/, () => homedir())
+  const path = value.replace(/^[\w:]+:(?:\/\/)?([./][^?]*).*/s, '$1').replace(/^~(?=\/|$)/, () => homedir())
   const paths = new Set(path === '' ? [] : bases.map((base) => resolve(base, path)))
   return [...paths].filter((each) => isFile(each) || statsOf(each)?.isDirectory()).map(realPathOf)
 }
