@@ -23,9 +23,9 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
     'cluster/definitions/clients/{trial,advice,yaml-advice,raw-responses}',
   ],
   ['definitions', 6281, 'cluster/definitions', 'controller/commands/setup'],
-  ['simulation of Node.js', 10301, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
+  ['simulation of Node.js', 10316, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
   ['real processes', 11864, 'cluster/{machine,runtimes}'],
-  ['planner', 7237, 'controller/planning'],
+  ['planner', 7250, 'controller/planning'],
   ['worker', 413, 'controller/{campaign/distributed,commands/run/worker}'],
   ['campaigns, test', 6669, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
   [
@@ -38,7 +38,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['faults, workloads, session, judge', 19645, 'nemesis', 'workloads', 'controller/run'],
   ['findings, stored runs', 7196, 'results/{findings,store,catalog}', 'controller/commands/results'],
   ['analysis, reports', 17766, 'results'],
-  ['shared code', 7195, 'cluster', 'controller', 'index'],
+  ['shared code', 7212, 'cluster', 'controller', 'index'],
 ]
 
 export interface Size {

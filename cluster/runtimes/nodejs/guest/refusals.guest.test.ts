@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
+import Module from 'node:module'
 import { join } from 'node:path'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import type { SimulationRefused } from '../../../interfaces/runtime.ts'
 import { Machines } from './machines.ts'
 import { onTwo, projectWith } from './programs.fixture.ts'
@@ -127,6 +128,12 @@ describe('a native addon', () => {
       'node_modules/lib/addon.node': '',
     }
     await expect(onTwo(files)).rejects.toThrow(/loads the native addon .* from \/.*\/disk.mjs:2$/)
+  })
+
+  test('is refused for a caught import, also if the tester has a load hook', async () => {
+    const hooks = Module.registerHooks({ load: (url, context, next) => next(url, context) })
+    onTestFinished(() => hooks.deregister())
+    await expect(run("import('lib').catch(() => 0)", load)).rejects.toThrow(/loads the native addon/)
   })
 
   test('that is optional does not hide a crash at a restart', async () => {
