@@ -129,7 +129,7 @@ withNamespaces('so does check-system, which leaves no folder behind (needs names
     `XDG_CACHE_HOME='${projectWith({})}' npx faultline check-system ./kv.yaml`,
   )
   expect([exitCode, readdirSync(cwd)], all).toEqual([0, before])
-  expect(all).toMatch(/the nodes wrote outside their directories: .*tmp\/state\.log/)
+  expect(all).toMatch(/The nodes wrote to your folder tmp, which TMP_DIR in \.env names/)
 })
 
 test('a node may remove and create its cache, also the one of the run before', async () => {

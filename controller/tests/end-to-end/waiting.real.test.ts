@@ -24,17 +24,19 @@ function project(files: Readonly<Record<string, string>> = {}): string {
   return cwd
 }
 
-/** Each node claims to lead the first term. The shell rules out a simulation. */
+/** Under load, each node claims to lead the first term. The shell rules out a simulation. */
 const rivals = {
   'rival.mjs': `
     import { createServer } from 'node:http'
     import { json } from 'node:stream/consumers'
     const [port, leads] = process.argv.slice(2)
+    let echoes = 0
     createServer(async (request, response) => {
       const { value } = await json(request).catch(() => ({}))
-      response.end(JSON.stringify({ value, leads: leads === 'true', term: 1 }))
+      if (value !== undefined) echoes++
+      response.end(JSON.stringify({ value, leads: leads === 'always' || (leads === 'true' && echoes > 100), term: 1 }))
     }).listen(Number(port))`,
-  'start.sh': 'test "$2" = n1 && leads=true || leads=$3; exec node "$4" "$1" "$leads"',
+  'start.sh': 'test "$2" = n1 && leads=always || leads=$3; exec node "$4" "$1" "$leads"',
   'rivals.yaml': `
     nodes: 3
     ports: { http: both }
