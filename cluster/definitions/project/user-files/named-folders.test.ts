@@ -47,6 +47,7 @@ test.for<[Given, string]>([
   [{ start: 'DATA_DIR=@@/data' }, ''],
   [{ file: 'DATA_DIR=absent\nOURS=results' }, ''],
   [{ file: 'HERE=.' }, ''],
+  [{ file: 'NODE_COMPILE_CACHE=data' }, ''],
   [{ exported: 'PWD=@@/data OLDPWD=@@/data INIT_CWD=@@/data NODE_PATH=src HOME=@@/data TOP=@@/..' }, ''],
   [{ exported: 'GOCACHE=@@/../far XDG_DATA_HOME=@@/../far SSL_CERT_DIR=@@/../far' }, ''],
   [{ exported: 'TOOL_DATA_DIR=@@/../far PATH=@@/../far/bin' }, ''],

@@ -43,8 +43,9 @@ interface Variable extends Setting {
 }
 
 const exported = 'your environment'
-/** These describe the user's session, configure faultline, or are search paths. */
-const ofSession = /^((OLD)?PWD$|XDG_(?!DATA_HOME|STATE_HOME)|FAULTLINE_|(NODE_|PYTHON|LD_LIBRARY_|CLASS)?PATH$)/
+/** These describe the user's session, configure faultline or Node.js, or are search paths. */
+const ofSession =
+  /^((OLD)?PWD$|XDG_(?!DATA_HOME|STATE_HOME)|FAULTLINE_|NODE_COMPILE_CACHE$|(NODE_|PYTHON|LD_LIBRARY_|CLASS)?PATH$)/
 /** These files only keep an empty folder in version control. */
 const placeholder = /^(README.*|\.(git)?keep|\.DS_Store)$/i
 /** A larger file is not searched for the name of a variable, unless a command names it. */
