@@ -15,7 +15,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['messages and their audit', 10902, 'cluster/messages'],
   ['host of libraries', 562, 'cluster/runtimes/raft-host', 'controller/commands/setup/init-host'],
   ['fingerprints, kept code', 1097, 'cluster/runtimes/code', 'controller/run/{code-,edited-,simulate/{kept,old}-code}'],
-  ['starts, guard of the project', 3371, 'cluster/{definitions/{project,shell-},runtimes/third-party/own-data}'],
+  ['starts, guard of the project', 3368, 'cluster/{definitions/{project,shell-},runtimes/third-party/own-data}'],
   [
     'check-system, probes, advice',
     3532,

@@ -16,8 +16,8 @@ import { DamagedRunError, StoreError, writeOutcome } from '../../results/store/s
 import { systemNamed } from '../planning/inputs/parts.ts'
 import { misreadNotes } from '../run/judge/notes.ts'
 import type { ProbeFacts } from '../run/probe/facts.ts'
-import { probe } from '../run/probe/probe.ts'
 import { type Finding, firstMisread } from '../run/probe/verdicts.ts'
+import { probe } from '../run/probe.ts'
 import { probers } from '../run/simulate/probers.ts'
 
 interface Judged {

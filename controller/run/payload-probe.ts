@@ -19,7 +19,7 @@ import { shareOfAccepted } from '../../workloads/payloads/wrapper.ts'
 import { partsOf } from '../planning/inputs/parts.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
 import { endsProbe, isFatal, type Sample, type TriedSample } from './probe/payload-samples.ts'
-import { type ProbeOptions, probe } from './probe/probe.ts'
+import { type ProbeOptions, probe } from './probe.ts'
 
 /** The last one fits into the 100 kB that many servers accept. */
 const largeBytes = [200, 400, 800, 1500, 3000, 6000, 12_000, 24_000, 48_000, 90_000]

@@ -41,7 +41,7 @@ const laterFlags = [
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
 
 const { simulateHere } = await import('./simulate-here.ts')
-const { inSimulation } = await import('../probe/cluster.ts')
+const { inSimulation } = await import('../probe-cluster.ts')
 startWatchdog({
   limitS: Number(process.env.FAULTLINE_LOOP_LIMIT ?? defaultLoopLimitS),
   fd: watchdogFd,

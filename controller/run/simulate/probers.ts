@@ -1,8 +1,8 @@
 /** Where experiments start their clusters, for each mode. */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
-import { type Prober, realProber } from '../probe/cluster.ts'
 import { noFacts } from '../probe/facts.ts'
+import { type Prober, realProber } from '../probe-cluster.ts'
 import { Interrupted, takeSimulator } from './simulator.ts'
 
 const simulatedProber: Prober = {

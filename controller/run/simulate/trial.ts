@@ -5,7 +5,7 @@ import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
 import { noFacts, type ProbeFacts } from '../probe/facts.ts'
-import { probe } from '../probe/probe.ts'
+import { probe } from '../probe.ts'
 import { probers } from './probers.ts'
 import { Interrupted, runSimulated } from './simulate.ts'
 

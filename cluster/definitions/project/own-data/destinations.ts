@@ -7,7 +7,6 @@ import { accessSync, constants, existsSync, type Stats, statSync } from 'node:fs
 import { isIP } from 'node:net'
 import { homedir } from 'node:os'
 import { basename, dirname, isAbsolute, relative, resolve } from 'node:path'
-import { statsOf } from '../list-files.ts'
 
 export interface Setting {
   /** A variable such as `DATA_DIR`, or a flag such as `--data-dir`. Empty for an argument without a flag. */
@@ -92,10 +91,8 @@ export function possibleDataIn(paths: readonly string[], variable: string): stri
   const isAmongSources = paths.filter((path) => sourceFile.test(path)).length > paths.length / 2
   return paths.filter((path) => {
     const isData = storage.test(name) || dataFile.test(path)
-    return (
-      (isData || !isAmongSources) &&
-      !isOnlyRead({ name, value: path, path, found: statsOf(path), isData, isFile: true })
-    )
+    const found = existsSync(path) ? statSync(path) : undefined
+    return (isData || !isAmongSources) && !isOnlyRead({ name, value: path, path, found, isData, isFile: true })
   })
 }
 

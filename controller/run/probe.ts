@@ -2,13 +2,13 @@
  * The probe starts a healthy cluster, and returns facts about it. `check-system` prints them, and `test`, campaigns and
  * runs with payloads read them. Each process keeps them for the same definition, code and settings.
  */
-import { UsageError } from '../../../cluster/base/usage.ts'
-import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
-import { partsOf } from '../../planning/inputs/parts.ts'
-import { codeFingerprintOf } from '../code-fingerprint.ts'
-import { inProjectTurn, WaitInterrupted } from '../project-turn.ts'
-import type { ClusterOptions, Prober } from './cluster.ts'
-import { type Experiment, noFacts, type ProbeFacts } from './facts.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
+import { SimulationRefused } from '../../cluster/interfaces/runtime.ts'
+import { partsOf } from '../planning/inputs/parts.ts'
+import { codeFingerprintOf } from './code-fingerprint.ts'
+import { type Experiment, noFacts, type ProbeFacts } from './probe/facts.ts'
+import type { ClusterOptions, Prober } from './probe-cluster.ts'
+import { inProjectTurn, WaitInterrupted } from './project-turn.ts'
 
 export interface ProbeOptions extends ClusterOptions {
   readonly prober: Prober
