@@ -37,7 +37,8 @@ async function follow(major: number, context: TestContext): Promise<void> {
   // The only journey with a whole passing suite.
   const passed = await user.type(again!)
   expect(passed).toMatch(/^Passed: \d\d of \d\d tests reached their aims in \d+ runs\.$/m)
-  expect(passed).toContain('✔ it takes payloads')
+  // The last check prints only what fails.
+  expect(passed).toMatch(/^No run has failed\. Checking all of \S+\n\nPassed/m)
   expect(passed).toContain(`${finding} passes now`)
   expect(await verified(user, verify!, mostTries)).toMatch(new RegExp(`^fixed:? +${finding}`, 'm'))
 }
