@@ -27,7 +27,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['real processes', 11864, 'cluster/{machine,runtimes}'],
   ['planner', 7250, 'controller/planning'],
   ['worker', 413, 'controller/{campaign/distributed,commands/run/worker}'],
-  ['campaigns, test', 6669, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
+  ['campaigns, test', 6671, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
   [
     'verify, ledger, bisection',
     3644,

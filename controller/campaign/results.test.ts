@@ -269,6 +269,13 @@ describe('a simulated campaign', () => {
     return results
   }
 
+  test('lists each run of its suite, whose seeds may be far from those of its search', () => {
+    const results = begun(1)
+    results.add({ ...finished('seed 900', 'valid', 'sim'), tests: ['handover'] })
+    results.add(finished('seed 901', 'valid', 'sim'))
+    expect(results.runs().map(({ id }) => id)).toEqual(['seed 900'])
+  })
+
   test('has the same summaries for any order of runs and any number of writes', { tags: ['slow'] }, () => {
     const seen: OutcomeName[] = ['valid', 'valid', 'illegal', 'valid', 'stuck', 'valid', 'vacuous', 'valid']
     const runs = seen.map((outcome, at) => ({ ...finished(`seed ${7 + at}`, outcome, 'sim'), seconds: at / 7 }))

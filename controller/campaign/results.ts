@@ -271,7 +271,9 @@ export class CampaignResults implements Results {
     this.hints.add(run)
     if (tries === 1) this.#blindSpots.add(blindSpots, auditLimits)
     const { validListed = 10_000 } = this.#options
-    if (mode === 'sim' && outcome === 'valid' && seedNumber - numberOf(this.#planned?.idAt(0) ?? '') >= validListed) {
+    // A suite has its own seeds, and its runs are always listed.
+    const isLate = !run.tests && seedNumber - numberOf(this.#planned?.idAt(0) ?? '') >= validListed
+    if (mode === 'sim' && outcome === 'valid' && isLate) {
       this.#onlyCounted++
       this.#onlyCountedUs += Math.round(seconds * 1e6)
     } else this.#runs.set(id, mode === 'sim' ? listed : run)
