@@ -186,9 +186,10 @@ test('a failure during which a node rewrites its source runs again, and becomes 
   timeout: 400_000,
 }, async () => {
   failMounts()
+  // The check writes fewer values. A run loses all of its later ones, so each seed shows the bug.
   const lossy = store.replace(
     "=== '/write')",
-    "=== '/write' && (globalThis.writes = (globalThis.writes ?? 0) + 1) % 25)",
+    "=== '/write' && (globalThis.writes = (globalThis.writes ?? 0) + 1) < 25)",
   )
   const more = {
     'kv.cjs': `${lossy}\nfs.writeFileSync(__dirname + '/started.js', '//' + Date.now())`,
