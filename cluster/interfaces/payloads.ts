@@ -60,7 +60,7 @@ export interface AcceptedPayloads {
 }
 
 export interface FatalSample extends PayloadSample {
-  /** What was written and what a read returned, as a clause. Absent if the sample has broken the cluster. */
+  /** A clause that compares the written value with the one read. Absent if the sample has broken the cluster. */
   readonly damage?: string
   /** The node that exited. Absent if the cluster stopped serving without a crash. */
   readonly crashed?: string

@@ -126,7 +126,7 @@ async function awaitVoters(
 export class TrialError extends Error {
   /** Present if no node has served within this time. */
   readonly limitMs: number | undefined
-  /** The start of the message, which has what was seen, and no guess at a cause. */
+  /** The first part of the message. It states the observations, without a suspected cause. */
   readonly seen: string
 
   constructor(seen: string, limitMs?: number, guesses = '') {

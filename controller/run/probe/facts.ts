@@ -43,9 +43,9 @@ export interface ProbeFacts {
   /** What the judge of runs says about the nodes before any fault, such as a crash. */
   readonly failures: readonly Reason[]
   readonly baseline?: Baseline
-  /** What is wrong with the answers of the nodes to `leads`. */
+  /** Problems in the responses of the nodes to `leads`. */
   readonly leaders: readonly Finding[]
-  /** Whether the definition reads each response as what has happened to its key. */
+  /** Compares each response, as the definition reads it, with the actual effect on its key. */
   readonly responses: readonly Finding[]
   /** The pairs of nodes that exchanged data while all links were cut. Absent if none was cut. */
   readonly usedLinks?: readonly string[]

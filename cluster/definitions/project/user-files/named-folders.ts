@@ -1,7 +1,7 @@
 /**
  * Finds the user's files that nodes could reach: those of the project, and those that a variable names. `DATA_DIR=./data` is
  * harmless if the store resolves it from its working directory, and leads to the user's data if it resolves it from its own
- * file. So what a folder holds decides its protection, whatever it is called.
+ * file. So a folder with the user's files is protected under any name.
  */
 import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
