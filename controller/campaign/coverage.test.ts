@@ -83,6 +83,13 @@ test('a campaign names the faults that it cannot have, and its commands repeat i
   for (const { plan, repeat = '' } of runs) expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
 })
 
+test.each([
+  [1, true],
+  [3, undefined],
+])('the coverage of a campaign with %i nodes says whether it had a single node', (nodes, isSingleNode) => {
+  expect(imagined({ nodes }, 2).summary.coverage?.isSingleNode).toBe(isSingleNode)
+})
+
 test('a resumed campaign keeps its counts, and goes on with the next seed', { tags: ['slow'] }, () => {
   const dir = newDir()
   imagined({}, 19, { dir })

@@ -86,6 +86,7 @@ export class CampaignCoverage {
       }),
       ...(sim.runs > 0 && { sim: paceOf(sim, this.#simulated.us / 1e6) }),
       rows,
+      ...(tally.singleNodeRuns === tally.runs && { isSingleNode: true as const }),
       ...(tally.checkedRules && { checkedRules: tally.checkedRules, ruleCount: messageRules.length }),
       ...diskCoverage(tally),
     }

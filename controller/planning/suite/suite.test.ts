@@ -90,6 +90,8 @@ test.each<[Given, string, string]>([
   [{ system: 'raft-kv', nodes: 3 }, 'split-vote', 'it needs 5 nodes'],
   [{ system: 'raft-kv', workload: 'transactions' }, 'long-log', 'it needs the workload register or append'],
   [{ nodes: 1 }, 'partition', 'no fault partition: a single node has no links to other nodes'],
+  [{ nodes: 1 }, 'late-vote', 'it needs several nodes'],
+  [{ nodes: 1 }, 'membership', 'it needs several nodes'],
   [{}, 'membership', 'no fault membership: it cannot add and remove nodes without `members` in its definition'],
 ])('with %j, the test %s does not apply: %s', (given, name, why) => {
   const { inapplicable, tests } = suiteWith(given)

@@ -191,7 +191,10 @@ function placed(test: Omit<SuiteTest, 'sizes'>, scenario: Needs, { ranges, workl
   const all = sizesAmong([...ranges.nodes, ...rare], ranges)
   const fitting = all.filter((nodes) => nodes >= minNodesOf(scenario) && whyNot(nodes) === undefined)
   if (fitting.length > 0) return { ...test, sizes: preferred(fitting, scenario, ranges) }
-  return inapplicable(whyNot(all.at(-1) ?? 1) ?? `it needs ${minNodesOf(scenario)} nodes`)
+  const largest = all.at(-1) ?? 1
+  // A missing field, such as `protocol`, would be the wrong advice for a single node.
+  if (largest === 1 && minNodesOf(scenario) > 1) return inapplicable('it needs several nodes')
+  return inapplicable(whyNot(largest) ?? `it needs ${minNodesOf(scenario)} nodes`)
 }
 
 /** A cluster of fewer than three nodes has no failover, so it only serves if there is no other. */

@@ -69,6 +69,8 @@ export interface Coverage {
   readonly real?: Pace
   readonly sim?: Pace
   readonly rows: readonly CoverageRow[]
+  /** Every run had a single node. */
+  readonly isSingleNode?: true
   /** The rules that the audit of messages has checked in any run. Absent if no run was audited. */
   readonly checkedRules?: readonly string[]
   /** The number of rules that the audit had when the campaign ran. */

@@ -18,6 +18,8 @@ export type KnownScenarios = Readonly<Record<string, { readonly needs: readonly 
 
 export interface Tally {
   readonly runs: number
+  /** Absent if there were none. */
+  readonly singleNodeRuns?: number
   /** A run has failed, which may have ended it before its faults. */
   readonly hasFailure?: true
   /** The successful operations of the histories that the checker has decided. */
@@ -84,6 +86,7 @@ export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
   const plays = scenarioCounts(run, known).filter(([, { effects }]) => !hasFailure || effects > 0)
   return {
     runs: 1,
+    ...(run.plan.system.nodes === 1 && { singleNodeRuns: 1 }),
     ...(hasFailure && { hasFailure }),
     operations: verdict === 'valid' || verdict === 'illegal' ? counts.ok : 0,
     amounts: amountsOf({ counts, faults: faultCounts(run.evidence) }),
@@ -102,8 +105,10 @@ export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
 export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
   const both = (kind: 'workloads' | 'faults' | 'scenarios'): Counts =>
     sumByName([...Object.entries(sum[kind]), ...Object.entries(run[kind])])
+  const singleNodeRuns = (sum.singleNodeRuns ?? 0) + (run.singleNodeRuns ?? 0)
   return {
     runs: sum.runs + run.runs,
+    ...(singleNodeRuns > 0 && { singleNodeRuns }),
     ...((sum.hasFailure || run.hasFailure) && { hasFailure: true }),
     operations: sum.operations + run.operations,
     ...(sum.amounts &&

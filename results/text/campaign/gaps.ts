@@ -3,7 +3,7 @@
 import { messageRules } from '../../../cluster/interfaces/audit-settings.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { noDataAdvice, noDataReason } from '../../../nemesis/faults/node-faults.ts'
-import { nameIn, traitsOf } from '../../../nemesis/registry.ts'
+import { linkFaults, nameIn, traitsOf } from '../../../nemesis/registry.ts'
 import { type CoveragePointName, isOfRaft } from '../../analysis/coverage/count.ts'
 import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
 import { faultTitle, faultTotalsOf } from '../../analysis/coverage/fault-kinds.ts'
@@ -35,21 +35,22 @@ const finders: readonly Finder[] = [
   openWait,
   unrepeatedBreakdown,
   ({ untestedInHost }) => hostGap(untestedInHost),
-  noRuleChecked,
-  (summary) => rulesUnchecked(summary, (share) => share < 0.5),
+  singleNode,
+  withPeers(noRuleChecked),
+  withPeers((summary) => rulesUnchecked(summary, (share) => share < 0.5)),
   (summary) => missedFaults(summary, (row) => isBasic(row) && !isUnavailable(row)),
   (summary) => unavailableFault(summary, (row) => isBasic(row) && !isExcluded(row)),
   (summary) => unavailableFault(summary, (row) => isKill(row) && isExcluded(row)),
-  (summary) => missedCoveragePoint(summary, 'leader-change', 'change of leader'),
+  withPeers((summary) => missedCoveragePoint(summary, 'leader-change', 'change of leader')),
   ({ acceptedPayloads }) => payloadGap(acceptedPayloads),
   noRealRuns,
-  noAudit,
+  withPeers(noAudit),
   (summary) => missedFaults(summary, (row) => !isBasic(row) && !row.isLeftOut),
-  (summary) => missedCoveragePoint(summary, 'snapshot-installed', 'snapshot transfer to a follower'),
-  (summary) => rulesUnchecked(summary, (share) => share >= 0.5),
+  withPeers((summary) => missedCoveragePoint(summary, 'snapshot-installed', 'snapshot transfer to a follower')),
+  withPeers((summary) => rulesUnchecked(summary, (share) => share >= 0.5)),
   unplayedScenarios,
   uncalledFunctions,
-  lackingFields,
+  withPeers(lackingFields),
   (summary) => unavailableFault(summary, (row) => isBasic(row) && !isKill(row) && isExcluded(row)),
 ]
 
@@ -73,6 +74,19 @@ export function uncheckedRulesOf({ coverage, situations: coveragePoints = [] }: 
 
 const list = new Intl.ListFormat('en-GB')
 const alternatives = new Intl.ListFormat('en-GB', { type: 'disjunction' })
+
+/** For a gap that `singleNode` includes. */
+function withPeers(find: Finder): Finder {
+  return (summary) => (summary.coverage?.isSingleNode ? undefined : find(summary))
+}
+
+function singleNode({ coverage }: CampaignSummary): Gap | undefined {
+  if (!coverage?.isSingleNode) return undefined
+  return {
+    text: 'Every run had a single node, so no replication, partition or failover was tested.',
+    fix: 'If the store replicates its data, use `--nodes 3`',
+  }
+}
 
 function noFaults(summary: CampaignSummary): Gap | undefined {
   const { coverage } = summary
@@ -201,7 +215,8 @@ function uncalledFunctions({ functions }: CampaignSummary): Gap | undefined {
 }
 
 function neverEffective({ coverage }: CampaignSummary): CoverageRow[] {
-  const faults = (coverage?.rows ?? []).filter(({ kind }) => kind === 'fault')
+  const lacksLinks = (name: string): boolean => coverage?.isSingleNode === true && linkFaults.includes(nameIn(name))
+  const faults = (coverage?.rows ?? []).filter(({ kind, name }) => kind === 'fault' && !lacksLinks(name))
   const effective = faults.flatMap(({ name, times }) => (times > 0 ? nameIn(name) : []))
   return faults.filter(({ name }) => !effective.includes(nameIn(name)))
 }

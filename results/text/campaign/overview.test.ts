@@ -124,6 +124,17 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
   expect(gaps.at(-1)?.text).toBe('No network partitions were tried.')
 })
 
+test('a pass of a single node has one gap for all that needs peers', () => {
+  const rows = [
+    ...basic.with(0, fault('partition', 0, unsupported)),
+    fault('membership', 0, { isLeftOut: true, field: 'members' }),
+  ]
+  const situations = [{ name: 'leader-change', hits: 0, runs: 40, advice: 'Add `leads`.' }] as const
+  const gapsWith = (coverage: object) => overviewOf(summaryOf({ situations }, { rows, ...coverage })).gaps
+  expect(gapsWith({})).toHaveLength(4)
+  expect(gapsWith({ isSingleNode: true })).toMatchObject([{ text: expect.stringContaining('had a single node') }])
+})
+
 test('a summary of an older release has the gaps that its sentences name', () => {
   const rows = basic
     .with(0, fault('partition', 0, { isLeftOut: true, advice: 'Excluded: it has one node.' }))
