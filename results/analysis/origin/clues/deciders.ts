@@ -3,7 +3,7 @@ import type { Stack } from '../../../../cluster/interfaces/stacks.ts'
 import { shownOperation } from '../../../store/operations.ts'
 import type { Code, Trail } from '../../../store/trail.ts'
 import type { Records } from '../../records/records.ts'
-import { decisionIn, handlerIn, isCallerOf, type Request, type Sample } from './decision.ts'
+import { decisionIn, handlerIn, isSentForHandler, type Request, type Sample } from './decision.ts'
 
 export class Deciders {
   /** Requests and replies may share the last helper of a transport, but not the others. */
@@ -73,7 +73,7 @@ export class Deciders {
   #ofReply(stack: Stack, request: Request | undefined, handled: readonly Request[]): Code {
     const decision = decisionIn(stack, this.#sent.replies)
     const handler = request && handlerIn(request, { stack, decision }, handled)
-    const isHandled = handler !== undefined && (decision === undefined || isCallerOf(stack[decision], handler))
+    const isHandled = handler !== undefined && isSentForHandler({ stack, decision }, handler)
     return { stack, ...(decision !== undefined && { decision }), ...(isHandled && { handler }) }
   }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { decisionIn, handlerIn, isCallerOf } from './decision.ts'
+import { decisionIn, handlerIn, isSentForHandler } from './decision.ts'
 
 /** `net:1 raft:2` has two frames, the innermost first. */
 const stackOf = (text: string) =>
@@ -42,7 +42,16 @@ test.each([
   const handled = votes.map((text) => ({ kind: 'vote', work: [framesOf(text)] }))
   const reply = framesOf(`write@net ${sender}`)
   const handler = handlerIn({ kind: 'append', work: [framesOf(work)] }, { stack: reply, decision: 1 }, handled)
-  expect((handler && isCallerOf(reply[1], handler) ? handler[0] : reply[1])?.name).toBe(name)
+  const isHandled = handler && isSentForHandler({ stack: reply, decision: 1 }, handler)
+  expect((isHandled ? handler[0] : reply[1])?.name).toBe(name)
+})
+
+test.each([
+  ['the caller of its handler', 'respond@main route@main', true],
+  ['a timer that its handler has set', 'respond@main flush@main', false],
+])('the only kind of reply, sent by %s', (_title, stack, isHandled) => {
+  const handler = framesOf('put@main route@main')
+  expect(isSentForHandler({ stack: framesOf(stack), decision: undefined }, handler)).toBe(isHandled)
 })
 
 test.each([

@@ -68,9 +68,10 @@ export function handlerIn({ kind, work }: Request, reply: Reply, requests: reado
     .findLast(([frame]) => frame && isUsual(frame))
 }
 
-/** Whether the function that sent a reply has only called its handler. Otherwise it has decided itself. */
-export function isCallerOf(sender: SourceLine | undefined, [, ...callers]: Stack): boolean {
-  return callers.some((caller) => sender && functionOf(caller) === functionOf(sender))
+/** Whether the sender of a reply has only called its handler. Another sender, such as a timer, has decided itself. */
+export function isSentForHandler({ stack, decision }: Reply, [, ...callers]: Stack): boolean {
+  const senders = decision === undefined ? stack : stack.slice(decision, decision + 1)
+  return senders.some((sender) => callers.some((caller) => functionOf(caller) === functionOf(sender)))
 }
 
 function functionOf({ file, name = '' }: SourceLine): string {
