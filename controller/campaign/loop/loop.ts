@@ -4,6 +4,7 @@
  */
 
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { applicable } from '../../../results/analysis/coverage/suite-rows.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { exemptingIssue } from '../../../results/findings/known-issues.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
@@ -29,6 +30,8 @@ export interface LoopResult {
   readonly closing: Closing
   /** The latest finding comes first. */
   readonly earlier: readonly Standing[]
+  /** The number of tests that its runs have shown not to apply. */
+  readonly droppedTests: number
 }
 
 const policy = { isEditLoop: true, keepGoing: false, keepsValid: false } as const
@@ -49,6 +52,7 @@ export async function loop({ forMs, search, suite, ...place }: LoopOptions): Pro
   const reruns = [...new Set(plans.map((each) => each.mode))].map(
     (each) => new RerunRuns(plans, { hasKnownIssues, mode: each }),
   )
+  const plannedTests = applicable(suite.rows()).length
   const parts = [...reruns.map((tests) => ({ tests, mode: tests.mode })), { tests: suite, mode }]
   for (const { tests } of parts) results.order.suites.add(tests)
   for (const { tests, mode } of parts)
@@ -60,7 +64,7 @@ export async function loop({ forMs, search, suite, ...place }: LoopOptions): Pro
   const by = { campaign: results.name, runs: results.finished }
   const passed = earlier.filter(({ status }) => status === 'passes' || status === 'other failure')
   record(place.root, ...passed.map(({ finding }): FindingEvent => ({ type: 'missed', signature: finding, by })))
-  return { closing: campaign.close(), earlier }
+  return { closing: campaign.close(), earlier, droppedTests: plannedTests - applicable(suite.rows()).length }
 }
 
 function latestFirst(a: Finding, b: Finding): number {

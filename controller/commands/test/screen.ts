@@ -22,10 +22,12 @@ interface Pass {
 /** With its first line, the verdict, the page and the next command, a pass then has 15 lines. */
 const mostDetails = 8
 
-export function passLines({ earlier, closing: { dir, summary } }: LoopResult, { covered, narrowedBy }: Pass): string[] {
+export function passLines({ closing, droppedTests, earlier }: LoopResult, { covered, narrowedBy }: Pass): string[] {
+  const { dir, summary } = closing
   const { findings = [], hints = [], lacksFailover, runs, tests = [] } = summary
   const searched = runs.filter((run) => run.repeat !== undefined).length
   const search = searched === 0 ? '' : ` ${plural(searched, 'random run')} found nothing either.`
+  const dropped = droppedTests === 0 ? '' : ` ${plural(droppedTests, 'other test')} turned out not to apply.`
   const narrowed = narrowedBy.length === 0 ? '' : ` The suite was narrowed by ${narrowedBy.join(', ')}.`
   const reached = `${count(inState(tests, 'passed').length)} of ${plural(applicable(tests).length, 'test')}`
   const known = findings.filter((row) => row.hits > 0 && !earlier.some(({ finding }) => finding === row.signature))
@@ -50,7 +52,7 @@ export function passLines({ earlier, closing: { dir, summary } }: LoopResult, { 
   return [
     pc.green(
       oneLine(
-        `Passed: ${reached} reached their aims in ${plural(summary.finished - searched, 'run')}.${search}${narrowed}`,
+        `Passed: ${reached} reached their aims in ${plural(summary.finished - searched, 'run')}.${dropped}${search}${narrowed}`,
         2,
       ),
     ),

@@ -28,7 +28,9 @@ test('the bug is found, shrunk and fixed', async (context) => {
   await fixStore(user)
   // The only journey with a whole passing suite.
   const passed = await user.type(again!)
-  expect(passed).toMatch(/^Passed: \d\d of \d\d tests reached their aims in \d+ runs\.$/m)
+  expect(passed).toMatch(
+    /^Passed: \d\d of \d\d tests reached their aims in \d+ runs\. \d+ other tests turned out not to apply\.$/m,
+  )
   // The last check prints only what fails.
   expect(passed).toMatch(/^No run has failed\. Checking all of \S+\n\nPassed/m)
   expect(passed).toContain(`${finding} passes now`)
