@@ -1,4 +1,4 @@
-/** The first part of `bench:test`: an owner sees a failure, edits the store, and calls `test` with its defaults. */
+/** A part of `bench:test`: an owner sees a failure, edits the store, and runs `test` with its defaults. */
 
 import assert from 'node:assert/strict'
 import { cpSync, existsSync, rmSync, writeFileSync } from 'node:fs'

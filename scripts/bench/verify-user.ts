@@ -117,7 +117,7 @@ async function untilFailure(bug: Bug, user: User): Promise<Finished[]> {
   assert.fail(`no run shows ${bug.name}; see ${project}.log`)
 }
 
-/** A single run advises `shrink`, and so do campaigns up to 0.8.0. Later ones list the finding that they describe first. */
+/** A single run advises `shrink`. A campaign lists the finding that it describes first. */
 export function shrinkTarget(steps: readonly Finished[], project: string): string | undefined {
   return (
     advised('shrink', steps, project) ?? /^new +(\S+\/\S+)/m.exec(steps.at(-1)?.output ?? '')?.[1]?.replace(/,$/, '')

@@ -1,4 +1,4 @@
-/** A part of `bench:test`: first calls of `test` with its defaults, on a store or on mutants, for any checkout. */
+/** A part of `bench:test`: runs `test` with its defaults, on a store or on mutants, for any checkout. */
 import { mkdtempSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { definition } from '../../calibration/false-fixes/project.ts'
@@ -10,22 +10,21 @@ import { faultline, type User } from './verify-user.ts'
 
 type Checkout = Pick<User, 'projects' | 'release'>
 
-export const callsHeader = [
-  '| call | result | CPU s | s | tests that reached their aims | scenarios played to their end |',
+export const rowsHeader = [
+  '| case | result | CPU s | s | tests that reached their aims | scenarios played to their end |',
   '|---|---|---|---|---|---|',
 ].join('\n')
 
 export function mutantRow(mutant: Mutant, checkout: Checkout): Promise<string> {
   const project = join(checkout.projects, mutant.name)
   writeMutant(mutant, project)
-  return callRow(mutant.name, [join(project, definition), '--jobs', '1'], checkout)
+  return testRow(mutant.name, [join(project, definition), '--jobs', '1'], checkout)
 }
 
-/** Each call has its own folder of results, so it checks the definition and has no reruns. */
-export async function callRow(name: string, words: readonly string[], checkout: Checkout): Promise<string> {
+/** The command gets a new folder of results, so it checks the definition and has no reruns. */
+export async function testRow(name: string, words: readonly string[], checkout: Checkout): Promise<string> {
   const cwd = mkdtempSync(join(checkout.projects, `${name}-`))
   const { cpuS, stdout, wallS } = await faultline(['test', ...words, '--json'], cwd, checkout)
-  // Version 0.9.0 has no tests.
   const { failure, outcome, page, tests = [] }: Partial<TestResult> = JSON.parse(stdout)
   const reached = `${inState(tests, 'passed').length} of ${applicable(tests).length}`
   const plays = page === undefined ? 0 : playsIn(join(cwd, dirname(page)))
