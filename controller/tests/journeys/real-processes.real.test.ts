@@ -1,4 +1,4 @@
-/** The store of the README, with the steps of docs/reproducing.md, for a user whose Node.js is too old for the simulation. */
+/** The store of the README, with the steps of docs/reproducing.md, on real processes only. */
 // Its commands take five minutes on an idle machine.
 // @module-tag long
 import { expect, test } from 'vitest'
@@ -12,7 +12,6 @@ test('real processes find the bug and confirm the fix', async (context) => {
   const user = await Terminal.inNewProject(context)
   await describeStore(user)
   expect(await user.type('npx faultline check-system ./my-store.yaml')).toContain('✔ a failover took')
-  expect(await user.type('npx faultline simulate ./my-store.yaml', 254)).toMatch(/Node\.js 22 \(from 22\.15\)/)
   // The guide's campaign takes six minutes. This scenario reads from the deposed leader, which shows the bug at once.
   const sleeper = '--scenario sleeper --time 10 --with rate=10 --clients 3'
   expect(await user.type(`npx faultline run --system ./my-store.yaml ${sleeper}`, 1)).toMatch(/^ILLEGAL: /m)
