@@ -8,6 +8,11 @@ const { fd, interrupt, limitS, state }: WatchdogData = workerData
 const parent = process.ppid
 const pollMs = 50
 const sampleMs = 3
+/**
+ * Samples cost processor time, which counts toward the limit. A callback lasts longer on a busy machine, so only its first
+ * samples come at the short interval.
+ */
+const mostQuickSamples = 100
 /** A callback is long after this processor time. */
 const longS = 0.3
 
@@ -19,6 +24,7 @@ setInterval(
 )
 
 let last = { event: 0, sinceS: 0, bytes: 0 }
+let samples = 0
 let session: Session | undefined
 let isWaiting = false
 poll()
@@ -26,7 +32,10 @@ poll()
 function poll(): void {
   const { maxRSS, systemCPUTime, userCPUTime } = process.resourceUsage()
   const now = { event: Atomics.load(state.event, 0), sinceS: (userCPUTime + systemCPUTime) / 1e6, bytes: maxRSS * 1024 }
-  if (now.event === 0 || now.event !== last.event) last = now
+  if (now.event === 0 || now.event !== last.event) {
+    last = now
+    samples = 0
+  }
   const spentS = now.sinceS - last.sinceS
   // Native code cannot be interrupted.
   if (process.ppid !== parent || spentS > 2 * limitS + 5) process.kill(process.pid, 'SIGKILL')
@@ -36,7 +45,8 @@ function poll(): void {
     session.disconnect()
     session = undefined
   }
-  setTimeout(poll, alarm === undefined ? pollMs : sampleMs)
+  const isQuick = alarm === 'sample' ? samples < mostQuickSamples : alarm !== undefined
+  setTimeout(poll, isQuick ? sampleMs : pollMs)
 }
 
 function alarmAfter(spentS: number, grownBytes: number): Alarm | undefined {
@@ -54,6 +64,7 @@ function raise(alarm: Alarm): void {
     session.connectToMainThread()
   }
   isWaiting = true
+  samples++
   session.post('Runtime.evaluate', { expression: `${interrupt}(${last.event}, '${alarm}')` }, () => {
     isWaiting = false
   })
