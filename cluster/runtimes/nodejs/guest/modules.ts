@@ -29,6 +29,7 @@ export function separateModules(): void {
   // It would write to the real disk.
   replace(Module, 'enableCompileCache', () => ({ status: Module.constants.compileCacheStatus.DISABLED }))
   shareCompiledCode()
+  resolveRequiresByLauncher()
   bypassResolveCache()
   // The hooks of the tester must not see the modules of programs.
   const { registerHooks } = Module
@@ -85,6 +86,18 @@ function shareCompiledCode(): void {
   )
 }
 
+/** The hooks of `compileTypeScript` miss some calls. In Node.js 26.0, those include each `require` in an imported file. */
+function resolveRequiresByLauncher(): void {
+  const resolve: Original = replace(
+    Module,
+    '_resolveFilename',
+    (_self, name: string, parent?: Module, ...more: unknown[]) => {
+      const source = parent?.filename && resolveByLauncher(name, pathToFileURL(parent.filename).href)
+      return source || resolve.call(Module, name, parent, ...more)
+    },
+  )
+}
+
 /**
  * Node.js remembers the file of each `require`, for all programs. If that file's module is not loaded yet, it assumes a
  * cycle. But `import` creates such modules in advance, for each imported file and for `module.exports = require(…)`.
@@ -93,8 +106,6 @@ function shareCompiledCode(): void {
 function bypassResolveCache(): void {
   const files = new Map<string, string>()
   const fileOf = (name: string, parent: Module): string => {
-    const source = parent.filename && resolveByLauncher(name, pathToFileURL(parent.filename).href)
-    if (source) return source
     try {
       return Reflect.get(Module, '_resolveFilename')(name, parent)
     } catch {
