@@ -62,6 +62,7 @@ const scripts: Readonly<Record<string, readonly Step[]>> = {
   'bad-checksum-ends-log': [
     kill('b'),
     { step: 'fill', count: 120, outside: ['b'] },
+    wait(3000), // The correct design has no majority afterwards, and a run that hardly serves is vacuous.
     { step: 'silence' },
     wait(300),
     kill('old'),

@@ -37,7 +37,7 @@ export const wrongReads: readonly Bug[] = [
         idea: 'a lease of 750 ms, the mean election timeout',
         edits: [...confirmations('performance.now()'), readsIf(ofMajority(confirmedWithin(750)))],
         harm: {
-          run: '--seed plain-2 --nodes 3 --time 10 --clients 5 --faults partition:isolate-leader --fault-length 1.5 --op-timeout 100',
+          run: '--seed plain-6 --nodes 3 --time 10 --clients 5 --faults partition:isolate-leader --fault-length 1.5 --op-timeout 100',
           outcome: 'illegal',
         },
       },
