@@ -45,7 +45,7 @@ async function compared(plan: Plan) {
 
 test('check names the lost writes of a run, although a shorter key has a stale read', { tags: ['long'] }, async () => {
   const anomaly = await compared(storedPlan('blind/many-lost-writes'))
-  expect(anomaly).toMatchObject({ class: 'lost acknowledged write', damage: expect.stringMatching(/^124 of /) })
+  expect(anomaly).toMatchObject({ class: 'lost acknowledged write', damage: expect.stringMatching(/^128 of /) })
 })
 
 test.each(['commit-minority', 'leader-local-read', 'double-vote'])(

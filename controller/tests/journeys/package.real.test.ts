@@ -1,9 +1,12 @@
-/** docs/installation.md: the package is complete, and needs no Node.js that runs TypeScript. */
-import { globSync, readFileSync } from 'node:fs'
+/** docs/installation.md: the package is complete, from a tarball and from a git URL. */
+import { existsSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
+import { ManualPage } from '../../../scripts/manual-page.ts'
 import { brokenLinks } from '../../../scripts/markdown-links.ts'
+import { giveToUser } from './fixtures/ordinary-user.ts'
+import { describeStore } from './fixtures/readme-store.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -43,4 +46,19 @@ test("the package loads a user's TypeScript, and its types fit", async (context)
   const strict = '--strict --noEmit --module nodenext --target es2024 --ignoreConfig any.ts my-store.ts'.split(' ')
   const types = await execa('tsc', strict, { cwd: user.cwd, preferLocal: true, localDir: root, reject: false })
   expect([types.stdout, types.exitCode]).toEqual(['', 0])
+})
+
+test('the last commit installs from a git URL, and finds the bug of the README (needs a clone)', {
+  tags: ['long'],
+  skip: !existsSync(join(root, '.git')),
+}, async (context) => {
+  const user = await Terminal.open(context)
+  const clone = join(user.home, 'faultline')
+  await execa('git', ['clone', '--depth', '1', `file://${root}`, clone])
+  await giveToUser(clone)
+  const install = new ManualPage(readFileSync(join(clone, 'docs/installation.md'), 'utf8')).command('git+file')
+  await user.type(`npm init --yes && ${install.replace('/PATH/TO/faultline', clone)}`)
+  await describeStore(user)
+  expect(await user.type('npx faultline test ./my-store.yaml', 1)).toMatch(/^new +my-store\/illegal\/stale-read/m)
+  expect(user.read('results/runs/latest/report.html')).toContain('<script')
 })
