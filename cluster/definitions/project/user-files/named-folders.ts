@@ -130,16 +130,20 @@ function userFilesOfNode(definition: InProject, node: DefinedNode, directory: st
   // A folder with a part of PATH is the installation of a tool.
   const tools = (process.env.PATH ?? '').split(delimiter).filter(isAbsolute)
   const needed = [...bases, dirname(node.dir), ...tools].map(realPathOf)
+  const candidates = named.filter(({ name, path, source }) => {
+    if (ofManager.test(name) || ofSession.test(name)) return false
+    if (isSharedFolder(path) || isWithin(path, realPathOf(dirname(node.dir)))) return false
+    if (needed.some((each) => isWithin(each, path))) return false
+    if (!isInProject(path) && /^\/(dev(?!\/shm)|proc|sys|run)(\/|$)/.test(path)) return false
+    return source !== exported || isWritable(path)
+  })
+  // Most exported variables belong to other programs.
+  const doubtful = candidates.flatMap(({ name, source }) => (source === exported && !suggestsData(name) ? name : []))
+  const unread = unmentioned(doubtful, projects, programs)
   const folders: NamedFolder[] = []
   const outputs: string[] = []
-  for (const { name, path, source, value } of named) {
-    if (ofManager.test(name) || ofSession.test(name) || allowed.some((each) => isWithin(path, each))) continue
-    if (isSharedFolder(path) || isWithin(path, realPathOf(dirname(node.dir)))) continue
-    if (needed.some((each) => isWithin(each, path))) continue
-    if (!isInProject(path) && /^\/(dev(?!\/shm)|proc|sys|run)(\/|$)/.test(path)) continue
-    // Most exported variables belong to other programs.
-    if (source === exported && !(isWritable(path) && (suggestsData(name) || isMentioned(name, projects, programs))))
-      continue
+  for (const { name, path, source, value } of candidates) {
+    if (allowed.some((each) => isWithin(path, each)) || (source === exported && unread.includes(name))) continue
     if (isAbsolute(value) && written.includes(value)) allowed.push(path)
     else if (filesOfUser(path).length === 0 && !suggestsData(name)) outputs.push(path)
     else folders.push({ path, variable: name, source, isOverridden: (ofStart[name] ?? value) !== value })
@@ -173,15 +177,26 @@ function variablesOf({ env = {}, words }: NodeCommand, envFiles: readonly string
   ]
 }
 
-/** Whether the store may read a variable. A library may add a prefix, so `KV_LOG_DIR` is also found as `logDir`. */
-function isMentioned(name: string, projects: readonly string[], programs: readonly string[]): boolean {
-  const ending = name.match(/[a-z\d]+/gi)?.slice(-2) ?? []
-  const pattern = ending.length > 1 ? new RegExp(ending.join('[-_.]?'), 'i') : new RegExp(`\\b${ending[0]}\\b`)
+/** The variables that the store does not read. Each of its files is read at most once, as a project can be large. */
+function unmentioned(names: readonly string[], projects: readonly string[], programs: readonly string[]): string[] {
+  if (names.length === 0) return []
   const isSmall = (path: string): boolean => (statsOf(path)?.size ?? Infinity) <= mostSearchedBytes
   const own = programs.filter((path) => projects.some((project) => isWithin(path, project)))
-  return remembered(['mentions', name, projects], () =>
-    [...own, ...projects.flatMap(filesOfUser).filter(isSmall)].some((path) => pattern.test(textOf(path))),
-  )
+  return remembered(['unmentioned', names, projects], () => {
+    let left = names.map((name) => ({ name, pattern: patternOf(name) }))
+    for (const path of [...own, ...projects.flatMap(filesOfUser).filter(isSmall)]) {
+      if (left.length === 0) break
+      const text = textOf(path)
+      left = left.filter(({ pattern }) => !pattern.test(text))
+    }
+    return left.map(({ name }) => name)
+  })
+}
+
+/** A library may add a prefix, so `KV_LOG_DIR` is also found as `logDir`. */
+function patternOf(name: string): RegExp {
+  const ending = name.match(/[a-z\d]+/gi)?.slice(-2) ?? []
+  return ending.length > 1 ? new RegExp(ending.join('[-_.]?'), 'i') : new RegExp(`\\b${ending[0]}\\b`)
 }
 
 function textOf(path: string): string {
