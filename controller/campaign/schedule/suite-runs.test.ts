@@ -6,6 +6,7 @@ import { inState, testTitle } from '../../../results/analysis/coverage/suite-row
 import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'
+import { validRun } from '../../../results/store/examples.fixture.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import type { PlannedRun } from '../../run/parallel/planned-run.ts'
 import { Campaign } from '../campaign.ts'
@@ -147,6 +148,22 @@ test('a run without a verdict does not show that a store takes no snapshots', { 
     ...(run.tests?.some((title) => title.includes('failed-compaction')) && { outcome: 'vacuous' }),
   }))
   expect(statesOf(suite, 'failed-compaction')).toEqual(['not reached'])
+})
+
+test('a run whose fault had no effect passes no test, but shows that a store takes no snapshots', {
+  tags: ['slow'],
+}, () => {
+  const suite = suiteWith({ system: join(import.meta.dirname, '../../../calibration/pipelined/kv.yaml') })
+  const outcome = { ...validRun().outcome!, outcome: 'vacuous', isOfIdleFault: true } as const
+  let compactions = 0
+  for (let planned = suite.next(); planned; planned = suite.next()) {
+    const run = { ...passedRun(planned, (name) => (name === 'failed-compaction' ? 'idle' : undefined)), situations: {} }
+    const isCompaction = planned.tests?.includes('failed-compaction')
+    if (isCompaction) compactions++
+    if (isCompaction || planned.tests?.includes('tie')) suite.learn({ run, outcome }, 'vacuous')
+    else suite.learn({ run }, 'valid')
+  }
+  expect([compactions, ...statesOf(suite, 'failed-compaction', 'tie')]).toEqual([1, 'does not apply', 'not reached'])
 })
 
 test('once a store has sent no snapshot, no drawn scenario waits for one', { tags: ['slow'] }, () => {

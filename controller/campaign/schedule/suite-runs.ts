@@ -54,7 +54,8 @@ export class SuiteRuns implements TestRuns {
     return this.#waiting.shift()
   }
 
-  learn({ run: { cause, id, situations, tally = emptyTally } }: RunResult, outcome: OutcomeName): void {
+  learn(finished: RunResult, outcome: OutcomeName): void {
+    const { cause, id, situations, tally = emptyTally } = finished.run
     const { tests = [] } = this.#open.get(id) ?? {}
     if (!this.#open.delete(id)) return
     if (outcome === 'valid') this.#tally = withTally(this.#tally, tally)
@@ -63,7 +64,10 @@ export class SuiteRuns implements TestRuns {
     for (const [test, progress] of this.#tests) {
       if (!tests.includes(test)) continue
       progress.attempts++
-      if (outcome === 'valid') progress.count = countIn(tally, test)
+      const count = countIn(tally, test)
+      // A run that is vacuous only for a fault without effect passes no test, but shows why one has missed its aim.
+      const isMissed = outcome === 'vacuous' && finished.outcome?.isOfIdleFault && count.effects === 0
+      if (outcome === 'valid' || isMissed) progress.count = count
       else if (outcomes[outcome].exitCode !== 1)
         progress.count = { tries: 0, effects: 0, why: `its run was ${outcome}: ${cause}` }
       else if (played.includes(test) || played.length === 0) progress.failedIn = id
