@@ -125,13 +125,14 @@ function valueHeading({ entries, returnUs, toUs, value, write }: ValueSubject): 
 
 function requestHeading({ f, node, forwarder, fromUs, toUs, isOfClient, traffic }: RequestSubject): string {
   const period = `from ${time(fromUs)} to ${time(toUs)}`
-  const via = forwarder === undefined ? '' : `, which ${forwarder} passed on,`
-  const open = isOfClient
+  const served = isOfClient
     ? `The client waited for the ${f} at ${node} ${period}.`
-    : `The ${f}${via} was open at ${node} ${period}.`
-  return traffic
-    ? `${open} Meanwhile ${node} sent ${plural(traffic.sent, 'message')} and received ${count(traffic.received)}.`
-    : open
+    : `The ${f} was open at ${node} ${period}.`
+  // The messages do not show whether a node has passed the request on, or has only reached one member of a quorum.
+  const open = forwarder ? `For the ${f}, ${forwarder} asked ${node}, where that request was open ${period}.` : served
+  if (traffic === undefined) return open
+  const sent = plural(traffic.sent, forwarder ? 'other message' : 'message')
+  return `${open} Meanwhile ${node} sent ${sent} and received ${count(traffic.received)}.`
 }
 
 const columns = [

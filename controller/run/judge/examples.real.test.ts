@@ -57,7 +57,7 @@ test.each([
   {
     title: 'a forwarded read shows the node that produced its result',
     flags: '--plan calibration/pipelined/plans/sessions-only-on-leader.json',
-    shown: /The read, which n2 passed on, was open at n1/,
+    shown: /For the read, n2 asked n1, where that request was open/,
     source: { type: 'message', node: 'n1', to: 'n2' },
   },
 ])('$title, and blames nothing', { tags: ['long'] }, async ({ flags, shown, source }) => {
