@@ -145,7 +145,7 @@ test('list with a system shows its suite, and why the other tests do not apply',
   expect(code).toBe(0)
   for (const line of [/^ {2}long-log +\w/m, /^ {2}fault disk:full$/m, /^ {2}workload append$/m, /^ {2}nodes 5$/m])
     expect(suite).toMatch(line)
-  expect(others).toMatch(/^ {2}fault wipe +no fault wipe: its Raft does not survive the loss of a disk$/m)
+  expect(others).toMatch(/^ {2}fault wipe +it needs the fault wipe, but its Raft does not survive the loss of a disk$/m)
 })
 
 describe('a usage error exits with 254 and says what was given, what was expected and what to try', () => {

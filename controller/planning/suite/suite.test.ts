@@ -89,10 +89,14 @@ test.each<[Given, string, string]>([
   [{ system: 'raft-kv', hasChanges: false }, 'membership', 'left out by --no-changes'],
   [{ system: 'raft-kv', nodes: 3 }, 'split-vote', 'it needs 5 nodes'],
   [{ system: 'raft-kv', workload: 'transactions' }, 'long-log', 'it needs the workload register or append'],
-  [{ nodes: 1 }, 'partition', 'no fault partition: a single node has no links to other nodes'],
+  [{ nodes: 1 }, 'partition', 'it needs the fault partition, but a single node has no links to other nodes'],
   [{ nodes: 1 }, 'late-vote', 'it needs several nodes'],
-  [{ nodes: 1 }, 'membership', 'it needs several nodes'],
-  [{}, 'membership', 'no fault membership: it cannot add and remove nodes without `members` in its definition'],
+  [{ line: 'nodes: 1' }, 'membership', 'it needs several nodes'],
+  [
+    {},
+    'membership',
+    'it needs the fault membership, but it cannot add and remove nodes without `members` in its definition',
+  ],
 ])('with %j, the test %s does not apply: %s', (given, name, why) => {
   const { inapplicable, tests } = suiteWith(given)
   expect([...tests, ...inapplicable].filter((each) => each.name === name)).toMatchObject([{ why }])

@@ -73,7 +73,7 @@ export function whyNoFault(ranges: Ranges, fault: string, workload: Workload, no
   if (!isListed && given.faults) return 'not in --faults'
   if (!isListed && isExcluded(name)) return `vary excludes ${name}`
   const unsupported = supportOf(subject, checkedSystem(subject, { ...given, nodes }).stored)(fault)
-  if (unsupported !== undefined) return `no fault ${name}: ${unsupported}`
+  if (unsupported !== undefined) return `it needs the fault ${name}, but ${unsupported}`
   if (isListed) return undefined
   if (given.hasChanges === false && Object.hasOwn({ ...changes, ...restartFaults }, name))
     return 'left out by --no-changes'
@@ -191,10 +191,9 @@ function placed(test: Omit<SuiteTest, 'sizes'>, scenario: Needs, { ranges, workl
   const all = sizesAmong([...ranges.nodes, ...rare], ranges)
   const fitting = all.filter((nodes) => nodes >= minNodesOf(scenario) && whyNot(nodes) === undefined)
   if (fitting.length > 0) return { ...test, sizes: preferred(fitting, scenario, ranges) }
-  const largest = all.at(-1) ?? 1
   // A missing field, such as `protocol`, would be the wrong advice for a single node.
-  if (largest === 1 && minNodesOf(scenario) > 1) return inapplicable('it needs several nodes')
-  return inapplicable(whyNot(largest) ?? `it needs ${minNodesOf(scenario)} nodes`)
+  if (usualSizes(ranges).at(-1) === 1 && minNodesOf(scenario) > 1) return inapplicable('it needs several nodes')
+  return inapplicable(whyNot(all.at(-1) ?? 1) ?? `it needs ${minNodesOf(scenario)} nodes`)
 }
 
 /** A cluster of fewer than three nodes has no failover, so it only serves if there is no other. */

@@ -7,6 +7,7 @@ import { linkFaults, nameIn, traitsOf } from '../../../nemesis/registry.ts'
 import { type CoveragePointName, isOfRaft } from '../../analysis/coverage/count.ts'
 import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
 import { faultTitle, faultTotalsOf } from '../../analysis/coverage/fault-kinds.ts'
+import { inState } from '../../analysis/coverage/suite-rows.ts'
 import { count, plural } from '../../format/figures.ts'
 import { quoted } from '../../format/shell.ts'
 import { fatalText } from '../../headline/payloads.ts'
@@ -193,7 +194,10 @@ function noRealRuns(summary: CampaignSummary): Gap | undefined {
 }
 
 function unplayedScenarios(summary: CampaignSummary): Gap | undefined {
-  const drawn = (summary.coverage?.rows ?? []).filter(({ kind, isLeftOut }) => kind === 'scenario' && !isLeftOut)
+  const inapplicable = inState(summary.tests ?? [], 'does not apply').map(({ name }) => name)
+  const drawn = (summary.coverage?.rows ?? []).filter(
+    ({ isLeftOut, kind, name }) => kind === 'scenario' && !isLeftOut && !inapplicable.includes(name),
+  )
   const missed = drawn.filter(({ times }) => times === 0)
   if (missed.length === 0) return undefined
   const { startedAt = '', endedAt = '' } = summary

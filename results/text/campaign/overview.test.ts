@@ -135,6 +135,18 @@ test('a pass of a single node has one gap for all that needs peers', () => {
   expect(gapsWith({ isSingleNode: true })).toMatchObject([{ text: expect.stringContaining('had a single node') }])
 })
 
+test.each([
+  ['not reached', 1],
+  ['does not apply', 0],
+] as const)('a scenario whose test has the state "%s" gives %i gaps', (state, count) => {
+  const scenario = { kind: 'scenario', name: 'failed-compaction' } as const
+  const summary = summaryOf(
+    { tests: [{ ...scenario, mode: 'sim', state }] },
+    { rows: [{ ...scenario, times: 0 }, ...basic] },
+  )
+  expect(overviewOf(summary).gaps).toHaveLength(count)
+})
+
 test('a summary of an older release has the gaps that its sentences name', () => {
   const rows = basic
     .with(0, fault('partition', 0, { isLeftOut: true, advice: 'Excluded: it has one node.' }))

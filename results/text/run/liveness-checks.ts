@@ -19,7 +19,7 @@ export function livenessText(livenessResults: readonly LivenessResult[]): string
   const others = served.filter((each) => !isFailover(each))
   const unserved = absences.filter((each) => !served.includes(each))
   return [
-    `${times(livenessResults)}.`,
+    `checked ${times(livenessResults)}.`,
     ...(failovers.length > 0 ? [`A majority served without its leader ${within(failovers)}.`] : []),
     ...(others.length > 0
       ? [`A majority served without ${failovers.length > 0 ? 'other' : 'some'} nodes ${within(others)}.`]

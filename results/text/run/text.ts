@@ -223,7 +223,7 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
   return [
     ...facts,
     ['faults', faultLine(run, outcome.faults)],
-    ...(outcome.examinations ? [['examined', livenessText(outcome.examinations)] satisfies [string, string]] : []),
+    ...(outcome.examinations ? [['liveness', livenessText(outcome.examinations)] satisfies [string, string]] : []),
     ...(recovery === '' ? [] : [['recovery', recovery] satisfies [string, string]]),
     ...(outcome.audited?.messages
       ? [
@@ -268,7 +268,7 @@ function faultLine({ evidence, plan }: LoadedRun, faults: FaultCounts): string {
     .map(([label, group]) => `; ${label}: ${group.map(({ planned }) => `${planned.id} ${planned.fault}`).join(', ')}`)
     .join('')
   const notTried = skipped.length === 0 ? '' : `; skipped: ${skipped.join(', ')}`
-  return `${count(faults.planned)} planned, ${count(faults.begun)} begun, ${effectsText(evidence, (effects) => `${count(effects)} took effect`)}${withoutEffect}${notTried}${unreached && `; the run ended before any ${unreached}`}`
+  return `${count(faults.planned)} planned, ${count(faults.begun)} begun, ${effectsText(evidence, (effects) => `${count(effects)} took effect`)}${withoutEffect}${notTried}${unreached && `; the run ended before it got to ${unreached}`}`
 }
 
 function recoveryText({ outcome, evidence, operations }: LoadedRun): string {
