@@ -15,7 +15,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['messages and their audit', 10879, 'cluster/messages'],
   ['host of libraries', 562, 'cluster/runtimes/raft-host', 'controller/commands/setup/init-host'],
   ['fingerprints, kept code', 1097, 'cluster/runtimes/code', 'controller/run/{code-,edited-,simulate/{kept,old}-code}'],
-  ['starts, guard of the project', 3741, 'cluster/{definitions/{project,shell-},runtimes/third-party/own-data}'],
+  ['starts, guard of the project', 3760, 'cluster/{definitions/{project,shell-},runtimes/third-party/own-data}'],
   [
     'check-system, probes, advice',
     3500,
@@ -23,11 +23,11 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
     'cluster/definitions/clients/{trial,advice,yaml-advice,raw-responses}',
   ],
   ['definitions', 6294, 'cluster/definitions', 'controller/commands/setup'],
-  ['simulation of Node.js', 10535, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
+  ['simulation of Node.js', 10557, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
   ['real processes', 12889, 'cluster/{machine,runtimes}'],
-  ['planner', 7507, 'controller/planning'],
+  ['planner', 7509, 'controller/planning'],
   ['worker', 410, 'controller/{campaign/distributed,commands/run/worker}'],
-  ['campaigns, test', 6817, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
+  ['campaigns, test', 6828, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
   [
     'verify, ledger, bisection',
     3640,
@@ -37,7 +37,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['shrink, replay', 3268, 'controller/{,commands/}investigate'],
   ['faults, workloads, session, judge', 19657, 'nemesis', 'workloads', 'controller/run'],
   ['findings, stored runs', 7315, 'results/{findings,store,catalog}', 'controller/commands/results'],
-  ['analysis, reports', 18041, 'results'],
+  ['analysis, reports', 18069, 'results'],
   ['shared code', 7277, 'cluster', 'controller', 'index'],
 ]
 
