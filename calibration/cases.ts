@@ -293,14 +293,15 @@ const compacting =
 const diskSteps = [correct(compacting), { ...broken(`${compacting} --set bug=in-place`), isCrash: true }].map(simulated)
 
 /** After the fault, the twin leaves a log with which it cannot start. */
-function diskTwins(flags: string, bug: string): Case[] {
-  const options = `--system calibration/pipelined/kv.yaml --nodes 3 --time 15 --with rate=3 ${flags}`
+function diskTwins(flags: string, bug: string, seconds = 15): Case[] {
+  const options = `--system calibration/pipelined/kv.yaml --nodes 3 --time ${seconds} --with rate=3 ${flags}`
   return [correct(options), { ...broken(`${options} --set bug=${bug}`), isCrash: true }].map(simulated)
 }
 const failingDisks = [
   ...diskTwins('--faults disk:full,kill --scenario short-write', 'short-write-kept'),
   ...diskTwins('--faults disk:sync,kill,power --scenario failed-sync', 'failed-sync-repeated'),
-  ...diskTwins('--faults disk:stall,kill --scenario stalled-disk', 'timed-out-write-goes-on'),
+  // A stall lasts six seconds, and does no damage at the end of a segment, so the run needs time for several.
+  ...diskTwins('--faults disk:stall,kill --scenario stalled-disk', 'timed-out-write-goes-on', 45),
 ]
 
 const thirdParty = [
