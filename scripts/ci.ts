@@ -171,8 +171,8 @@ async function testOldestNode(): Promise<Step> {
   const installed = await step(['npm', 'install', '--silent', '--prefix', folder, `${name}@26.0.0`])
   if (!installed.ok) return installed
   const node = join(folder, 'node_modules', name, 'bin/node')
-  // The slow tests repeat what the machine's Node.js has just passed. The long ones test the reports, and not Node.js.
-  const filter = ['--tags-filter=!long', ...(isAll ? [] : ['--tags-filter=!slow'])]
+  // The slow tests repeat what the machine's Node.js has just passed.
+  const filter = isAll ? [] : ['--tags-filter=!slow', ...tagsFilter]
   const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--project=guests', '--reporter=dot', ...filter]
   return step(['nice', node, ...vitest])
 }
