@@ -139,6 +139,13 @@ test('a new store that does not start is no finding', { timeout: 400_000 }, asyn
   expect(readFindings(root)).toEqual([])
 })
 
+test('a mistake in the definition is no reason to use real processes', async () => {
+  const { cwd, edit } = project()
+  edit('store.yaml', (text) => text.replace('{listen.http}', '{listen.htp}'))
+  const { exitCode, stderr, stdout } = await launch(['test'], { cwd })
+  expect([exitCode, stdout, stderr]).toEqual([254, '', expect.stringContaining('did you mean {listen.http}?')])
+})
+
 test('a store whose runs do not repeat does not pass in simulation', { timeout: 400_000 }, async () => {
   const { cwd, edit, fix } = project()
   fix('DROP')

@@ -3,6 +3,7 @@
  * and whether a simulated run repeats, would delay the first failure, so they are checked before a pass.
  */
 
+import { DefinitionError } from '../../../cluster/base/definition-error.ts'
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { AcceptedPayloads } from '../../../cluster/interfaces/payloads.ts'
@@ -132,7 +133,8 @@ export function obstacleToSimulation(given: SetupOptions['given']): string | und
     checkSimulable(planOf({ ...given, isSimulated: true }))
     return undefined
   } catch (error) {
-    if (!hasProcesses || !(error instanceof UsageError)) throw error
+    // Real processes would meet a mistake in the definition too.
+    if (!hasProcesses || !(error instanceof UsageError) || error.cause instanceof DefinitionError) throw error
     planOf(given)
     return error instanceof NotSimulated ? withRemedy(error.refusal) : `the simulation refuses ${error.usage.given}`
   }
