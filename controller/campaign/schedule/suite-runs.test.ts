@@ -6,6 +6,7 @@ import { inState, testTitle } from '../../../results/analysis/coverage/suite-row
 import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'
+import { storedHeadlineOf } from '../../../results/headline/headline.ts'
 import { validRun } from '../../../results/store/examples.fixture.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import type { PlannedRun } from '../../run/parallel/planned-run.ts'
@@ -76,6 +77,14 @@ test.each<[Partial<CampaignRun>, string]>([
   const suite = suiteWith({ scenarios: ['tie'] })
   expect(play(suite, (run) => ({ ...passedRun(run), ...fields }))).toHaveLength(3)
   expect(rowOf(suite, 'tie')).toMatchObject({ state: 'not reached', why })
+})
+
+test('the reason for a missed aim leaves out the headline of the run', () => {
+  const suite = suiteWith({ scenarios: ['tie'] })
+  const outcome = { ...validRun().outcome!, outcome: 'vacuous', cause: 'too few operations' } as const
+  for (let planned = suite.next(); planned; planned = suite.next())
+    suite.learn({ run: { ...passedRun(planned), ...storedHeadlineOf(outcome) }, outcome }, 'vacuous')
+  expect(rowOf(suite, 'tie')?.why).toBe('its run was vacuous: too few operations')
 })
 
 test('a failed run fails the tests that it has played, and its later tests get another run', () => {

@@ -55,7 +55,8 @@ export class SuiteRuns implements TestRuns {
   }
 
   learn(finished: RunResult, outcome: OutcomeName): void {
-    const { cause, id, situations, tally = emptyTally } = finished.run
+    const { id, situations, tally = emptyTally } = finished.run
+    const { cause } = finished.outcome ?? finished.run
     const { tests = [] } = this.#open.get(id) ?? {}
     if (!this.#open.delete(id)) return
     if (outcome === 'valid') this.#tally = withTally(this.#tally, tally)
