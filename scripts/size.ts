@@ -27,7 +27,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['real processes', 12889, 'cluster/{machine,runtimes}'],
   ['planner', 7509, 'controller/planning'],
   ['worker', 410, 'controller/{campaign/distributed,commands/run/worker}'],
-  ['campaigns, test', 6828, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
+  ['campaigns, test', 6833, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
   [
     'verify, ledger, bisection',
     3640,

@@ -101,6 +101,7 @@ export class Search {
   readonly #answered = new AbortController()
   /** The reruns, the suite and the search of the edit loop share one long wait. */
   readonly #waits = new Map<Mode, MajorityWaits>()
+  readonly #startMs = performance.now()
   #failed = 0
   #hasFoundBug = false
   #isOver = false
@@ -247,7 +248,8 @@ export class Search {
     const all = applicable(results.order.tests())
     const left = inState(all, 'not run').length
     const done = tests && left > 0 ? `${count(all.length - left)} of ${plural(all.length, 'test')} done, ` : ''
-    return `${done}${plural(results.finished, 'run')}, ${count(this.#failed + failing.size)} failed${longRuns.progressText()}`
+    const runs = `${plural(results.finished, 'run')}, ${count(this.#failed + failing.size)} failed`
+    return `${done}${runs}, after ${Math.round((performance.now() - this.#startMs) / 1000)} s${longRuns.progressText()}`
   }
 
   async #take(finished: FinishedRun, part: Part): Promise<void> {

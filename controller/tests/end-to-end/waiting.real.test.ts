@@ -77,6 +77,7 @@ test.each(['run --seed plain-1', 'campaign --seeds 2 --jobs 2 --workloads log'])
       () => /waiting for a write to succeed after the faults: \d+ s of 3600 s/.test(printed),
       100_000,
     )
+    expect(printed).toMatch(command.startsWith('run') ? /^ +waiting/m : /^0 runs, 0 failed, after [1-9]\d* s; /m)
     started.kill('SIGINT')
     await started
   },
