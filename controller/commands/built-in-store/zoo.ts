@@ -33,7 +33,7 @@ interface ZooOptions {
 
 /** The name that stands for correct nodes. */
 const noBug = 'none'
-const columns = ['bug', 'what is wrong', 'on real processes', 'in simulation', 'the audit names']
+const columns = ['bug', 'what is wrong', 'on real processes', 'in simulation', 'reported by the audit']
 
 export function zooCommand(): Command {
   return new Command('zoo')
