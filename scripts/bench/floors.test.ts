@@ -13,8 +13,8 @@ function editsTable({ wrong, confirmed }: { wrong: number; confirmed: number }):
 
 test.each([
   ['good figures pass', editsTable({ wrong: 0, confirmed: 20 }), [true, true]],
-  ['one wrong proof fails', editsTable({ wrong: 1, confirmed: 20 }), [false, true]],
-  ['too few proofs fail', editsTable({ wrong: 0, confirmed: 0 }), [true, false]],
+  ['one wrong confirmation fails', editsTable({ wrong: 1, confirmed: 20 }), [false, true]],
+  ['too few confirmations fail', editsTable({ wrong: 0, confirmed: 0 }), [true, false]],
   ['a missing figure fails, and does not count as zero', '', [false, false]],
 ])('%s', (_title, output, expected) => {
   expect(benchmarks['verify-edits'].floors.map((floor) => compare(floor, output).holds)).toEqual(expected)

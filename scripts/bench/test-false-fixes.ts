@@ -30,9 +30,9 @@ export async function falseFixesAfterTest(chosen: readonly string[], owner: Owne
       const tested = await faultline(['test', definition, ...flags], copy, owner)
       assert([0, 1].includes(tested.exitCode ?? -1), `test gave no answer; see ${copy}.log`)
       const passesTest = tested.exitCode === 0
-      const proof = passesTest && owner.verifies ? await faultline(['verify', ...flags], copy, owner) : undefined
-      results.push({ isTrue, passesTest, passesBoth: proof?.exitCode === 0 })
-      console.error(`${name} (${kind}): test ${shown(tested)}${proof ? `, verify ${shown(proof)}` : ''}`)
+      const verified = passesTest && owner.verifies ? await faultline(['verify', ...flags], copy, owner) : undefined
+      results.push({ isTrue, passesTest, passesBoth: verified?.exitCode === 0 })
+      console.error(`${name} (${kind}): test ${shown(tested)}${verified ? `, verify ${shown(verified)}` : ''}`)
       rmSync(copy, { recursive: true })
     }
   }

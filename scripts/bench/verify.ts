@@ -15,9 +15,9 @@ import {
   usualOverheadMs,
   withSeed,
 } from '../../controller/investigate/try-plans.ts'
-import { Call } from '../../controller/investigate/verify/call.ts'
 import { seedsOf, untilFailure } from '../../controller/investigate/verify/edited-store.fixture.ts'
 import { needsOf, type Reproducer } from '../../controller/investigate/verify/reproducer.ts'
+import { Verifier } from '../../controller/investigate/verify/verifier.ts'
 import { usualVerifyMs, type Verification, verify } from '../../controller/investigate/verify/verify.ts'
 import { withChanges } from '../../controller/planning/inputs/read-plan.ts'
 import { firstSeed } from '../../controller/planning/inputs/seed.ts'
@@ -185,7 +185,7 @@ function tried(reproducer: Reproducer, name: string, most: Rate): Promise<Tried>
 
 /** The unfixed code has no time limit, so that each case can end in a wrong answer. */
 async function verifiedTwice(reproducer: Reproducer, name: string): Promise<Omit<Case, 'kind'>> {
-  const { needed } = new Call(reproducer, { trials: { ...asIfReal(), root }, nearby: 0 }).progress
+  const { needed } = new Verifier(reproducer, { trials: { ...asIfReal(), root }, nearby: 0 }).progress
   const withoutBug = { ...reproducer, plan: withChanges(reproducer.plan, { bug: '' }) }
   const mayFit = needed * (reproducer.plan.durationMs + usualOverheadMs) <= usualVerifyMs
   return {
@@ -195,7 +195,7 @@ async function verifiedTwice(reproducer: Reproducer, name: string): Promise<Omit
   }
 }
 
-/** The tries are simulated, on the clock of real ones. The first failure decides the answer, and ends the call. */
+/** The tries are simulated, on the clock of real ones. The first failure decides the answer, and ends the command. */
 async function verified(reproducer: Reproducer, name: string, forMs: number): Promise<Verification> {
   const decided = new AbortController()
   return verify(reproducer, {

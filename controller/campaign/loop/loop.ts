@@ -42,11 +42,11 @@ export async function loop({ forMs, search, suite, ...place }: LoopOptions): Pro
   const settings = { ...place, bug, system, systemOptions }
   const campaign = new Campaign({ ...settings, ...policy, modes: [mode] })
   const { hasKnownIssues, results } = campaign
-  const call = { ...settings, label: results.label, isReal: mode === 'real' }
+  const rerunSettings = { ...settings, label: results.label, isReal: mode === 'real' }
   const all = results
     .unfixed()
     .sort(latestFirst)
-    .map((finding) => toRerun(finding, campaign, call))
+    .map((finding) => toRerun(finding, campaign, rerunSettings))
   const open = all.filter((each) => 'plans' in each)
   const plans = [...storedReruns(open), ...modes.flatMap((each) => [...furtherReruns(open, each)])]
   const reruns = [...new Set(plans.map((each) => each.mode))].map(

@@ -39,7 +39,7 @@ export interface Rerun extends Pick<PlannedRerun, 'kind' | 'plan'> {
   readonly owners: readonly RerunTarget[]
 }
 
-interface CallSettings extends CampaignSettings {
+interface RerunSettings extends CampaignSettings {
   readonly label: string
   readonly root: string
   /** The store cannot be simulated, so plans that failed in simulation run on real processes too. */
@@ -52,7 +52,7 @@ const most = { sim: { seeds: 2, nearby: 2 }, real: { seeds: 1, nearby: 2 } }
 /** Returns `undefined` for a finding without a plan. Throws a `UsageError` if the definition can no longer run its plans. */
 export function rerunTargetOf(
   finding: Finding,
-  { isReal, label, root, ...settings }: CallSettings,
+  { isReal, label, root, ...settings }: RerunSettings,
 ): RerunTarget | undefined {
   const reproducer = reproducerOfFinding(root, finding)
   if (reproducer === undefined) return undefined

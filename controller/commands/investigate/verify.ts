@@ -68,12 +68,12 @@ export function verifyCommand(runner: Runner = {}): Command {
     const { root, yes, jobs = 'auto' as const } = options
     const doRuns = (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } })
     const trials = { root, jobs, signal: interruptSignal({ isAfterPlanning: true }).signal, doRuns, ...runner }
-    const call = { trials, set: storedOptions(options.set) }
+    const asked = { trials, set: storedOptions(options.set) }
     const forMs = options.for === undefined ? undefined : timeLeft(options.for)
     const { exitCode } = await withJson(options.json, async () => {
       const { answer, facts, step } = await (given === undefined
-        ? verifyOpen(call, forMs)
-        : verifyOne(given, call, { forMs: forMs ?? usualVerifyMs, findings: 1 }))
+        ? verifyOpen(asked, forMs)
+        : verifyOne(given, asked, { forMs: forMs ?? usualVerifyMs, findings: 1 }))
       if (step) console.log(`${wrapped(visible(`${step.purpose}:`))}\n  ${visible(step.command)}`)
       return { answer, exitCode: answers[answer].exitCode, ...facts, next: step ? [step] : [] }
     })

@@ -36,7 +36,7 @@ import { replayForTrail } from '../investigate/replay.ts'
 import { passLines, standingLine, unreachedLines } from './screen.ts'
 import type { Setup } from './setup.ts'
 
-interface Call {
+interface Asked {
   readonly system: string
   readonly root: string
   readonly firstSeed: string
@@ -60,31 +60,31 @@ const nothingTested = { otherFindings: [], earlier: [], tests: [] }
 const linesAbove = 4
 const interrupted = 'The test was interrupted.'
 
-export function brokenResult(call: Call, setup: Setup): TestResult {
-  const next = again(call, 'Fix that, and run')
+export function brokenResult(asked: Asked, setup: Setup): TestResult {
+  const next = again(asked, 'Fix that, and run')
   const text = ['The store could not be tested, so this is no finding.', ...stepLines(next)].join('\n')
   console.log(`\n${text}`)
-  return { ...factsOf(call, setup, { outcome: 'harness', reason: failedChecks(setup), next }), ...nothingTested, text }
+  return { ...factsOf(asked, setup, { outcome: 'harness', reason: failedChecks(setup), next }), ...nothingTested, text }
 }
 
 /** The result of a command that was interrupted before its first run. */
-export function interruptedResult(call: Call): TestResult {
-  const verdict = interruptedVerdict(call)
+export function interruptedResult(asked: Asked): TestResult {
+  const verdict = interruptedVerdict(asked)
   const text = [interrupted, ...stepLines(verdict.next)].join('\n')
   console.log(`\n${text}`)
-  return { ...factsOf(call, {}, verdict), ...nothingTested, text }
+  return { ...factsOf(asked, {}, verdict), ...nothingTested, text }
 }
 
-export async function resultOf(call: Call, setup: Setup, result: LoopResult): Promise<TestResult> {
+export async function resultOf(asked: Asked, setup: Setup, result: LoopResult): Promise<TestResult> {
   const { earlier, closing } = result
   // The lines of the earlier findings say more than these caveats.
   const { stillOpen: _open, setAside: _aside, ...summary } = closing.summary
   const [first, ...others] = openFindingsIn(summary).filter(({ outcome }) => outcomes[outcome].exitCode === 1)
   if (first) await unlessInterrupted(() => addMissingTrail(first))
-  const verdict = verdictOf(call, setup, { ...result, first })
+  const verdict = verdictOf(asked, setup, { ...result, first })
   const covered = verdict.outcome === 'passed' ? coveredIn(result, setup) : undefined
   const { tests = [] } = summary
-  const narrowedBy = narrowingFlags.filter((flag) => call.typed.some((word) => word.split('=')[0] === flag))
+  const narrowedBy = narrowingFlags.filter((flag) => asked.typed.some((word) => word.split('=')[0] === flag))
   const linesOf = (options: Pick<Closing, 'showsCode'>): string[] => [
     ...earlier.map(standingLine),
     closingText({
@@ -103,12 +103,12 @@ export async function resultOf(call: Call, setup: Setup, result: LoopResult): Pr
     )
   console.log(screen({}))
   return {
-    ...factsOf(call, setup, verdict),
+    ...factsOf(asked, setup, verdict),
     ...(first && { failure: failureOf(first) }),
     otherFindings: others.map(({ signature }) => signature),
     earlier,
     tests,
-    firstSeed: call.firstSeed,
+    firstSeed: asked.firstSeed,
     ...(narrowedBy.length > 0 && { narrowedBy }),
     ...(covered && { covered }),
     page: join(closing.dir, siteFiles.index),
@@ -126,7 +126,7 @@ async function addMissingTrail(row: FindingRow): Promise<void> {
 }
 
 function factsOf(
-  { system }: Call,
+  { system }: Asked,
   { checks, mode, notSimulated }: Partial<Setup>,
   { conclusion, next, outcome, reason = conclusion }: Verdict,
 ) {
@@ -136,26 +136,26 @@ function factsOf(
 }
 
 function verdictOf(
-  call: Call,
+  asked: Asked,
   setup: Setup,
   { earlier, closing, first }: LoopResult & { first: FindingRow | undefined },
 ): Verdict {
   const { exitCode, incomplete, mistake, runs, tests = [], tooFewResults, unrepeatedFailure } = closing.summary
-  if (first) return { outcome: 'failed', next: again(call, 'Edit the store, and run') }
+  if (first) return { outcome: 'failed', next: again(asked, 'Edit the store, and run') }
   const broken = runs.find(({ outcome }) => outcome === 'harness')
   if (exitCode === outcomes.harness.exitCode || (mistake ?? broken) !== undefined) {
     const reason = mistake ?? unrepeatedFailure ?? broken?.cause
-    return { outcome: 'harness', ...(reason && { reason }), next: again(call, 'Fix that, and run') }
+    return { outcome: 'harness', ...(reason && { reason }), next: again(asked, 'Fix that, and run') }
   }
-  if (incomplete === 'interrupted') return interruptedVerdict(call)
-  if (isInterrupted()) return { ...interruptedVerdict(call), conclusion: interrupted }
+  if (incomplete === 'interrupted') return interruptedVerdict(asked)
+  if (isInterrupted()) return { ...interruptedVerdict(asked), conclusion: interrupted }
   if (exitCode !== 0 || inState(tests, 'not run').length > 0) {
     const reason = tooFewResults ?? 'The runs could not decide whether the store is correct.'
     return {
       outcome: 'undecided',
       reason,
       conclusion: `Undecided: ${reason}`,
-      next: again(call, 'Change the definition, and run'),
+      next: again(asked, 'Change the definition, and run'),
     }
   }
   if (setup.exitCode) {
@@ -164,24 +164,24 @@ function verdictOf(
       outcome: setup.exitCode === exitCodes.failed ? 'failed' : 'harness',
       conclusion,
       reason,
-      next: again(call, 'Fix that, and run'),
+      next: again(asked, 'Fix that, and run'),
     }
   }
   const open = earlier.find(({ status }) => !['passes', 'known issue', 'set aside'].includes(status))
-  if (open === undefined) return { outcome: 'passed', next: stepsAfterPass(call, earlier) }
-  const forget = `${commandOn('issue', open.finding, call.root)} --delete`
+  if (open === undefined) return { outcome: 'passed', next: stepsAfterPass(asked, earlier) }
+  const forget = `${commandOn('issue', open.finding, asked.root)} --delete`
   return {
     outcome: 'undecided',
     conclusion: `No run failed, but ${open.finding} ${open.text}.`,
     next: [
-      ...again(call, 'Edit the store, and run'),
+      ...again(asked, 'Edit the store, and run'),
       { purpose: 'If the finding no longer applies, forget it', command: forget },
     ],
   }
 }
 
-function interruptedVerdict(call: Call): Verdict {
-  return { outcome: 'undecided', reason: interrupted, next: again(call, 'To finish the test, run') }
+function interruptedVerdict(asked: Asked): Verdict {
+  return { outcome: 'undecided', reason: interrupted, next: again(asked, 'To finish the test, run') }
 }
 
 function failedChecks({ checks = [] }: Setup): string {
@@ -189,7 +189,7 @@ function failedChecks({ checks = [] }: Setup): string {
 }
 
 /** One command: the confirmation of the fixes, or else a longer search. */
-function stepsAfterPass({ bug, root, set, system }: Call, earlier: readonly Standing[]): NextStep[] {
+function stepsAfterPass({ bug, root, set, system }: Asked, earlier: readonly Standing[]): NextStep[] {
   const flags = [
     ...Object.entries(set).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
     ...(root === defaultRoot ? [] : ['--root', root]),
@@ -219,7 +219,7 @@ function haveSameSystem(a: FindingName, b: FindingName): boolean {
   return failureNamed(a).system === failureNamed(b).system
 }
 
-function again({ isWatched, system, typed }: Call, purpose: string): NextStep[] {
+function again({ isWatched, system, typed }: Asked, purpose: string): NextStep[] {
   return isWatched ? [] : [{ purpose, command: typedCommand(['test', system, ...typed]) }]
 }
 

@@ -10,8 +10,8 @@ import { doRunsHere } from '../../run/parallel/do-runs.ts'
 import { simulate } from '../../run/parallel/finished-run.ts'
 import { simulatedExample } from '../shrink/example.ts'
 import type { Trials } from '../try-plans.ts'
-import type { Made } from './call.ts'
 import { type Reproducer, reproducerOfRun } from './reproducer.ts'
+import type { Made } from './verifier.ts'
 import { type Verification, verify } from './verify.ts'
 
 /** The settings at the head of `journal.mjs`. */

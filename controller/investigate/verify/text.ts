@@ -8,11 +8,11 @@ import { explanationOf, headlineOf } from '../../../results/headline/headline.ts
 import { rateOf } from '../ledger/counts.ts'
 import { isFailed, type Try } from '../ledger/try.ts'
 import { isStall } from '../stalls.ts'
-import type { Made, Progress } from './call.ts'
 import { changedFields, hidingFields } from './changes.ts'
 import type { Doubt, Step } from './next.ts'
 import type { Assignments } from './options.ts'
 import type { Reproducer } from './reproducer.ts'
+import type { Made, Progress } from './verifier.ts'
 import type { Verification } from './verify.ts'
 
 export function stepText(step: Step, progress: Progress): string {

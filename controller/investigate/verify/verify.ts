@@ -6,19 +6,19 @@ import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { writeOriginal } from '../shrink/original.ts'
 import { hurryFor } from '../stalls.ts'
 import { keepingOnlyMisses, nowOf, showing, type Tried, tryPlans, withTimeLimit } from '../try-plans.ts'
-import { Call, type CallOptions, type Progress } from './call.ts'
 import { judged, knownIssuesIn, tolerating } from './judged.ts'
 import { next, type Step, type Verdict } from './next.ts'
 import { runnablePlan } from './options.ts'
 import type { Reproducer } from './reproducer.ts'
 import { rerunsOf } from './reruns.ts'
+import { type Progress, Verifier, type VerifierOptions } from './verifier.ts'
 
 export const usualVerifyMs = 300_000
 
 /** The nearby plans that a fix must pass. A regression test needs only the least, and so do findings that share a command. */
 export const nearbyPlans = { sim: { usual: 30, least: 6 }, real: { usual: 6, least: 2 } }
 
-export interface VerifyOptions extends CallOptions {
+export interface VerifyOptions extends VerifierOptions {
   readonly forMs: number
   readonly onStep?: (step: Step, progress: Progress) => void
 }
@@ -36,18 +36,18 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
   const { forMs, onStep, trials } = options
   const startMs = nowOf(trials)
   const leftMs = (): number => startMs + forMs - nowOf(trials)
-  const call = new Call(reproducer, options)
-  let decision = next(call.progress)
-  for (let hasTime = true; 'step' in decision && hasTime; decision = next(call.progress)) {
+  const verifier = new Verifier(reproducer, options)
+  let decision = next(verifier.progress)
+  for (let hasTime = true; 'step' in decision && hasTime; decision = next(verifier.progress)) {
     if (leftMs() <= 0 || trials.signal.aborted) break
-    onStep?.(decision.step, call.progress)
-    hasTime = await call.run(decision.step, leftMs())
+    onStep?.(decision.step, verifier.progress)
+    hasTime = await verifier.run(decision.step, leftMs())
   }
-  const { progress } = call
+  const { progress } = verifier
   const late: Verdict = progress.hasFailed ? { answer: 'still failing' } : { answer: 'undecided', doubt: 'time' }
   const verdict = 'step' in decision ? late : decision
-  if (verdict.answer === 'fixed') call.mark('isProof')
-  const failure = await stored(call.failure, trials.root, withTimeLimit(trials.signal, leftMs()))
+  if (verdict.answer === 'fixed') verifier.mark('isProof')
+  const failure = await stored(verifier.failure, trials.root, withTimeLimit(trials.signal, leftMs()))
   if (failure?.run.dir && progress.hasMoved)
     writeOriginal(failure.run.dir, reproducer.otherPlans?.[0] ?? reproducer.plan)
   return { ...progress, ...verdict, failure, isInterrupted: trials.signal.aborted, spentMs: nowOf(trials) - startMs }
@@ -62,7 +62,7 @@ export async function passesAgain(
   { forMs, set = {}, trials }: Pick<VerifyOptions, 'forMs' | 'set' | 'trials'>,
 ): Promise<boolean> {
   const { finding, mode } = reproducer
-  const { needed } = new Call(reproducer, { trials, set, nearby: 0 }).progress
+  const { needed } = new Verifier(reproducer, { trials, set, nearby: 0 }).progress
   const reruns = [...rerunsOf(reproducer, { stored: 1, seeds: needed + 1 })]
   const plans = reruns.map(({ plan }) => runnablePlan(plan, mode, set))
   const isTolerated = tolerating(knownIssuesIn(trials.root))

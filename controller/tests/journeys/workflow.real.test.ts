@@ -10,7 +10,7 @@ import { finishedTries } from './fixtures/ledger.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
 const workflow = '.github/workflows/nightly.yml'
-/** The bug shows in nearly every try, so its rate takes about 20 tries, and its proof about 10. */
+/** The bug shows in nearly every try, so its rate takes about 20 tries, and its confirmation about 10. */
 const mostTries = 100
 
 test('nights pass, find a new bug, accept its known issue, and see that it is gone', {

@@ -39,7 +39,7 @@ import { type Assignments, changesOf, currentSystem, runnablePlan } from './opti
 import { failedCodesOf, needsOf, type Reproducer, runOf } from './reproducer.ts'
 import { type Rerun, type RerunOptions, rerunsOf } from './reruns.ts'
 
-export interface CallOptions extends Pick<RerunOptions, 'nextSeed'> {
+export interface VerifierOptions extends Pick<RerunOptions, 'nextSeed'> {
   readonly trials: Omit<Trials, 'mode'>
   /** The options of the system that contain the fix. Default: those of the reproducer. */
   readonly set?: Assignments | undefined
@@ -71,9 +71,9 @@ export interface Progress extends State {
   readonly hasUnfinished: boolean
 }
 
-export class Call {
+export class Verifier {
   readonly #given: Reproducer
-  readonly #options: CallOptions
+  readonly #options: VerifierOptions
   readonly #changes: Options
   readonly #issues: readonly string[]
   readonly #isHidden: boolean
@@ -88,7 +88,7 @@ export class Call {
   #old: OldCode | 'kept code' | 'options' | undefined
 
   /** Throws a `UsageError` for a wrong option. It may build the store, to take the fingerprint of its code. */
-  constructor(given: Reproducer, options: CallOptions) {
+  constructor(given: Reproducer, options: VerifierOptions) {
     const { set = {}, trials } = options
     this.#given = this.#reproducer = given
     this.#options = options
