@@ -51,7 +51,7 @@ export async function run(options?: RunOptions): Promise<RunResult> {
 }
 
 /**
- * Runs `faultline test` once: reruns the plans that failed before, searches with new seeds, and stops at the first failure.
+ * Runs `faultline test` once: reruns the plans that failed before, runs the suite, and stops at the first failure.
  * Prints nothing, and rejects only for wrong input. See docs/library.md.
  */
 export async function test(options?: TestOptions): Promise<TestResult> {

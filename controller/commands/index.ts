@@ -39,7 +39,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       load: async () => (await import('./results/report.ts')).reportCommand(),
     },
     verify: {
-      summary: 'check whether a bug is fixed',
+      summary: 'confirm that a bug is fixed',
       examples: ['raft-kv/illegal/stale-read', 'latest --set sync=true --for 10m'],
       hasJsonErrors: true,
       load: async () => (await import('./investigate/verify.ts')).verifyCommand(),
@@ -78,7 +78,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       load: async () => (await import('./setup/init.ts')).initCommand(),
     },
     'check-system': {
-      summary: 'verify that a system definition works',
+      summary: 'check that a system definition works',
       examples: ['./my-store.yaml'],
       hasJsonErrors: true,
       load: async () => (await import('./check-system/command.ts')).checkSystemCommand(),
