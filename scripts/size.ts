@@ -37,7 +37,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['shrink, replay', 3268, 'controller/{,commands/}investigate'],
   ['faults, workloads, session, judge', 19657, 'nemesis', 'workloads', 'controller/run'],
   ['findings, stored runs', 7315, 'results/{findings,store,catalog}', 'controller/commands/results'],
-  ['analysis, reports', 18069, 'results'],
+  ['analysis, reports', 18071, 'results'],
   ['shared code', 7277, 'cluster', 'controller', 'index'],
 ]
 

@@ -202,6 +202,17 @@ test('a candidate that reports its victories is not said to lose its elections',
   )
 })
 
+test('a node whose peers are all down is not said to ask for no votes', () => {
+  const traffic = new Traffic()
+  traffic.rounds(0, 10, (round) => healthyRaft(traffic, round))
+  const shownFor = (...running: string[]) => {
+    const stall = { fromUs: 10e6, toUs: 30e6, nodes: running, lagging: [] }
+    return standstillOf(traffic.recorder.traffic(0).flows(), stall, { fromUs: 0, toUs: 10e6 })?.standstill
+  }
+  expect(shownFor('n2', 'n3')).toMatchObject({ missing: 'elections' })
+  expect(shownFor('n2')).toBeUndefined()
+})
+
 test('the requests of the second in which a stall ends do not count', () => {
   const traffic = new Traffic()
   traffic.rounds(0, 21, (round) =>

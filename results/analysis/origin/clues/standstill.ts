@@ -218,7 +218,9 @@ function electionLoop(scene: Scene): (Shown & { standstill: Loop }) | undefined 
   return { ...loop, standstill: { ...loop.standstill, ...reason } }
 }
 
-function noElection({ flows, nodes, fromUs, toUs }: Scene): Shown {
+/** A request to a node that is down leaves no message, so the silence of the only running node shows nothing. */
+function noElection({ flows, nodes, fromUs, toUs }: Scene): Shown | undefined {
+  if (nodes.length < 2) return undefined
   const last = flows
     .filter(({ from, isRaft }) => isRaft && nodes.includes(from))
     .flatMap(({ seconds }) => seconds.filter(({ lastUs }) => lastUs <= toUs))
