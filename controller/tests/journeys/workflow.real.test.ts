@@ -13,9 +13,7 @@ const workflow = '.github/workflows/nightly.yml'
 /** The bug shows in nearly every try, so its rate takes about 20 tries, and its confirmation about 10. */
 const mostTries = 100
 
-test('nights pass, find a new bug, accept its known issue, and see that it is gone', {
-  tags: ['long'],
-}, async (context) => {
+test('nights pass, find a new bug, accept its known issue, and see that it is gone', async (context) => {
   const developer = await inRepository(context)
   const github = new GitHubRunner(context, developer)
   const good = await commit(developer, '20s')
