@@ -47,8 +47,8 @@ export const splitBrainCas: Anomaly = ({ core, history, key, initial, did }) => 
     if (value === undefined || value !== requiredValue(b) || writtenValue(a) === value || writtenValue(b) === value)
       return undefined
     const [first, last] = [a.call < b.call ? a : b, a.return > b.return ? a : b]
-    // Since this operation showed another value, each write of this one can have given it to the key once.
-    const before = latestBefore(first, history, (each) => contradictsValue(each, value))
+    // Since this change, each write of the value can have given it to the key once. A read of another value may be stale.
+    const before = latestBefore(first, history, (each) => isAckedChange(each) && contradictsValue(each, value))
     const writers = writersOf(value, history)
     const since = writers.filter((each) => each.call <= last.return && each.return >= (before?.call ?? 0))
     if (since.length + (before === undefined && value === initial ? 1 : 0) !== 1) return undefined

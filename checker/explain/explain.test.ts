@@ -126,6 +126,25 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
     kind: 'split-brain CAS',
     text: 'split-brain CAS: c2 changed k7 from null to 2 at 0.009 s. c3 changed k7 from null to 3 at 0.010 s. But k7 was absent only once in that time.',
   },
+  'a stale read before two compare-and-sets, each of which follows its own delete': {
+    model: casRegister,
+    lines: [
+      anEvent(1, 1, 'invoke', 'write', 1),
+      anEvent(2, 1, 'ok', 'write', {}),
+      anEvent(3, 1, 'invoke', 'delete'),
+      anEvent(4, 1, 'ok', 'delete', {}),
+      anEvent(5, 2, 'invoke', 'read'),
+      anEvent(6, 2, 'ok', 'read', { value: 1 }),
+      anEvent(7, 1, 'invoke', 'cas', [null, 2]),
+      anEvent(8, 1, 'ok', 'cas', { swapped: true }),
+      anEvent(9, 1, 'invoke', 'delete'),
+      anEvent(10, 1, 'ok', 'delete', {}),
+      anEvent(11, 1, 'invoke', 'cas', [null, 3]),
+      anEvent(12, 1, 'ok', 'cas', { swapped: true }),
+    ],
+    kind: 'stale read',
+    text: 'stale read: c1 got the acknowledgement of a delete of k7 at 0.004 s. Afterwards c2 read k7=1 at 0.006 s. Nothing wrote 1 again.',
+  },
   'a compare-and-set that replaces a newer value than it expected': {
     model: casRegister,
     lines: [
