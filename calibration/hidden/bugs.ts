@@ -218,13 +218,13 @@ export const bugs: readonly Bug[] = [
     edits: [
       {
         file: 'store/segments.ts',
-        from: '  for (const line of lines) {\n    size += line.length\n    segment.ends.push(size)\n  }\n',
+        from: '  for (const line of lines) segment.ends.push(sizeOf(segment) + line.length)\n',
         to: '',
       },
       {
         file: 'store/segments.ts',
         from: '  const { bytesWritten } =',
-        to: '  for (const line of lines) segment.ends.push((segment.ends.at(-1) ?? 0) + line.length)\n  const { bytesWritten } =',
+        to: '  for (const line of lines) segment.ends.push(sizeOf(segment) + line.length)\n  const { bytesWritten } =',
       },
     ],
   },
