@@ -224,7 +224,7 @@ export const bugs: readonly Bug[] = [
       {
         file: 'store/segments.ts',
         from: '  const { bytesWritten } =',
-        to: '  for (const line of lines) segment.ends.push(sizeOf(segment) + line.length)\n  const { bytesWritten } =',
+        to: '  for (const line of lines) segment.ends.push((segment.ends.at(-1) ?? 0) + line.length)\n  const { bytesWritten } =',
       },
     ],
   },
