@@ -268,14 +268,14 @@ test('a failure during which a node rewrites its source runs again, and becomes 
 }, async () => {
   failMounts()
   // The check writes fewer values. A run loses all of its later ones, so each seed shows the bug.
-  const lossy = store.replace(
-    "=== '/write')",
-    "=== '/write' && (globalThis.writes = (globalThis.writes ?? 0) + 1) < 25)",
-  )
-  const more = {
-    'kv.cjs': `${lossy}\nfs.writeFileSync(__dirname + '/started.js', '//' + Date.now())`,
-    'started.js': '',
-  }
+  const lossy = store.replace("=== '/write')", "=== '/write' && countWrite() < 25)")
+  // A rewrite at the start would race with the kill that ends the trial of the clock, and could be known as output too early.
+  const counting = `let writes = 0
+function countWrite() {
+  if (++writes === 1) fs.writeFileSync(__dirname + '/started.js', '//' + Date.now())
+  return writes
+}`
+  const more = { 'kv.cjs': `${lossy}\n${counting}`, 'started.js': '' }
   const fields = 'hosts: false\nnodes: 1\nvary: { faults: [] }\nallowOutside: [started.js]'
   const { cwd } = project('', fields, '/var/tmp', {
     ...more,
