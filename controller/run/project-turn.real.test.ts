@@ -43,6 +43,8 @@ operations:
 }
 
 const launcher = fileURLToPath(new URL('../launch.js', import.meta.url))
+/** A pass needs 50 operations, and a busy machine has served only 34 in the first second. */
+const shortRun = 'run --time 5'
 const timeLimit = { timeout: 100_000 }
 const servingIn = (cwd: string): string | undefined => globSync('**/served', { cwd })[0]
 const buildsIn = (cwd: string): number => readFileSync(join(cwd, 'builds')).length
@@ -69,7 +71,7 @@ function faultline(cwd: string, line: string, env: Record<string, string> = {}, 
 describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
   test.for([
     ['node dist/kv.mjs', 'simulate --seed 1 --time 2'],
-    ['node dist/kv.mjs 2>&1', 'run --time 1'],
+    ['node dist/kv.mjs 2>&1', shortRun],
   ] as const)('a run of `%s` makes `%s` wait, and still reports a real crash', async ([start, line]) => {
     const cwd = project(start)
     const first = faultline(cwd, 'run --time 110', { MARKS: 'yes' })
@@ -90,7 +92,7 @@ describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
     const cwd = project()
     const first = faultline(cwd, 'run --time 110', { MARKS: 'yes', VITEST_WORKER_ID: '1' })
     await expect.poll(() => servingIn(cwd), timeLimit).toBeDefined()
-    const second = () => faultline(cwd, 'run --time 2', { MARKS: 'yes', VITEST_WORKER_ID: '2', TMUX_PANE: '%99' })
+    const second = () => faultline(cwd, shortRun, { MARKS: 'yes', VITEST_WORKER_ID: '2', TMUX_PANE: '%99' })
     const { all, exitCode } = await second().child
     expect([exitCode, buildsIn(cwd), first.child.nodeChildProcess.exitCode], all).toEqual([0, 1, null])
     writeFileSync(join(cwd, 'kv.mjs'), `${store}\n// An edit.`)
@@ -121,7 +123,7 @@ describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
     const outcomes = new Set<string>()
     await asOneCommand(async () => {
       outcomes.add((await run(options)).outcome)
-      const second = faultline(cwd, 'run --time 1')
+      const second = faultline(cwd, shortRun)
       while (second.child.nodeChildProcess.exitCode === null) outcomes.add((await run(options)).outcome)
       expect(second.child.nodeChildProcess.exitCode, second.output()).toBe(0)
     })
@@ -158,7 +160,7 @@ describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
   const mayMount = spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'none', '/tmp']).status === 0
   test.skipIf(!mayMount).for([
     ['simulate --seed 1 --time 2', 'elsewhere', 0, /valid/i],
-    ['run --time 1', 'there too', 0, /The package manager runs the script.*noexec/],
+    [shortRun, 'there too', 0, /The package manager runs the script.*noexec/],
     ['simulate --seed 1 --time 2', 'there too', 254, /needs its package manager.*noexec/],
   ] as const)(
     '`%s` with a noexec TMPDIR and the cache %s exits with %i (needs unshare)',
