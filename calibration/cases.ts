@@ -301,7 +301,7 @@ const failingDisks = [
   ...diskTwins('--faults disk:full,kill --scenario short-write', 'short-write-kept'),
   ...diskTwins('--faults disk:sync,kill,power --scenario failed-sync', 'failed-sync-repeated'),
   // A stall lasts six seconds, and a full segment or a compaction can hide its damage, so the run needs time for several.
-  ...diskTwins('--faults disk:stall,kill --scenario stalled-disk', 'timed-out-write-goes-on', 45),
+  ...diskTwins('--faults disk:stall,kill --scenario stalled-disk', 'timed-out-write-counted-twice', 45),
 ]
 
 const thirdParty = [

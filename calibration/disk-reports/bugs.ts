@@ -81,8 +81,8 @@ export const bugs: Readonly<Record<string, Bug>> = {
       },
       {
         file: 'store/segments.ts',
-        from: '  for (const line of lines) segment',
-        to: '  segment.hasRemains = false\n  for (const line of lines) segment',
+        from: '  for (const line of lines) {',
+        to: '  segment.hasRemains = false\n  for (const line of lines) {',
       },
     ],
   },

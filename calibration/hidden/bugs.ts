@@ -218,7 +218,7 @@ export const bugs: readonly Bug[] = [
     edits: [
       {
         file: 'store/segments.ts',
-        from: '  for (const line of lines) segment.ends.push(sizeOf(segment) + line.length)\n',
+        from: '  for (const line of lines) {\n    size += line.length\n    segment.ends.push(size)\n  }\n',
         to: '',
       },
       {

@@ -1,7 +1,7 @@
 /**
  * The bugs of the store. Each adapts the mechanism in a public report, and contains no code of that project.
  * The search was tuned on `leader-counts-unsynced-entries`, `truncation-leaves-gap` and `recovery-compares-only-index`.
- * So were the scenarios for disks on the last five.
+ * So were the scenarios for disks on the last six.
  * The others measure it on unfamiliar bugs, so do not tune it on them.
  */
 
@@ -112,6 +112,11 @@ export const bugs = {
   },
   'timed-out-write-goes-on': {
     mistake: 'a write of the log is repeated after a timeout, while the first attempt goes on',
+    source: 'grafana/pyroscope#5307',
+  },
+  // The twin for real processes, where the bug above does harm only if the attempts return in a certain order.
+  'timed-out-write-counted-twice': {
+    mistake: 'a write of the log is repeated after a timeout, and each attempt advances the end of the segment',
     source: 'grafana/pyroscope#5307',
   },
   'segment-without-header-fatal': {

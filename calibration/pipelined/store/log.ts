@@ -22,6 +22,7 @@ export let base: Position = { index: 0, term: 0 }
 export let storedIndex = 0
 
 const retryMs = 100
+const hasTimeout = hasBug('timed-out-write-goes-on') || hasBug('timed-out-write-counted-twice')
 const diskTimeoutMs = 2000
 let entries: Entry[] = []
 /** The first job is running. */
@@ -118,7 +119,7 @@ function withTimeout(work: Promise<void>): Promise<void> {
 async function runJobs(): Promise<void> {
   for (let job = jobs[0]; job !== undefined; job = jobs[0]) {
     try {
-      await (hasBug('timed-out-write-goes-on') ? withTimeout(job.run()) : job.run())
+      await (hasTimeout ? withTimeout(job.run()) : job.run())
       storedIndex = Math.max(storedIndex, job.storedIndex)
     } catch (error) {
       console.log(`cannot write the log: ${error}`)

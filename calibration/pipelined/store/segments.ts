@@ -96,7 +96,7 @@ function recoverSegment(firstIndex: number): Batch | undefined {
 async function writeRecords(segment: Segment, records: readonly object[]): Promise<void> {
   const lines = records.map((record) => Buffer.from(`${JSON.stringify(record)}\n`))
   const bytes = Buffer.concat(lines)
-  const size = sizeOf(segment)
+  let size = segment.ends.at(-1) ?? 0
   segment.handle ??= await open(fileOf(segment), 'r+')
   const { bytesWritten } = await segment.handle.write(bytes, 0, bytes.length, size)
   if (hasBug('short-write-kept') && bytesWritten < bytes.length && size > 0)
@@ -109,11 +109,11 @@ async function writeRecords(segment: Segment, records: readonly object[]): Promi
     console.log(`cannot sync the log, trying again: ${error}`)
     await segment.handle.datasync()
   }
-  for (const line of lines) segment.ends.push(sizeOf(segment) + line.length)
-}
-
-function sizeOf({ ends }: Segment): number {
-  return ends.at(-1) ?? 0
+  if (hasBug('timed-out-write-counted-twice')) size = segment.ends.at(-1) ?? 0
+  for (const line of lines) {
+    size += line.length
+    segment.ends.push(size)
+  }
 }
 
 async function shorten(segment: Segment, index: number): Promise<void> {
