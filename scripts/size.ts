@@ -15,7 +15,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['messages and their audit', 10879, 'cluster/messages'],
   ['host of libraries', 562, 'cluster/runtimes/raft-host', 'controller/commands/setup/init-host'],
   ['fingerprints, kept code', 1097, 'cluster/runtimes/code', 'controller/run/{code-,edited-,simulate/{kept,old}-code}'],
-  ['starts, guard of the project', 3760, 'cluster/{definitions/{project,shell-},runtimes/third-party/own-data}'],
+  ['starts, guard of the project', 3752, 'cluster/{definitions/{project,shell-},runtimes/third-party/own-data}'],
   [
     'check-system, probes, advice',
     3500,
@@ -24,7 +24,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ],
   ['definitions', 6294, 'cluster/definitions', 'controller/commands/setup'],
   ['simulation of Node.js', 10557, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
-  ['real processes', 12889, 'cluster/{machine,runtimes}'],
+  ['real processes', 12891, 'cluster/{machine,runtimes}'],
   ['planner', 7509, 'controller/planning'],
   ['worker', 410, 'controller/{campaign/distributed,commands/run/worker}'],
   ['campaigns, test', 6833, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],

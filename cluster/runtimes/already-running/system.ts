@@ -125,7 +125,8 @@ export class RunningSystem implements System {
   /** Ends all faults, and collects the logs. */
   stop(done: () => void): void {
     this.#stopped ??= this.#end()
-    void this.#stopped.then(done)
+    // An error stays uncaught, and so becomes the cause of the run's outcome before `done` is called.
+    void this.#stopped.finally(() => setImmediate(done))
   }
 
   connect(id: NodeId): Connection {

@@ -192,7 +192,8 @@ class ProcessSystem implements System {
 
   stop(done: () => void): void {
     this.#stopped ??= this.#end()
-    void this.#stopped.then(done)
+    // An error stays uncaught, and so becomes the cause of the run's outcome before `done` is called.
+    void this.#stopped.finally(() => setImmediate(done))
   }
 
   async #end(): Promise<void> {
