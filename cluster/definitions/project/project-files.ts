@@ -8,7 +8,7 @@ import { DefinitionError } from '../../base/definition-error.ts'
 import { makeDirectory } from '../../base/make-directory.ts'
 import type { SystemDefinition } from '../definition.ts'
 import { possiblePaths } from '../shell-text.ts'
-import { entriesOf, statsOf } from './list-files.ts'
+import { statsOf } from './list-files.ts'
 import { nodeProgram } from './project-paths.ts'
 import { directoryWith } from './scripts/package-manager.ts'
 
@@ -100,7 +100,7 @@ export function wordsOf(commands: Commands): string[] {
 
 /** A folder with such a name is an environment of Python. */
 function envFilesIn(directory: string): string[] {
-  const names = entriesOf(directory).map(({ name }) => name)
+  const names = existsSync(directory) ? readdirSync(directory) : []
   return names.filter((name) => /^\.env(\.|$)/.test(name) && isFile(join(directory, name)))
 }
 
