@@ -100,6 +100,8 @@ test('the failures of released campaigns recur under their stored findings', { t
     '72fc4df',
     '977253b',
     'a018906',
+    'ae5c631',
+    '7e619ba',
   ]) {
     const base = temporary()
     execFileSync('tar', ['-xzf', join(fixtures, `released/${release}.tar.gz`), '-C', base])

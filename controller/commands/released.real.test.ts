@@ -85,6 +85,7 @@ const archives = [
   '977253b',
   'a018906',
   'ae5c631',
+  '7e619ba',
 ]
 
 describe.each(archives)('what the archive %s holds', (archive) => {
@@ -423,6 +424,7 @@ describe.each([
   ['72fc4df', 1, 'raft-try-12', 'v5'],
   ['977253b', 1, 'raft-try-12', 'v5'],
   ['a018906', 1, '052053-register-raft-try-19', 'v6'],
+  ['7e619ba', 1, 'raft-try-2', 'v6'],
 ])('the project that %s has left', { tags: ['slow'] }, (release, findingCount, reproducer, version) => {
   const left = projectOf(release)
   const { project, typedThere, command, runNamed } = left
@@ -435,8 +437,10 @@ describe.each([
     expectReplay(await command('replay', dir), 1)
   })
 
-  test('has a simulation whose plan gives the same outcome', () =>
-    expectRepeat(runNamed(`blind-${version}-11`), join(cwd, `repeated-${release}`), typedThere))
+  // The later archives have no simulation of the built-in store.
+  if (archives.indexOf(release) <= archives.indexOf('a018906'))
+    test('has a simulation whose plan gives the same outcome', () =>
+      expectRepeat(runNamed(`blind-${version}-11`), join(cwd, `repeated-${release}`), typedThere))
 
   test('has a real run, for which check exits with 0', async () => {
     expect(await command('check', runNamed(`${version}-plain-12`))).toMatchObject({ code: 0 })
@@ -453,7 +457,7 @@ describe.each([
 
 describe('programs that follow the manual of the last release', () => {
   const surface: Readonly<Record<'commands' | 'exports', Readonly<Record<string, readonly string[]>>>> = JSON.parse(
-    readFileSync(join(released, 'documented-ae5c631.json'), 'utf8'),
+    readFileSync(join(released, 'documented-7e619ba.json'), 'utf8'),
   )
 
   test('find each command and flag', async () => {
@@ -476,7 +480,7 @@ describe('programs that follow the manual of the last release', () => {
 
 // The program asserts its own results, and `npm run types` checks its types.
 test('a program written for the last release gets the same results', { tags: ['slow'] }, async () => {
-  await expect(import(join(released, 'program-ae5c631.ts'))).resolves.toBeDefined()
+  await expect(import(join(released, 'program-7e619ba.ts'))).resolves.toBeDefined()
 })
 
 test.for(archives.slice(archives.indexOf('b6601e8')))(
@@ -500,8 +504,8 @@ test.for(archives.slice(archives.indexOf('b6601e8')))(
 
 /** The file of shapes has the fields that the release wrote for this input. More are welcome. */
 describe('other programs for the last release find', { tags: ['slow'] }, () => {
-  const [release, campaign] = ['ae5c631', '20270105T034231']
-  const [valid, illegal] = ['20270105-034425-register-raft-kv-v6-plain-12', '20270105-034319-register-raft-try-81']
+  const [release, campaign] = ['7e619ba', '20270109T145052']
+  const [valid, illegal] = ['20270109-145242-register-raft-kv-v6-plain-12', '20270109-145227-register-raft-try-2']
   const shapes: Readonly<Record<string, object>> = jsonIn(released, `shapes-${release}.json`)
   const root = join(cwd, `served-${release}`)
   const runs = join(root, 'runs')
@@ -542,7 +546,6 @@ describe('other programs for the last release find', { tags: ['slow'] }, () => {
     unpacked(release, project)
     const { stdout } = await launch(['test', 'raft.yaml', '--json', '--jobs', '1', '--root', 'runs'], { cwd: project })
     expectShape('test --json', stdout)
-    // The fingerprints of that release are unknown now, so only the new sighting has `failedCode`.
     expectShape('findings --json', (await typed('findings', '--json', '--root', join(project, 'runs'))).out)
   })
 

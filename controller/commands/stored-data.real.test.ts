@@ -30,6 +30,7 @@ describe.each([
   ['977253b', { illegal: 4, valid: 2 }, 1, 2],
   ['a018906', { illegal: 4, valid: 3 }, 1, 2],
   ['ae5c631', { illegal: 3, valid: 1 }, 1, 3],
+  ['7e619ba', { illegal: 2, valid: 1 }, 1, 2],
 ])('the archive %s', { tags: ['slow'] }, (archive, outcomes, findingCount, campaignCount) => {
   let [top, root] = ['', '']
   let stored: { findings: readonly Finding[]; summaries: ReadonlyMap<string, CampaignSummary> }

@@ -22,7 +22,7 @@ import { afterAll, beforeAll, type TestContext, test, vi } from 'vitest'
 import { fixDrawsIn } from '../fixtures/fixed-draws.ts'
 import { killAll, launch } from '../fixtures/launch.ts'
 
-const commits = { '0.8.0': 'a018906', '0.9.0': 'ae5c631' }
+const commits = { '0.8.0': 'a018906', '0.9.0': 'ae5c631', '0.10.0': '7e619ba' }
 
 type Release = keyof typeof commits
 
@@ -50,7 +50,7 @@ const cases: readonly Case[] = [
     command: `run --system ./kv.yaml ${patientRun}`,
     exitCode: 0,
     adds: ['logs/requests.log'],
-    releases: ['0.9.0'],
+    releases: ['0.9.0', '0.10.0'],
   },
   {
     title: 'a store whose clients read a token from a folder in its .env',
@@ -58,14 +58,14 @@ const cases: readonly Case[] = [
     command: `run --system ./system.mjs ${patientRun}`,
     exitCode: 0,
     adds: ['run/token'],
-    releases: ['0.9.0'],
+    releases: ['0.9.0', '0.10.0'],
   },
   {
     title: 'a store of integers that turns payloads off',
     project: 'integers',
     command: 'simulate --system ./kv.yaml --first-seed v6-1 --runs 4 --with payloads=none --jobs 1',
     exitCode: 0,
-    releases: ['0.8.0', '0.9.0'],
+    releases: ['0.8.0', '0.9.0', '0.10.0'],
   },
   {
     // The probe of 0.8.0 takes the refused reads for a limit of the store, so only later versions write payloads.
@@ -73,14 +73,14 @@ const cases: readonly Case[] = [
     project: 'forwarding',
     command: 'simulate --system ./kv.yaml --first-seed v6-1 --runs 3 --with payloads=all --jobs 1',
     exitCode: 0,
-    releases: ['0.8.0', '0.9.0'],
+    releases: ['0.8.0', '0.9.0', '0.10.0'],
   },
   {
     title: 'a reproducer that 0.7.0 saved for a bug that is fixed',
     project: 'integers',
     command: 'verify lost-write.yaml --jobs 1',
     exitCode: 0,
-    releases: ['0.9.0'],
+    releases: ['0.9.0', '0.10.0'],
   },
   {
     title: 'a bug that is not listed',
@@ -88,7 +88,7 @@ const cases: readonly Case[] = [
     command: 'simulate --system ./kv.yaml --first-seed v6-plain-2 --runs 1 --jobs 1',
     without: 'faultline-known-issues.yaml',
     exitCode: 1,
-    releases: ['0.8.0', '0.9.0'],
+    releases: ['0.8.0', '0.9.0', '0.10.0'],
   },
 ]
 
@@ -113,7 +113,7 @@ afterAll(() => {
 })
 
 for (const { title, releases, ...given } of cases) {
-  test(`${title} exits with ${given.exitCode}, as in ${releases.join(' and ')}`, {
+  test(`${title} exits with ${given.exitCode}, as in ${releases.join(', ')}`, {
     timeout: 600_000,
   }, async (context) => {
     const current = process.env.FAULTLINE_CURRENT
