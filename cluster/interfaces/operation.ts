@@ -104,7 +104,7 @@ export interface Delivery {
 
 /** What a client has seen besides the reply. It is for reports, and never enters the history. */
 export interface Response {
-  /** The node that responded to a retry, if the reply must not name it. */
+  /** The node that sent a malformed response, if another one was asked. */
   readonly node?: NodeId
   /** What the nodes sent, or what the operation of the definition returned. */
   readonly texts?: readonly string[]

@@ -1,7 +1,7 @@
 /** Keeps the raw responses of a run in bounded memory. Only those of an anomaly's example are ever stored. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { contactOf } from '../../cluster/definitions/clients/client-errors.ts'
-import type { Contact, NodeId, Response } from '../../cluster/interfaces/operation.ts'
+import type { Contact, Response } from '../../cluster/interfaces/operation.ts'
 import { type Outline, Outlines } from './outlines.ts'
 
 /** The oldest responses get half of this, for the first anomaly. The newest get the other half, for the final reads. */
@@ -26,8 +26,6 @@ export function contactIn({ error, index, type }: HistoryEvent, responses: Respo
 export class Responses {
   /** By the index of each failed completion. They stay out of the history, whose format and hashes are released. */
   readonly contacts = new Map<number, Contact>()
-  /** By the index of the completion: the node that responded, if the history names another one. */
-  readonly nodes = new Map<number, NodeId>()
   /** The responses whose result had the wrong type: the first one, and the times of all. */
   readonly malformed: { first?: Malformed; readonly timesUs: number[] } = { timesUs: [] }
   /** The oldest responses, and two generations of the newest ones. Texts are stored as JSON. */
@@ -44,12 +42,11 @@ export class Responses {
   }
 
   add({ process, timeUs }: HistoryEvent, completion: HistoryEvent, response: Response): void {
-    const { isMalformed, node, texts = [] } = response
+    const { isMalformed, texts = [] } = response
     if (isMalformed) {
       this.malformed.first ??= { completion, response }
       this.malformed.timesUs.push(completion.timeUs)
     }
-    if (node !== undefined) this.nodes.set(completion.index, node)
     if (completion.type === 'ok' && response.texts)
       this.#outlineAt[completion.index] = this.#outlines.of(response.last ?? { body: response.returned })
     if (texts.length === 0) return

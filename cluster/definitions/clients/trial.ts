@@ -151,16 +151,13 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
   const longMs = Math.max(callMs, subject.opTimeoutMs ?? 0)
   /** Nodes whose last attempt has timed out sooner than a run would. Their next one waits longer, even after `endMs`. */
   const slow = new Set<DefinedNode>()
-  // A simulation uses up its short attempts first, because the history of a seed depends on the length of the trial.
-  const isSimulated = subject.electionLimitMs !== undefined
-  const longFromMs = isSimulated ? endMs : startMs
   /** A certain failure is what a node sends during an election, so its experiment waits until the time is over. */
-  const isDeferred = ({ call }: Failure): boolean => isSimulated || call?.reply.type === 'fail'
+  const isDeferred = ({ call }: Failure): boolean => call?.reply.type === 'fail'
   let isShown = false
   for (let number = 0; (performance.now() < endMs || slow.size > 0) && missing.size < nodes.length; number++) {
     const node = nodes[number % nodes.length]
     if (node === undefined) throw new Error('the system has no nodes')
-    const isLong = slow.delete(node) && performance.now() >= longFromMs
+    const isLong = slow.delete(node)
     if (!isLong && performance.now() >= endMs) continue
     const attempt = { node, number, timeoutMs: isLong ? longMs : callMs }
     const failure = await attemptAt(subject, attempt)

@@ -31,14 +31,7 @@ export function blackBox(system: SimSystem, clock: Clock, random: Random): Syste
       const inner = system.connect(node)
       return {
         call: (request, timeoutMs, done, delivery) =>
-          inner.call(
-            request,
-            timeoutMs,
-            (reply) =>
-              // In the reply, the node would change the history that a seed stands for.
-              done(plain(request, reply), reply.type === 'ok' && reply.node ? { node: reply.node } : undefined),
-            delivery,
-          ),
+          inner.call(request, timeoutMs, (reply) => done(plain(request, reply)), delivery),
         close: () => inner.close(),
       }
     },
@@ -135,5 +128,5 @@ function plain({ f }: Request, reply: Reply): Reply {
   if (reply.type !== 'ok')
     return { type: f === 'read' ? 'fail' : reply.type, error: reply.error, contact: reply.contact }
   const { version: _version, found: _found, ...output }: Output & { version?: number; found?: unknown } = reply.output
-  return { type: 'ok', output }
+  return { ...reply, output }
 }

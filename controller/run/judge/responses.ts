@@ -1,20 +1,8 @@
-/** Adds to a judged run what its clients have seen besides the history: which node responded, and with what. */
+/** Adds the raw responses that the clients have received to a judged run. */
 import { isSecretName } from '../../../cluster/base/secrets.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import type { Anomaly, Outcome } from '../../../results/store/outcome.ts'
 import type { Responses } from '../../../workloads/clients/responses.ts'
-import type { SessionResult } from './session-result.ts'
-
-/** The result with the responding node in each completion. The stored history stays as it is. */
-export function withResponders(result: SessionResult): SessionResult {
-  const { history, responses } = result
-  if (responses === undefined || responses.nodes.size === 0) return result
-  const named = history.map((event) => {
-    const node = responses.nodes.get(event.index)
-    return node === undefined ? event : { ...event, node }
-  })
-  return { ...result, history: named }
-}
 
 /** Gives the operations in the example of each anomaly their raw responses. */
 export function withRawResponses(outcome: Outcome, responses: Responses | undefined): Outcome {

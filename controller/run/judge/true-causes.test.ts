@@ -9,7 +9,6 @@ import type { Problem } from '../../../results/store/problems.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { storedPlan } from '../../tests/fixtures/stored-plans.ts'
 import { runSimulated } from '../simulate/simulate.ts'
-import { withResponders } from './responses.ts'
 import { falseSentences, isOnlyAtLeaders } from './true-causes.fixture.ts'
 
 /**
@@ -78,8 +77,7 @@ test.each(frequentBugs)(
     for (let number = 1; number <= 30 && explained < 15; number++) {
       const seed = `v6-${number}`
       const options = { system: 'raft-kv-blind', systemOptions: { bug }, isSimulated: true, seed, durationMs: 12_000 }
-      const simulated = await runSimulated(planOf(options))
-      const run = { ...simulated, history: withResponders(simulated).history }
+      const run = await runSimulated(planOf(options))
       for (const problem of run.outcome.problems ?? []) {
         const { why = '', circumstances = [] } = explain({ ...problem, ...withoutClues(problem) })
         expect.soft(falseSentences([why, ...circumstances].join(' '), problem, run), seed).toEqual([])

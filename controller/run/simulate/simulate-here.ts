@@ -17,7 +17,6 @@ import { partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { onUncaught } from '../../terminal/uncaught.ts'
 import { judge } from '../judge/judge.ts'
 import { logErrorsOf, simulatedLines } from '../judge/log-errors.ts'
-import { withResponders } from '../judge/responses.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 import type { SessionResult } from '../judge/session-result.ts'
 import { lostStateWarnings } from '../lost-state.ts'
@@ -217,7 +216,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     const ended = uncaught === undefined ? result : { ...result, harness: [...result.harness, uncaught] }
     const { startUs } = session
     const logs = simulation.logs?.(startUs ?? 0)
-    const outcome = judge(plan, workload, withResponders(ended), {
+    const outcome = judge(plan, workload, ended, {
       kind,
       inside: {
         traffic: traffic?.recorder.traffic(startUs ?? 0),

@@ -1,8 +1,8 @@
+import type { Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import { matchedOperations, shownOperation } from '../../../results/store/operations.ts'
 import { plansOfCommand } from '../../planning/planner/commands.fixture.ts'
-import { runSimulated } from '../simulate/simulate.ts'
-import { withResponders } from './responses.ts'
+import { runSimulated } from './simulate.ts'
 
 test('a simulated black box with retries is judged with the node that responded, and not the paused one that was asked', {
   tags: ['slow'],
@@ -19,11 +19,12 @@ test('a simulated black box with retries is judged with the node that responded,
     // A response may be on its way when its sender is paused.
     return [fromUs, toUs].every((timeUs) => pauses.findLast((event) => event.timeUs < timeUs)?.type === 'node-paused')
   }
-  const atPausedNodes = ({ history }: Pick<typeof run, 'history'>) =>
-    matchedOperations(history)
-      .filter(({ completion }) => completion?.type === 'ok')
-      .map(shownOperation)
-      .filter(({ node, returnUs = 0 }) => isPaused(node, returnUs - 50_000, returnUs))
-  expect(atPausedNodes(run).length).toBeGreaterThan(0)
-  expect(atPausedNodes(withResponders(run))).toEqual([])
+  const answered = matchedOperations(run.history).filter(({ completion }) => completion?.type === 'ok')
+  const atPausedNodes = (nodeOf: (operation: Matched) => string | undefined) =>
+    answered.filter((operation) => {
+      const { returnUs = 0 } = shownOperation(operation)
+      return isPaused(nodeOf(operation), returnUs - 50_000, returnUs)
+    })
+  expect(atPausedNodes(({ invocation }) => invocation.node).length).toBeGreaterThan(0)
+  expect(atPausedNodes((operation) => shownOperation(operation).node)).toEqual([])
 })
