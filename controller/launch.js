@@ -6,7 +6,7 @@
  * child processes may print to descriptor 1. The child writes its object to another descriptor (`terminal/json-output.ts`).
  */
 import { fork } from 'node:child_process'
-import { existsSync, readFileSync, readlinkSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import module from 'node:module'
 import { fileURLToPath } from 'node:url'
 
@@ -67,47 +67,27 @@ function endWithLauncher() {
   process.channel?.unref()
 }
 
-/**
- * Ends when npm has ended. npm starts a shell that starts this process, and a signal that ends npm or the shell does
- * not reach it. Also ends when a script is killed while it waits for npm, which is how CI cancels a step.
- */
+/** Ends when npm has ended. npm starts a shell that starts this process, and a signal that ends npm or the shell does not reach it. */
 function endWithNpm() {
   const parent = process.ppid
   // Some shells replace themselves with their last command.
   const isChildOfNpm = fromProc(`${parent}/comm`)?.startsWith('npm ')
-  const findNpm = () => (isChildOfNpm ? String(parent) : statusOf(parent).parent)
+  const findNpm = () => (isChildOfNpm ? String(parent) : parentOf(parent))
   const npm = findNpm()
-  const script = statusOf(npm).parent
-  // One sample could fall between two commands of a script that has left npm in the background.
-  let waitingSamples = 0
   const timer = setInterval(() => {
-    const isWaiting = waitsOnlyFor(script, npm)
-    const isCancelled = statusOf(npm).parent !== script && waitingSamples >= 2
-    waitingSamples = isWaiting ? waitingSamples + 1 : 0
-    if (process.ppid === parent && findNpm() === npm && !isCancelled) return
+    if (process.ppid === parent && findNpm() === npm) return
     clearInterval(timer)
     process.kill(process.pid, 'SIGTERM')
   }, 500).unref()
 }
 
-/** A child with its own output or process group, as after `nohup` or `setsid`, is meant to outlive its parent. */
-function waitsOnlyFor(parent, child) {
-  return (
-    fromProc(`${parent}/wchan`) === 'do_wait' &&
-    fromProc(`${parent}/task/${parent}/children`)?.trim() === child &&
-    statusOf(parent).group === statusOf(child).group &&
-    fromProc(`${parent}/fd/1`, readlinkSync) === fromProc(`${child}/fd/1`, readlinkSync)
-  )
+function parentOf(pid) {
+  return fromProc(`${pid}/stat`)?.split(') ').at(-1)?.split(' ')[1]
 }
 
-function statusOf(pid) {
-  const [, parent, group] = fromProc(`${pid}/stat`)?.split(') ').at(-1)?.split(' ') ?? []
-  return { parent, group }
-}
-
-function fromProc(path, read = readFileSync) {
+function fromProc(path) {
   try {
-    return read(`/proc/${path}`, 'utf8')
+    return readFileSync(`/proc/${path}`, 'utf8')
   } catch {
     return undefined // The process has exited, or this is not Linux.
   }

@@ -10,7 +10,7 @@ const launcher = join(import.meta.dirname, '../../launch.js')
 const campaign = 'campaign --system single-copy --nodes 1 --faults none --time 1 --for 5m --jobs 1 --name c'
 
 test.concurrent.for([
-  ['npm start', 'interrupted'],
+  ['exec npm start', 'interrupted'],
   ['nohup npm start > log & wait', 'still running'],
   ['npm start & sleep 300', 'still running'],
 ] as const)('after the script `%s` is killed, its campaign is %s', async ([script, state], { onTestFinished }) => {
