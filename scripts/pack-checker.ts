@@ -4,7 +4,7 @@
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { $ } from 'zx'
 import { compile, compiled } from './compile.ts'
@@ -54,13 +54,8 @@ function packedManifest(): Manifest & object {
     name,
     `dist/${compiled(path)}`,
   ])
-  const { '.': main = '', ...subpaths } = manifest.exports
-  const types = Object.entries(subpaths).map(([name, path]) => [basename(name), [`./dist/${compiled(path, '.d.ts')}`]])
   return {
     ...manifest,
-    // TypeScript's older module resolution reads these two fields instead of `exports`.
-    main: `./dist/${compiled(main)}`,
-    typesVersions: { '*': Object.fromEntries(types) },
     bin: Object.fromEntries(commands),
     exports: { ...Object.fromEntries(targets), './package.json': './package.json' } as Manifest['exports'],
     files: ['dist', 'CHANGELOG.md'],
