@@ -3,46 +3,12 @@ import { basename, join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { guestFlags } from './cluster/runtimes/nodejs/guest/flags.ts'
-import { FailuresReporter, summaryReporter } from './scripts/summary-reporter.ts'
-
-/**
- * The real tests that start no nodes. They use the processor heavily, so they run with the tests in memory. All other
- * real tests need prompt responses from their nodes, and run afterwards.
- */
-const withoutNodes = [
-  '{checker,results,scripts/bench}/**/*.real.test.ts',
-  'cluster/definitions/project/**/*.real.test.ts',
-  'controller/run/simulate/*.real.test.ts',
-  'controller/commands/**/{cli,platforms,runs,shrink,verify}.real.test.ts',
-  'controller/investigate/verify/{edits,many-bugs}.real.test.ts',
-  'calibration/{simulated,situations}.real.test.ts',
-  'calibration/progress/*.real.test.ts',
-]
-
-/** The tests that simulate Node.js programs in their own process. */
-const guests = '**/*.guest.test.ts'
-
-/** These follow the manual as a user does. */
-const journeys = 'controller/tests/journeys/*.test.ts'
-
-/** The commands of these journeys search within time limits, so they need all cores, and would starve other nodes. */
-const loops = 'controller/tests/journeys/{readme-loop,guide,workflow,real-processes}.real.test.ts'
-
-/** These need no other program, so CI runs them while it installs packages. */
-const checker = 'checker/**/!(*.real).test.ts'
-
-/** The only real tests of `npm test`: the command line, one cluster of each runtime, and the data of all releases. */
-const quickReal = [
-  'controller/commands/{cli,released}.real.test.ts',
-  'controller/tests/conformance/runtimes.real.test.ts',
-]
-
-const ignored = ['**/node_modules/**', 'results/runs/**', 'examples/**']
+import { type Project, quickFiles, testFiles } from './scripts/ci/parts.ts'
+import { FailuresReporter, summaryReporter } from './scripts/ci/reporter.ts'
 
 /** Without a cache of durations, vitest starts the smallest files last. These take longest, in this order. */
 const longest = [
   'workflow',
-  'clone',
   'real-processes',
   'calibration',
   'running-cluster',
@@ -67,7 +33,7 @@ const common = {
   // the guests' tests get the instances that Node.js has preloaded.
   experimental: { viteModuleRunner: false, nodeLoader: false },
   tags: [
-    { name: 'slow', description: '`npm test` skips it, and `.ci/run` runs it.' },
+    { name: 'slow', description: '`npm test` skips it. `.ci/run` runs it if its file is in the gate.' },
     { name: 'long', description: '`npm test` skips it, and only `.ci/run --all` runs it.' },
   ],
   setupFiles: ['scripts/seed-properties.ts'],
@@ -91,52 +57,36 @@ const common = {
   },
 }
 
-/** CI runs these tests at a low priority beside the clusters, where they can take several times as long. */
+/** A busy machine must not fail a test that only computes. */
 const computing = { ...common, sequence: { groupOrder: 0 }, testTimeout: 600_000, hookTimeout: 600_000 }
 
 const journey = { ...common, testTimeout: 2_400_000, globalSetup: 'controller/tests/journeys/fixtures/setup.ts' }
 
-const guestProject = {
-  ...computing,
-  name: 'guests',
-  include: [guests],
-  exclude: ignored,
-  execArgv: [...guestFlags, '--no-warnings'],
-}
+const settings = {
+  computing,
+  guests: { ...computing, execArgv: [...guestFlags, '--no-warnings'] },
+  // These tests mostly wait, so more of them run at once than there are cores.
+  clusters: { ...common, maxWorkers: 3, maxConcurrency: 3, sequence: { groupOrder: 1 } },
+  journeys: { ...journey, maxWorkers: 3, sequence: { groupOrder: 2 } },
+  'journeys-alone': { ...journey, maxWorkers: 1, sequence: { groupOrder: 3 } },
+} satisfies Record<Project, object>
 
-const quickProjects = [
-  { ...computing, name: 'quick', include: ['**/!(*.real).test.ts', ...quickReal], exclude: [...ignored, guests] },
-  guestProject,
-]
-
-const allProjects = [
-  { ...computing, name: 'checker', include: [checker], exclude: ignored },
-  {
-    ...computing,
-    name: 'others',
-    include: ['**/!(*.real).test.ts', ...withoutNodes],
-    exclude: [...ignored, checker, guests],
-  },
-  guestProject,
-  {
-    ...common,
-    name: 'clusters',
-    // These tests mostly wait, so more of them run at once than there are cores.
-    maxWorkers: 3,
-    maxConcurrency: 3,
-    sequence: { groupOrder: 1 },
-    include: ['**/*.real.test.ts'],
-    exclude: [...ignored, ...withoutNodes, journeys],
-  },
-  { ...journey, name: 'journeys', maxWorkers: 3, sequence: { groupOrder: 2 }, include: [journeys], exclude: [loops] },
-  { ...journey, name: 'journeys-alone', maxWorkers: 1, sequence: { groupOrder: 3 }, include: [loops] },
-]
-
-export default defineConfig(({ mode }) => ({
-  test: {
-    reporters: [new FailuresReporter(), summaryReporter(ignored)],
-    silent: 'passed-only',
-    sequence: { sequencer: LongestFirst },
-    projects: (mode === 'quick' ? quickProjects : allProjects).map((test) => ({ test })),
-  },
-}))
+export default defineConfig(({ mode }) => {
+  const all = testFiles()
+  const quick = new Set(quickFiles())
+  const files = mode === 'quick' ? all.filter(({ path }) => quick.has(path)) : all
+  // The few real tests of `npm test` are short, and wait for conditions, so they need no turn of their own.
+  const byProject = Map.groupBy(files, ({ project }) =>
+    mode === 'quick' && project === 'clusters' ? 'computing' : project,
+  )
+  return {
+    test: {
+      reporters: [new FailuresReporter(), summaryReporter(all.length)],
+      silent: 'passed-only',
+      sequence: { sequencer: LongestFirst },
+      projects: Array.from(byProject, ([name, own]) => ({
+        test: { ...settings[name], name, include: own.map(({ path }) => path) },
+      })),
+    },
+  }
+})

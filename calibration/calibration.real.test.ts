@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { faultsOf } from '../nemesis/plan/plan.ts'
 import { builtInFaults, nameIn } from '../nemesis/registry.ts'
-import { type Case, cases, expectedOutcomeOf, isAlsoSimulated } from './cases.ts'
+import { type Case, cases, expectedOutcomeOf } from './cases.ts'
 import { runCase } from './run-case.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'faultline-calibration-'))
@@ -27,9 +27,7 @@ function faultsIn({ options }: Case): string[] {
 
 for (const each of cases.filter(({ isShort }) => isShort)) {
   const expected = expectedOutcomeOf(each)
-  // Each commit runs every case once, in the cheaper simulation if it can.
-  const tags = [isAlsoSimulated(each) ? 'long' : 'slow']
-  test.concurrent(`run ${each.options} is ${expected}`, { tags }, async ({ skip }) => {
+  test.concurrent(`run ${each.options} is ${expected}`, { tags: ['long'] }, async ({ skip }) => {
     const { cause, mistake, outcome } = await runCase(each, 1, directory)
     skip(outcome === 'skipped', cause)
     expect({ outcome, mistake }, cause).toEqual({ outcome: expected, mistake: undefined })

@@ -5,7 +5,7 @@ export interface Case {
   readonly isCorrect: boolean
   /** The options of `faultline run`, separated by spaces. Paths are relative to the project. */
   readonly options: string
-  /** Whether the short form runs it, which is part of `npm run check`. */
+  /** Whether the short form runs it, which is part of `.ci/run --all`. */
   readonly isShort: boolean
   /** Whether the tests run it in simulation, although the short form leaves it out. */
   readonly isSimulated?: boolean

@@ -1,4 +1,4 @@
-# Lint, types, the journeys and all other tests without the tag `long`, for each commit.
+# The gate of each commit.
 name: ci
 on:
   push:
@@ -9,7 +9,7 @@ permissions:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 40
     steps:
       - uses: actions/checkout@v7
         with:
@@ -20,7 +20,13 @@ jobs:
           node-version: 26
       - name: Allow namespaces and strace for ordinary users
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 kernel.yama.ptrace_scope=0
-      # As root, it installs the databases, and follows the manual as an ordinary user.
+      # As root, it installs what it needs, and follows the manual as an ordinary user.
       - run: |
           sudo chown -R root: .
           sudo env "PATH=$PATH" CI=true .ci/run
+      - if: always()
+        uses: actions/upload-artifact@v7
+        with:
+          name: tests
+          path: .cache/tests.jsonl
+          include-hidden-files: true

@@ -34,3 +34,9 @@ jobs:
         run: |
           sudo chown -R root: .
           sudo env "PATH=$PATH" CI=true sh -c "$COMMAND"
+      - if: always() && matrix.command == '.ci/run --all'
+        uses: actions/upload-artifact@v7
+        with:
+          name: tests
+          path: .cache/tests.jsonl
+          include-hidden-files: true
