@@ -28,7 +28,7 @@ test.concurrent.for(['vote-no-log-check', 'leader-local-read', 'rpc-failure-coun
   { timeout: 600_000 },
   async (bug, context) => {
     const { plan, summary } = await zoo(`--runs 1 ${bug}`, context)
-    context.expect(plan.system.options.bug).toBe(bug)
+    context.expect(plan.system.bug).toBe(bug)
     context.expect(summary.outcome).not.toBe('harness')
     context.expect(summary.faults.tookEffect).toBeGreaterThan(0)
   },

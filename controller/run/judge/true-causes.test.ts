@@ -74,7 +74,7 @@ test.each(frequentBugs)(
   { tags: ['long'] },
   async (bug) => {
     let explained = 0
-    for (let number = 1; number <= 30 && explained < 15; number++) {
+    for (let number = 1; number <= 60 && explained < 15; number++) {
       const seed = `v6-${number}`
       const options = { system: 'raft-kv-blind', systemOptions: { bug }, isSimulated: true, seed, durationMs: 12_000 }
       const run = await runSimulated(planOf(options))

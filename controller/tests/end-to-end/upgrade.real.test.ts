@@ -112,38 +112,46 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-for (const { title, releases, ...given } of cases) {
-  test(`${title} exits with ${given.exitCode}, as in ${releases.join(', ')}`, {
-    timeout: 600_000,
-  }, async (context) => {
+for (const given of cases) {
+  const title = `${given.title} exits with ${given.exitCode}`
+  test(title, { timeout: 600_000 }, async (context) => {
     const current = process.env.FAULTLINE_CURRENT
-    const launchers = new Map<string, string>()
-    for (const release of releases) launchers.set(release, await launcherOf(commits[release], context))
-    launchers.set('the current code', current ? await launcherOf(current, context) : join(root, 'controller/launch.js'))
-    if (given.adds && !current) launchers.set(withoutOverlays, join(root, 'controller/launch.js'))
-
-    for (const [version, launcher] of launchers) {
-      if (version === withoutOverlays) {
-        symlinkSync('/bin/false', join(folder, 'unshare'))
-        context.onTestFinished(() => rmSync(join(folder, 'unshare')))
-      }
-      const cwd = mkdtempSync(join(folder, 'project-'))
-      context.onTestFinished(() => killAll(cwd))
-      cpSync(join(import.meta.dirname, '../fixtures/projects', given.project), cwd, { recursive: true })
-      if (given.without !== undefined) rmSync(join(cwd, given.without))
-      const before = contentsOf(cwd)
-      // A second call meets the logs and tokens of the first.
-      for (const call of version.startsWith('the current code') && given.adds ? [1, 2] : [1]) {
-        const { exitCode, stdout, stderr } = await launch(given.command.split(' '), { cwd, draws, launcher })
-        const what = `call ${call} of ${version}, after:\n${stdout}\n${stderr}\n`
-        context.expect(exitCode, what).toBe(given.exitCode)
-        const after = contentsOf(cwd)
-        context.expect(after, what).toMatchObject(before)
-        const added = Object.keys(after).filter((name) => !(name in before))
-        context.expect(added, what).toEqual(given.adds ?? [])
-      }
-    }
+    const launcher = current ? await launcherOf(current, context) : join(root, 'controller/launch.js')
+    const launchers = new Map([['the current code', launcher]])
+    if (given.adds && !current) launchers.set(withoutOverlays, launcher)
+    await expectCase(given, launchers, context)
   })
+
+  // A release never changes, so this test checks the case, and not the current code.
+  test(`${title} in ${given.releases.join(', ')}`, { tags: ['long'], timeout: 600_000 }, async (context) => {
+    const launchers = new Map<string, string>()
+    for (const release of given.releases) launchers.set(release, await launcherOf(commits[release], context))
+    await expectCase(given, launchers, context)
+  })
+}
+
+async function expectCase(given: Case, launchers: ReadonlyMap<string, string>, context: TestContext): Promise<void> {
+  for (const [version, launcher] of launchers) {
+    if (version === withoutOverlays) {
+      symlinkSync('/bin/false', join(folder, 'unshare'))
+      context.onTestFinished(() => rmSync(join(folder, 'unshare')))
+    }
+    const cwd = mkdtempSync(join(folder, 'project-'))
+    context.onTestFinished(() => killAll(cwd))
+    cpSync(join(import.meta.dirname, '../fixtures/projects', given.project), cwd, { recursive: true })
+    if (given.without !== undefined) rmSync(join(cwd, given.without))
+    const before = contentsOf(cwd)
+    // A second call meets the logs and tokens of the first.
+    for (const call of version.startsWith('the current code') && given.adds ? [1, 2] : [1]) {
+      const { exitCode, stdout, stderr } = await launch(given.command.split(' '), { cwd, draws, launcher })
+      const what = `call ${call} of ${version}, after:\n${stdout}\n${stderr}\n`
+      context.expect(exitCode, what).toBe(given.exitCode)
+      const after = contentsOf(cwd)
+      context.expect(after, what).toMatchObject(before)
+      const added = Object.keys(after).filter((name) => !(name in before))
+      context.expect(added, what).toEqual(given.adds ?? [])
+    }
+  }
 }
 
 test('a known issue with a name of 0.7.0 applies after the line that the campaign prints', async (context) => {
