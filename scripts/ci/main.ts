@@ -55,7 +55,8 @@ async function runPart(name: string): Promise<void> {
   const files = testFiles().flatMap(({ part, path }) => (part === name ? path : []))
   await testStep(name, files)
   // The simulation uses internals of Node.js.
-  if (name === 'simulation') await testStep('the oldest Node.js', ['--project=guests'], await installOldestNode())
+  if (name === 'simulation')
+    await testStep('the oldest Node.js', ['--project=guests', ...files], await installOldestNode())
 }
 
 async function testStep(name: string, filters: readonly string[], node = process.execPath): Promise<void> {

@@ -35,6 +35,7 @@ const rows: readonly Row[] = [
   // The journey `namespaces` runs these files, as an ordinary user.
   [undefined, 'clusters', ...namespaceFiles().map((path) => path.replace('.test.ts', ''))],
   ['checker', 'computing', 'checker/**/*', 'scripts/bench/main.real'],
+  ['calibration', 'guests', 'calibration/**/*.guest'],
   ['simulation', 'guests', '**/*.guest'],
   ['simulation', 'computing', 'cluster/runtimes/nodejs/**/*', 'controller/run/simulate/*'],
   ['systems', 'clusters', 'calibration/{calibration,known-bugs}.real', 'workloads/built-in/systems.real'],
