@@ -21,7 +21,7 @@ program
   .name('.ci/run')
   .description('Run the gate of each commit. CONTRIBUTING.md describes the parts.')
   .option('--all', 'run all tests instead, or those of the named parts')
-  .addArgument(new Argument('[parts...]').choices(partNames))
+  .addArgument(new Argument('[parts...]', 'for --all').choices(partNames))
   .parse()
 const parts = program.args
 const isAll = program.opts().all === true

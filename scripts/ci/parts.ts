@@ -71,6 +71,11 @@ const gate = [
   'checker/**/!(*.real)',
   // Secrets.
   '**/*secrets{,.real}',
+  'cluster/definitions/project/scripts/last-command.real',
+  'cluster/runtimes/last-words',
+  'controller/run/simulate/kept-code/excerpts',
+  'controller/run/simulate/old-code.real',
+  'controller/tests/end-to-end/crashes.real',
   'results/store/clean',
   // Both promises.
   'controller/commands/released.real',

@@ -31,9 +31,10 @@ function resultsOf(module: TestModule): FileResult[] {
   const tests = [...module.children.allTests()].filter((test) => filterOf(test) === undefined)
   // A file that cannot be loaded, or whose hook throws, contains no failed test.
   const errors = [module, ...module.children.allSuites()].flatMap((suite) => suite.errors())
+  const { collectDuration, duration } = module.diagnostic()
   const own = {
     file: module.relativeModuleId,
-    durationMs: Math.round(module.diagnostic().duration),
+    durationMs: Math.round(collectDuration + duration),
     tests: [...tests.map(testResult), ...errors.map(errorResult)],
   }
   return [own, ...tests.flatMap((test) => test.meta().innerResults ?? [])]
@@ -44,6 +45,7 @@ function testResult(test: TestCase): TestResult {
   const measured = { name: test.fullName, durationMs: Math.round(test.diagnostic()?.duration ?? 0) }
   if (state === 'passed') return { ...measured, state }
   if (state === 'failed') return { ...errorResult(errors[0]), ...measured }
+  if (state === 'pending') return { ...measured, state: 'failed', reason: 'its worker exited before it had ended' }
   return { ...measured, state: 'skipped', reason: reasonOf(test) }
 }
 

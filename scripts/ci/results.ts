@@ -9,7 +9,7 @@ export type TestResult = { readonly name: string; readonly durationMs: number } 
 
 export interface FileResult {
   readonly file: string
-  /** With its hooks. Tests may overlap, so this is not the sum of their durations. */
+  /** With its loading and its hooks. Tests may overlap, so this is not the sum of their durations. */
   readonly durationMs: number
   /** Without the tests that a filter has left out. */
   readonly tests: readonly TestResult[]
