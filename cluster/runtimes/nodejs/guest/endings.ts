@@ -7,6 +7,7 @@ import { binding, drain } from './internals.ts'
 interface Program {
   readonly isDead: boolean
   readonly capture: ((error: unknown) => void) | null
+  readonly addedCaptures: readonly ((error: unknown) => unknown)[]
   readonly options: { onOutput(fd: number, bytes: Uint8Array): void; onIgnoredError?(error: unknown): void }
   immediate(run: () => void): void
   fail(error: unknown): void
@@ -44,7 +45,10 @@ export function handleUncaught(self: Program, error: unknown, origin: NodeJS.Unc
     events.emit('uncaughtExceptionMonitor', error, origin)
     const { capture } = self
     capture?.(error)
-    const isHandled = capture !== null || events.emit('uncaughtException', error, origin)
+    const isHandled =
+      capture !== null ||
+      self.addedCaptures.some((each) => each(error) === true) ||
+      events.emit('uncaughtException', error, origin)
     if (isHandled && !self.isDead) self.options.onIgnoredError?.(error)
     if (isHandled) return
   } catch (second) {

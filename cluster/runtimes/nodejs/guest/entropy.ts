@@ -9,6 +9,8 @@ import { type Original, replace } from './replace.ts'
 
 type Bytes = ArrayBufferView | ArrayBuffer
 
+export const processors = 2
+
 export function simulateRandomness(): void {
   const crypto = builtin<typeof Crypto>('node:crypto')
   replace(Math, 'random', fraction)
@@ -139,16 +141,6 @@ export function hideGarbageCollector(): void {
     },
   })
   replace(FinalizationRegistry.prototype, 'register', () => undefined)
-  type Observed = { readonly type?: string; readonly entryTypes?: readonly string[] }
-  const observe: Original = replace(
-    PerformanceObserver.prototype,
-    'observe',
-    function (this: PerformanceObserver, self, given?: Observed) {
-      if (given?.type === 'gc') return
-      self.onDeath(() => this.disconnect())
-      observe.call(this, { ...given, entryTypes: given?.entryTypes?.filter((type) => type !== 'gc') })
-    },
-  )
 }
 
 /** Programs report these figures to their clients and peers. */
@@ -167,6 +159,10 @@ export function hideMachine(): void {
   withFigures(v8, 'getHeapStatistics', heap)
   replace(v8, 'getHeapSpaceStatistics', () => [])
   replace(process, 'availableMemory', () => 2 ** 32)
+  replace(process, 'constrainedMemory', () => 0)
+  // The real handles are those of the tester. Libraries for metrics count them.
+  for (const name of ['getActiveResourcesInfo', '_getActiveHandles', '_getActiveRequests'])
+    replace(process, name, () => [])
   const os = builtin<object>('node:os')
   const cpu = () => ({ model: 'simulated', speed: 1000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } })
   const loopback = { address: '127.0.0.1', netmask: '255.0.0.0', family: 'IPv4', mac: '00:00:00:00:00:00' }
@@ -175,8 +171,8 @@ export function hideMachine(): void {
   replace(os, 'totalmem', () => 2 ** 33)
   replace(os, 'freemem', () => 2 ** 32)
   replace(os, 'loadavg', () => [0, 0, 0])
-  replace(os, 'cpus', () => [cpu(), cpu()])
-  replace(os, 'availableParallelism', () => 2)
+  replace(os, 'cpus', () => Array.from({ length: processors }, cpu))
+  replace(os, 'availableParallelism', () => processors)
   replace(os, 'networkInterfaces', ({ machine: { id, names } }) => {
     const address = names?.addresses.get(id) ?? loopback.address
     const mac = `02:00:00:00:00:${Number(address.split('.').at(-1)).toString(16).padStart(2, '0')}`

@@ -9,9 +9,11 @@ import { hideGarbageCollector, hideMachine, simulateRandomness, simulateThreadPo
 import { watchErrors } from './errors.ts'
 import { avoidFileJobs } from './file-jobs.ts'
 import { simulateFiles } from './fs.ts'
-import { separateGlobals, separateProcessObjects } from './globals.ts'
+import { separateGlobals } from './globals.ts'
 import { simulateHttp2 } from './http2.ts'
 import { separateModules } from './modules.ts'
+import { separatePerformance } from './performance.ts'
+import { separateProcessObjects } from './process-object.ts'
 import { refuseTheRealWorld } from './refusals.ts'
 import { simulateSockets } from './tcp.ts'
 import { simulateClocks, simulateTimers } from './time.ts'
@@ -31,6 +33,7 @@ simulateHttp2()
 refuseTheRealWorld()
 separateProcessObjects()
 separateGlobals()
+separatePerformance()
 separateModules()
 failAddons()
 syncBuiltinESMExports()

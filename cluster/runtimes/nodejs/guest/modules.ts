@@ -74,7 +74,7 @@ function shareCompiledCode(): void {
         const { function: run, canParseAsESM } = wrapSafe(file, source, this, format)
         // Node.js forgets a source map together with the module for which it was read, but the code outlives this one.
         const holder = new Module(file)
-        if (run && !canParseAsESM && process.sourceMapsEnabled && source.includes('sourceMappingURL=data:'))
+        if (run && !canParseAsESM && Module.getSourceMapsSupport().enabled && source.includes('sourceMappingURL=data:'))
           wrapSafe(file, source, holder, format)
         if (run && !canParseAsESM) compiled.set(file, { source, run, holder })
         else compiled.delete(file)

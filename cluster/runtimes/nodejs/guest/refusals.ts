@@ -62,6 +62,8 @@ export function refuseTheRealWorld(): void {
   for (const name of ['openAsBlob', 'openAsBlobSync']) refuseAll(`uses fs.${name}`, builtin('node:fs'), [name])
   refuseAll('measures its memory', builtin('node:vm'), ['measureMemory'])
   refuseAll('opens a port for a debugger', binding('inspector'), ['open'])
+  refuseAll('controls a debugger', process, ['_debugProcess', '_debugEnd'])
+  refuseAll('sends a signal', process, ['_kill'])
   refuseAll('writes a diagnostic file', binding('report'), ['writeReport'])
   refuseAll('writes a diagnostic file', builtin('node:v8'), ['writeHeapSnapshot', 'setHeapSnapshotNearHeapLimit'])
   refuseAll('changes its user', process, ['setuid', 'seteuid', 'setgid', 'setegid', 'setgroups', 'initgroups'])

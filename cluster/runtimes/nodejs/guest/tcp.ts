@@ -296,7 +296,8 @@ class TcpHandle implements Resource {
   }
 }
 
-const ignored = ['setNoDelay', 'setKeepAlive', 'setTypeOfService', 'getTypeOfService', 'setBlocking', 'fchmod']
+// Without `setTypeOfService` and `getTypeOfService`, `node:net` keeps that value itself.
+const ignored = ['setNoDelay', 'setKeepAlive', 'setBlocking', 'fchmod']
 Object.assign(TcpHandle.prototype, Object.fromEntries(ignored.map((name) => [name, () => 0])), {
   bind6: TcpHandle.prototype.bind,
   connect6: TcpHandle.prototype.connect,

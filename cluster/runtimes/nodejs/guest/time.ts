@@ -194,8 +194,6 @@ export function simulateClocks(): void {
     return [Math.floor(ns / 1e9), ns % 1e9]
   })
   simulateDateHeader()
-  // All nodes would share the buffer with the timings of `fetch`.
-  replace(performances, 'markResourceTiming', () => undefined)
   // The HTTP parser times slow requests by the real clock.
   const { ConnectionsList } = binding<{ ConnectionsList: { prototype: object } }>('http_parser')
   replace(ConnectionsList.prototype, 'expired', () => [])

@@ -79,6 +79,34 @@ export const processProbes: Record<string, Main> = {
     setTimeout(() => new URL(''))
   },
 
+  async 'an added capture callback handles an error if it returns true, and the latest comes first'(require) {
+    const { setTimeout: sleep } = require('node:timers/promises')
+    const add = Reflect.get(process, 'addUncaughtExceptionCaptureCallback')
+    process.on('uncaughtException', ({ name }) => console.log('listener', name))
+    add?.(() => {
+      console.log('first')
+      return false
+    })
+    add?.((error) => error instanceof SyntaxError)
+    for (const fail of [() => JSON.parse(''), () => new URL('')]) {
+      setTimeout(fail)
+      await sleep(1)
+    }
+    process.setUncaughtExceptionCaptureCallback(() => console.log('capture'))
+    setTimeout(() => process.setUncaughtExceptionCaptureCallback(() => undefined))
+  },
+
+  'a socket keeps its type of service'(require) {
+    const net = require('node:net')
+    const server = net.createServer((socket) => socket.end()).listen(0)
+    const socket = net.connect({ port: (server.address() as { port: number }).port }, () => {
+      Reflect.get(socket, 'setTypeOfService')?.call(socket, 16)
+      console.log(Reflect.get(socket, 'getTypeOfService')?.call(socket))
+      server.close()
+    })
+    socket.resume()
+  },
+
   'listeners can read and change the exit code'() {
     process.exitCode = 2
     process.once('beforeExit', (code) => setImmediate(() => console.log(code, process.exitCode)))
