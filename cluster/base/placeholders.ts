@@ -143,6 +143,10 @@ function lookUp(placeholder: string, context: object): unknown {
       throw new DefinitionError(
         `{${placeholder}} is unknown, because no step has run yet. Steps run in the order of the file`,
       )
+    if (['requestId', 'clientId', 'serial'].includes(path))
+      throw new DefinitionError(
+        `{${placeholder}} is unknown here; put it into \`headers\`, or the request of an operation`,
+      )
     const names = [...namesIn({ ...Object.getPrototypeOf(context), ...context }), 'env.NAME']
     const inside = names.filter((name) => name.startsWith(`${path}.`))
     const similar = nearest(path, inside.length > 0 ? inside : names) ?? ''

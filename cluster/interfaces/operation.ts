@@ -100,6 +100,8 @@ export interface Delivery {
   readonly ids?: RequestIds | undefined
   /** Its strings stand for numbers. */
   readonly hasPayloads?: boolean
+  /** Advice may quote the request, so its `Response` has `sent`. */
+  readonly isQuoted?: boolean
 }
 
 /** What a client has seen besides the reply. It is for reports, and never enters the history. */
@@ -108,7 +110,7 @@ export interface Response {
   readonly node?: NodeId
   /** What the nodes sent, or what the operation of the definition returned. */
   readonly texts?: readonly string[]
-  /** The last request, without headers and secrets. Only the trial keeps it. */
+  /** The last request, without headers and secrets. Present only with `isQuoted`. */
   readonly sent?: string
   /** The last of these responses, if its parts are known. */
   readonly last?: Received

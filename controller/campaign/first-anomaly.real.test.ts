@@ -49,33 +49,43 @@ function optionsOf(quirk: string) {
   return { system, seed: 'v6-plain-1', isSimulated: true, faults: [], durationMs: 1000, systemOptions: { quirk } }
 }
 
-test.for([true, false])(
-  'a campaign stores no finding for a refusal that counts as a success (keepGoing: %s)',
+test.for([
+  { quirk: 'refuses', keepGoing: true, advice: 'ok: { success: true }' },
+  { quirk: 'refuses', keepGoing: false, advice: 'ok: { success: true }' },
+  { quirk: 'drops', keepGoing: true, advice: 'the request: PUT /faultline-check-n2-1/' },
+])(
+  'a campaign stores no finding if the probe doubts a node that $quirk writes (keepGoing: $keepGoing)',
   { tags: ['slow'] },
-  async (keepGoing) => {
+  async ({ advice, keepGoing, quirk }) => {
     const dir = mkdtempSync(join(root, 'campaign-'))
     const log = vi.spyOn(console, 'log').mockReturnValue()
     onTestFinished(() => log.mockRestore())
     const { signal } = new AbortController()
     const campaign = new Campaign({ dir, root, keepGoing, signal, system, bug: undefined, jobs: 1, modes: ['sim'] })
-    await campaign.run(simulatedRuns(optionsOf('refuses'), 5))
+    await campaign.run(simulatedRuns(optionsOf(quirk), 5))
     expect([campaign.end(), readFindings(root)]).toEqual([3, []])
-    expect(log.mock.calls.join()).toContain('ok: { success: true }')
-    expect(readFileSync(join(dir, 'summary.md'), 'utf8')).toContain('seems to misread a response')
+    expect(log.mock.calls.join()).toContain(advice)
+    expect(readFileSync(join(dir, 'summary.md'), 'utf8')).toContain('misread a response')
   },
 )
 
-test('a store that drops writes keeps its anomaly, and the test changes no run', { tags: ['slow'] }, async () => {
+test('the report of a doubted run has the doubt, and the probe changes no run', { tags: ['slow'] }, async () => {
   const plan = planOf({ ...optionsOf('drops'), seed: 'v6-plain-3' })
   const simulated = await runSimulated(plan, { repeats: 'never' })
   const { digest, outcome } = simulated
   const run = await storeSimulated(plan, simulated, { root })
-  const printed: string[] = []
-  expect(await new ResponseTests().discredits({ plan, outcome, run }, 'sim', (text) => printed.push(text))).toBe(false)
-  expect(printed).toEqual([expect.stringContaining('n2 acknowledged a write, but it had no effect')])
+  const tests = new ResponseTests()
+  expect(await tests.discredits({ plan, outcome, run }, 'sim')).toBe(true)
+  expect(tests.mistake?.text).toMatch(/n2 acknowledged a write, but it had no effect.*this is a bug in the store/s)
   for (const file of ['report.txt', 'report.html', 'summary.json'])
     expect(readFileSync(join(run.dir, file), 'utf8')).toContain('In a test, n2 acknowledged a write')
   expect((await runSimulated(plan, { repeats: 'never' })).digest).toBe(digest)
+})
+
+test('an anomaly counts if the probe has no doubt', { tags: ['slow'] }, async () => {
+  const plan = planOf(optionsOf('garbles'))
+  const { outcome } = await runSimulated(plan, { repeats: 'never' })
+  expect([outcome.outcome, await new ResponseTests().discredits({ plan, outcome }, 'sim')]).toEqual(['illegal', false])
 })
 
 test('real processes show the misread refusal too', { tags: ['slow'] }, async () => {

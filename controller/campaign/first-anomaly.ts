@@ -1,10 +1,9 @@
 /**
- * Reads the facts of the probe before the first anomaly, or a second leader, is reported. A failed test may also show a bug of the store, such as a
- * compare-and-set that ignores its condition. So an anomaly is withheld only if a response itself shows the mistake.
+ * Reads the facts of the probe before the first anomaly, or a second leader, is reported. If the probe doubts the
+ * definition, the anomaly is no finding. The store may still be at fault, and the probe's request then shows its bug.
  */
 
 import { dirname } from 'node:path'
-import pc from 'picocolors'
 import { masked } from '../../cluster/base/secrets.ts'
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
@@ -46,8 +45,8 @@ export class ResponseTests {
     return true
   }
 
-  /** Whether the anomalies of a run prove nothing about the store. Prints a suspicion that is too weak for that. */
-  async discredits({ plan, outcome, run }: Judged, mode: Mode, print = console.log): Promise<boolean> {
+  /** Whether the anomalies of a run prove nothing about the store. */
+  async discredits({ plan, outcome, run }: Judged, mode: Mode): Promise<boolean> {
     // The judge has already left out the anomalies that depend on these responses.
     if (outcome.misreadResponses) return false
     const { problems } = outcome
@@ -61,15 +60,12 @@ export class ResponseTests {
     const { leaders, responses } = await facts
     const ofLeaders = hasRivals ? firstMisread(leaders) : undefined
     const misread = ofLeaders ?? (hasAnomaly ? firstMisread(responses) : undefined)
-    if (misread && run?.dir !== undefined) noteSuspicion(run.dir, misread)
-    if (!misread?.isEvident) {
-      if (misread && !earlier) print(pc.yellow(masked(`In a test of the definition, ${misread.text}`)))
-      return false
-    }
+    if (misread === undefined) return false
+    if (run?.dir !== undefined) noteSuspicion(run.dir, misread)
     const others = problems.filter(({ type }) => type !== (ofLeaders ? 'rule' : 'anomaly'))
     const text = masked(
       [
-        withheld(plan),
+        withheld(plan, misread),
         misread.text,
         ...others.map(({ cause }) => `The run also showed this failure of the store: ${cause}`),
       ].join('\n'),
@@ -79,13 +75,13 @@ export class ResponseTests {
   }
 }
 
-function withheld({ seed }: Plan): string {
-  return `The definition seems to misread a response, so the anomaly of seed ${seed} is no finding.`
+function withheld({ seed }: Plan, { isEvident }: Pick<Finding, 'isEvident'> = { isEvident: true }): string {
+  return `The definition ${isEvident ? 'seems to' : 'may'} misread a response, so the anomaly of seed ${seed} is no finding.`
 }
 
 /** Adds the suspicion to the report and the summaries of a stored run. Its outcome stays, as a replay gives the same. */
 function noteSuspicion(dir: string, { isEvident, text }: Finding): void {
-  const suspicion = isEvident ? 'this anomaly is no finding, as the definition seems to' : 'the definition may'
+  const suspicion = `this anomaly is no finding, as the definition ${isEvident ? 'seems to' : 'may'}`
   const note = masked(
     `${suspicion} misread a response. In a test, ${text.replace(/:\n +/g, ': ').replace(/\n +/g, '; ')}`,
   )

@@ -304,7 +304,7 @@ export class Search {
     // The definition was tested when a finding was new. With workers, this machine may be unable to start the nodes.
     const isTested = run.isRerun && run.failures.every((failure) => findingOf(failure, results.earlier))
     const mayTest = !isTested && (mode === 'sim' || workers === undefined)
-    if (!responses.isMisread(finished) && !(mayTest && (await responses.discredits(finished, mode, print)))) return true
+    if (!responses.isMisread(finished) && !(mayTest && (await responses.discredits(finished, mode)))) return true
     results.mistake = responses.mistake?.text
     this.#end()
     return false

@@ -48,7 +48,7 @@ await doPlanned(planned, {
   signal,
   jobs,
   async onFinished(finished) {
-    const isWithheld = await responses.discredits(finished, planned.mode, console.error)
+    const isWithheld = await responses.discredits(finished, planned.mode)
     const seconds = elapsedS()
     if (signal.aborted || seconds > limitS) return over.abort()
     const { signature, repeat } = finished.run

@@ -31,6 +31,8 @@ type Definition = Pick<Place, 'written'>
 /** The text of each new value, by the name of its field. */
 type Lines = Readonly<Record<string, string>>
 
+const requestFields = ['request', 'grpc', 'line', 'body', 'headers']
+
 /** Conditions are given as their text, such as `{ success: true }`. */
 export const advice = {
   success: (at: Place, condition: string) =>
@@ -82,6 +84,15 @@ export const advice = {
     at.written?.format === 'TypeScript'
       ? "In TypeScript, import SurelyFailed from faultline, and begin operations.cas with this line:\n    if (from === null) throw new SurelyFailed('not sent')"
       : inOperation(at, { fromAbsent: 'false' }),
+
+  /** The filter `json` turns the null of an absent key into a string. Returns `undefined` if the cas has no such filter. */
+  nullForAbsent(at: Place): string | undefined {
+    const fields = operationOf(at)
+    const usual = Object.fromEntries(Object.entries(fields).filter(([name]) => requestFields.includes(name)))
+    const request = textOf(isObject(fields.fromAbsent) ? fields.fromAbsent : usual)
+    const withNull = request.replaceAll(/'\{from\|json(\|\w+)*\}'/g, 'null')
+    return withNull === request ? undefined : inOperation(at, { fromAbsent: withNull })
+  },
 
   /** Only for this operation, because a change that may still take effect can get the same response. */
   refusedRead: (at: Place, condition: string) =>

@@ -33,7 +33,10 @@ export function callOn(
   delivery?: Delivery,
 ): Promise<Call> {
   return new Promise((resolve) =>
-    connection.call(asked.request, timeoutMs, (reply, response) => resolve({ ...asked, reply, response }), delivery),
+    connection.call(asked.request, timeoutMs, (reply, response) => resolve({ ...asked, reply, response }), {
+      ...delivery,
+      isQuoted: true,
+    }),
   )
 }
 

@@ -24,10 +24,11 @@ export function noteContact(contact: Contact | undefined): void {
   if (operation) operation.contact = contact
 }
 
-/** Called by a client for each request. `text` is called only in the trial before a run. */
+/** Called by a client for each request. `text` is called only if advice may quote the request. */
 export function noteRequest(text: () => string): void {
   const operation = current.getStore()
-  if (operation?.isTrial) operation.sent = maskedDefinition(masked(text().slice(0, maskedLength))).slice(0, maxLength)
+  if (operation?.delivery.isQuoted)
+    operation.sent = maskedDefinition(masked(text().slice(0, maskedLength))).slice(0, maxLength)
 }
 
 /** How the present operation is to be sent, and where its client notes the ids. Absent outside of an operation. */
@@ -47,7 +48,7 @@ export class RawResponses {
   isOnlyReading = false
   /** What became of the last request, if its client has noted that. */
   contact: Contact | undefined
-  /** The last request of an operation in the trial. */
+  /** The last request, if advice may quote it. */
   sent: string | undefined
   /** The return value that stands in for a response. */
   returned: unknown

@@ -1,14 +1,16 @@
 /** Reads how a definition in YAML reaches the HTTP servers of its nodes: the fields `url`, `ca`, `servername` and `headers`. */
 import { X509Certificate } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { unescape as unescapeUrl } from 'node:querystring'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { fill, fillEnvironment } from '../../base/placeholders.ts'
+import { readText } from '../../base/read-text.ts'
 import { addSecret, isSecretName } from '../../base/secrets.ts'
 import type { HttpOptions } from '../clients/http.ts'
 import type { DefinedNode } from '../definition.ts'
 import type { ClientFields } from './schema.ts'
+
+type Headers = NonNullable<ClientFields['headers']>
 
 export interface HttpAccess {
   /** The scheme and address of a node: `https://127.0.0.1:21001`. */
@@ -30,7 +32,7 @@ export function httpAccess(fields: ClientFields, directory: string): HttpAccess 
   if ((ca ?? servername) !== undefined && !['', ...Object.keys(addresses)].some((id) => schemeOf(id) === 'https')) {
     throw new DefinitionError("ca and servername are for TLS, but clients use http://; add url: 'https://{address}'")
   }
-  const headers = headersOf(fields.headers ?? {})
+  const headers = headersOf(splitHeaders(fields).ofAll)
   const steps = 'steps' in fields ? Object.keys(fields.steps ?? {}) : []
   /** A header with the result of a step is left out until that step is done. */
   const isDue = (node: DefinedNode) => (template: string) =>
@@ -48,9 +50,19 @@ export function httpAccess(fields: ClientFields, directory: string): HttpAccess 
   }
 }
 
+const operationPlaceholder = /(?<!\$)\{(requestId|clientId|serial|key)[|}]/
+
+/** Splits the field `headers`. Only operations have ids and a key, so a header with one of them is sent only there. */
+export function splitHeaders({ headers }: Pick<ClientFields, 'headers'>): Record<'ofAll' | 'ofOperations', Headers> {
+  const { ofAll = [], ofOperations = [] } = Object.groupBy(Object.entries(headers ?? {}), ([, value]) =>
+    operationPlaceholder.test(String(value)) ? 'ofOperations' : 'ofAll',
+  )
+  return { ofAll: Object.fromEntries(ofAll), ofOperations: Object.fromEntries(ofOperations) }
+}
+
 /** Returns a function that fills in the placeholders of the headers. */
 export function headersOf(
-  given: NonNullable<ClientFields['headers']>,
+  given: Headers,
 ): (context: object, isWanted?: (template: string) => boolean) => Record<string, string> {
   const headers = Object.entries(given)
   for (const [name, value] of headers) {
@@ -73,7 +85,7 @@ function basicAuthentication(user: string, node: DefinedNode): string {
 
 function readCertificates(path: string): string {
   try {
-    const text = readFileSync(path, 'utf8')
+    const text = readText(path)
     new X509Certificate(text) // Node.js would ignore a file without certificates.
     return text
   } catch (cause) {

@@ -1,6 +1,6 @@
 /** Reads the field `operations` of a definition in YAML: an object of requests or, beside `client`, names and their settings. */
 import { DefinitionError } from '../../base/definition-error.ts'
-import type { ClientFields, OperationFields } from './schema.ts'
+import type { ClientFields, OperationFields, Sender } from './schema.ts'
 
 /** The fields of each operation. Throws a `DefinitionError` unless either `client` or a request executes it. */
 export function operationsIn({ client = '', operations }: Pick<ClientFields, 'client' | 'operations'>) {
@@ -25,6 +25,20 @@ export function operationsIn({ client = '', operations }: Pick<ClientFields, 'cl
       )
   }
   return Object.fromEntries(entries)
+}
+
+/** Adds headers to the requests of an operation that can carry them. Its own headers win. */
+export function withHeaders(
+  fields: OperationFields,
+  headers: NonNullable<OperationFields['headers']>,
+): OperationFields {
+  if (Object.keys(headers).length === 0 || fields.stream) return fields
+  const added = <Request extends Sender>(request: Request): Request =>
+    (request.request ?? request.grpc) === undefined
+      ? request
+      : { ...request, headers: { ...headers, ...request.headers } }
+  const { fromAbsent } = fields
+  return { ...added(fields), ...(typeof fromAbsent === 'object' && { fromAbsent: added(fromAbsent) }) }
 }
 
 const senders = ['request', 'grpc', 'line', 'command'] as const

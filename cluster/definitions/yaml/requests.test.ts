@@ -331,3 +331,25 @@ operations: { read: { request: GET / } }`,
   await definition.members?.remove(client, large, node)
   expect(seen.at(-1)?.body).toBe(large)
 })
+
+test('a shared header with an id is sent with each operation, and with no other request', async () => {
+  const fields = `headers: { Client: '{clientId}', Serial: '{serial}', Token: '{id}' }
+leads: { request: GET /status }
+operations:
+  read: { request: GET /, headers: { serial: none } }
+  write: { request: PUT / }
+  cas: { request: POST /, fromAbsent: { request: POST /new } }`
+  const { call, definition, ids, node, seen } = await httpNodes(fields, () => [200, true])
+  for (const request of [write, { ...cas, value: [null, 6] }, read]) await call(request)
+  const client = await definition.connect(node)
+  onTestFinished(() => void definition.close?.(client))
+  await definition.leads?.(client, node)
+  expect(seen.map(({ headers, url }) => [url, headers.client, headers.serial, headers.token])).toEqual([
+    ['/', '1', '1', 'n1'],
+    ['/new', '1', '2', 'n1'],
+    ['/', '1', 'none', 'n1'],
+    ['/status', undefined, undefined, 'n1'],
+  ])
+  // A retry needs these to repeat the request.
+  expect(ids[0]).toMatchObject({ clientId: 1, serial: 1 })
+})

@@ -31,11 +31,11 @@ import { maelstromSchema, systemSchema } from '../schema.ts'
 import { Client } from './client.ts'
 import { faultsIn } from './faults.ts'
 import { checkSharedConditions, methodsOf } from './grpc-methods.ts'
-import { type HttpAccess, httpAccess } from './http-access.ts'
+import { type HttpAccess, httpAccess, splitHeaders } from './http-access.ts'
 import { isolationField } from './isolation.ts'
 import { warnOfJoinedFlags, withLists } from './lists.ts'
 import { holdsFor, statusesIn } from './meaning.ts'
-import { operationsIn } from './operation-fields.ts'
+import { operationsIn, withHeaders } from './operation-fields.ts'
 import { parseText, readFields } from './read-fields.ts'
 import { leadsOf, operationsOf, questionOf, senderOf, withExactIds } from './requests.ts'
 import {
@@ -124,12 +124,14 @@ export function clientFields(
       surelyFailed: statusesIn(fields.surelyFailed).filter((each) => typeof each === 'number'),
       isAlreadyRunning: !('start' in fields),
     })
+  const { ofOperations } = splitHeaders(fields)
+  const sent = mapValues(operations, (each) => withHeaders(each, ofOperations))
   writtenInYaml.set(connect, { format: 'YAML', fields, operations })
   return {
     connect,
     close: (client) => client.close(),
     // The statuses and conditions in `surelyFailed` describe responses of nodes, and not the lines of a client.
-    operations: operationsOf(operations, client.length > 0 ? { methods } : { ...fields, methods }),
+    operations: operationsOf(sent, client.length > 0 ? { methods } : { ...fields, methods }),
     // YAML has no `undefined`.
     ...((workload ?? fields.defaults) !== undefined && {
       defaults: { ...(fields.defaults as RunSettings), ...(workload !== undefined && { workload }) },

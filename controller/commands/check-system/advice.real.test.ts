@@ -68,6 +68,15 @@ const answering =
   (op, apply) =>
     op.f === f ? [200, body] : apply(op)
 
+const encodedPair = { key: '{key}', from: '{from|json}', to: '{to|json}' }
+const withStrings = (form: Form): Fields => ({
+  operations: {
+    read: { ...requestIn(form, 'read', { key: '{key}' }), value: 'value|unjson' },
+    write: requestIn(form, 'write', { key: '{key}', to: '{value|json}' }),
+    cas: { ...requestIn(form, 'cas', encodedPair), value: 'success' },
+  },
+})
+
 const cases: Record<keyof typeof advice, Readonly<Record<string, Case>>> = {
   success: {
     'a refused write': { quirk: atN2('write', [200, notLeader]), hasSequel: true },
@@ -151,6 +160,20 @@ const cases: Record<keyof typeof advice, Readonly<Record<string, Case>>> = {
       hasCode: true,
     },
   },
+  nullForAbsent: {
+    'a store of strings that expects null': { forms: ['HTTP', 'gRPC', 'lines'], fields: withStrings },
+    'beside a request for that case': {
+      forms: ['HTTP'],
+      fields: withStrings,
+      settings: { cas: { fromAbsent: requestIn('HTTP', 'cas', encodedPair) } },
+    },
+    'a store of strings that never matches an absent key': {
+      forms: ['HTTP'],
+      quirk: (op, apply) => apply(op.from === null ? { ...op, from: 'nothing' } : op),
+      fields: withStrings,
+      hasSequel: true,
+    },
+  },
   refusedRead: { 'a refusal with an empty value': { quirk: atN2('read', [200, { success: false, value: '' }]) } },
   refusal: {
     'an error': { forms: ['HTTP', 'gRPC', 'client', 'TypeScript'], quirk: atN2('write', [500, notLeader]) },
@@ -230,7 +253,7 @@ async function obeysLaw(kind: keyof typeof advice, each: Case, form: Form): Prom
   const second = pasted(form, first, text)
   const next = await complaintsAbout(second)
   if (!each.hasSequel) return expect(next, text).toBe('')
-  expect(next).not.toContain(text.split('\n')[0])
+  expect(next).not.toContain(kind === 'nullForAbsent' ? printed[0] : text.split('\n')[0])
   expect(await complaintsAbout(pasted(form, second, next)), next).toBe('')
 }
 

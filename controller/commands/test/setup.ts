@@ -18,6 +18,7 @@ import { definitionOf, NotSimulated, systemNamed } from '../../planning/inputs/p
 import { randomSeed } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { noFacts, type ProbeFacts } from '../../run/probe/facts.ts'
+import { firstMisread } from '../../run/probe/verdicts.ts'
 import { checkSimulable } from '../../run/simulate/simulate.ts'
 import { simulatedFacts, type Trial, trialOf, withRemedy } from '../../run/simulate/trial.ts'
 import { wrapped } from '../../terminal/display.ts'
@@ -35,7 +36,7 @@ export interface Setup {
   readonly checks?: readonly CheckLine[]
   /** That of `check-system` for these lines. */
   readonly exitCode?: number
-  /** The nodes served no request, or the definition has an evident mistake, so no run would say anything. */
+  /** The nodes served no request, or the probe doubts the definition, so no run would say anything. */
   readonly isBroken?: boolean
   /** Present after a pass. */
   readonly payloads?: AcceptedPayloads | undefined
@@ -78,8 +79,8 @@ export async function setUp({ given, label, obstacle, root, yes }: SetupOptions)
   }
   const { exitCode, lines } = checklist
   if (exitCode === 0) noteTested(root, label, { passed: { definition, mode: setup.mode } })
-  const isEvident = [...facts.leaders, ...facts.responses].some((each) => each.isEvident)
-  const isBroken = exitCode === outcomes.harness.exitCode && (facts.startMs === undefined || isEvident)
+  const isDoubted = firstMisread([...facts.leaders, ...facts.responses]) !== undefined
+  const isBroken = exitCode === outcomes.harness.exitCode && (facts.startMs === undefined || isDoubted)
   return { ...setup, checks: lines, exitCode, isBroken }
 }
 

@@ -18,7 +18,7 @@ import { type Failover, measureFailover, type NoFailover } from './failover.ts'
 import { checkHealthy } from './healthy.ts'
 import { callIsolated } from './isolated.ts'
 import { type Sample, type SampledCluster, type TriedSample, trySamples } from './payload-samples.ts'
-import { type Finding, judgeIsolated, judgeLeaders } from './verdicts.ts'
+import { type Finding, firstMisread, judgeIsolated, judgeLeaders } from './verdicts.ts'
 
 export interface Experiment {
   /** Gives the system, its options and the workload. */
@@ -95,7 +95,7 @@ export async function examine(
   const subject = { workload: parts.workload, operations, written, timeoutMs: probes.timeoutMs }
   const responses = serves ? await checkHealthy(system, subject) : []
   const healthy = { ...noFacts, startMs, baseline, leaders, responses, failures: nodeFailures(cluster, events) }
-  const isSound = serves && healthy.failures.length === 0 && !responses.some(({ isEvident }) => isEvident)
+  const isSound = serves && healthy.failures.length === 0 && !firstMisread(responses)
   // Only a run breaks a cluster that faultline has not started.
   if (!isSound || signal?.aborted || system.links.length === 0 || system.commands) return healthy
 

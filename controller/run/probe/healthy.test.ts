@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { ClientConnection } from '../../../cluster/definitions/clients/client-connection.ts'
 import { definedNodes } from '../../../cluster/definitions/nodes.ts'
 import { templateDefinition } from '../../../cluster/definitions/yaml/template.ts'
+import { probeValue } from '../../../cluster/interfaces/workload-spec.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
 import { workloadNamed } from '../../../workloads/index.ts'
 import { checkResponses } from './healthy.ts'
@@ -84,6 +85,7 @@ test('a correct definition passes', async () => {
 
 test('an acknowledged write without an effect is quoted, with the line that fixes the definition', async () => {
   expect(await check(refusing([200, notLeader], 'write'))).toBe(`misread: n2 acknowledged a write, but it had no effect
+  the request: POST / {"node":"n2","f":"write","key":"faultline-check-n2-1","to":${probeValue(101)}}
   its response: status 200 {"success":false,"error":"not the leader, try n1"}
   one that took effect at n1: status 200 {"success":true}
   In YAML, give operations.write this line:

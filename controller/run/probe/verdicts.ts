@@ -20,7 +20,10 @@ export interface Finding {
   /** After `misread`, a run would be illegal even if the store is correct. A `warning` does not prevent a true verdict. */
   readonly type: 'passed' | 'warning' | 'misread'
   readonly text: string
-  /** The response itself shows that the definition misreads it. Other misreads may as well be bugs of the store. */
+  /**
+   * The response itself shows that the definition misreads it. Other misreads may as well be bugs of the store. This only
+   * chooses the advice, and its wording.
+   */
   readonly isEvident?: boolean
 }
 
@@ -249,7 +252,10 @@ function wrongSwap(
   const title = registerKinds[kind]
   const own = ['its response', observed] as const
   const isAboutAbsent = kind === 'create' || kind === 'exists'
-  const noAbsent = `The store may be unable to expect an absent key, for which {from} is null. ${advice.noAbsentKey(observed)}`
+  const withNull = advice.nullForAbsent(observed)
+  const noAbsent = withNull
+    ? `For an absent key, {from|json} is the string "null". The store may expect null itself. ${withNull}`
+    : `The store may be unable to expect an absent key, for which {from} is null. ${advice.noAbsentKey(observed)}`
   if (mustNotSwap.includes(kind) && hasEffect(observed)) {
     const remedy = isAboutAbsent
       ? noAbsent
@@ -323,12 +329,15 @@ function misread(what: string, quotes: readonly Quote[], remedy: string | undefi
   return { type: 'misread', text: `${paragraph(what, quotes, remedy)}\n  ${caveat}`, isEvident }
 }
 
+/** The first quote is the call in question, so its request is shown too. */
 function paragraph(what: string, quotes: readonly Quote[], remedy: string | undefined): string {
   const responses = quotes.flatMap(([label, call]) => {
     const text = call?.response?.texts?.at(-1)
     return text === undefined ? [] : [`${label}: ${readable(text).trim()}`]
   })
-  return [what, ...responses, ...(remedy ? [remedy] : [])].join('\n  ')
+  const sent = quotes[0]?.[1]?.response?.sent
+  const request = sent === undefined ? [] : [`the request: ${readable(sent)}`]
+  return [what, ...request, ...responses, ...(remedy ? [remedy] : [])].join('\n  ')
 }
 
 /**
