@@ -96,7 +96,7 @@ test.for<[string, string[], Files, Files]>([
       'dist/log.js': '',
     },
     {
-      '.gitignore': 'dist\n*.txt',
+      '.gitignore': '\ufeff*.txt\ndist',
       '.settings/.gitignore': '!lease.txt',
       '.git/info/exclude': 'scratch/',
       'notes.txt': '',

@@ -163,6 +163,7 @@ function isWrittenByHand(path: string): boolean {
   return isSource(path) || path.endsWith('.sh') || configuration.test(basename(path))
 }
 
+/** Without a byte order mark, which Git skips too. */
 function textOf(path: string): string {
-  return statsOf(path)?.isFile() ? readFileSync(path, 'utf8') : ''
+  return statsOf(path)?.isFile() ? new TextDecoder().decode(readFileSync(path)) : ''
 }
