@@ -126,6 +126,9 @@ function lookUp(placeholder: string, context: object): unknown {
     addSecret(String(value), `{${placeholder}}`)
     return value
   }
+  // Each further list would multiply the length of the result.
+  if (/^((all|others|members)\.){3}/.test(path))
+    throw new DefinitionError(`{${placeholder}} nests too many lists of nodes; expected at most two`)
   const [, nodes] = /^(all|others|members)\.length$/.exec(path) ?? []
   const found = nodes === undefined ? extract(context, path) : Object(extract(context, nodes)).length
   if (isScalar(found)) return applyFilters(found, names)
@@ -229,10 +232,15 @@ const filters: Readonly<Record<string, (value: unknown, argument: string) => unk
   unbase64: (value) => Buffer.from(String(value), 'base64').toString(),
 }
 
+const maxFilters = 10
+
 function applyFilters(value: unknown, names: readonly string[]): unknown {
+  // Each `json` doubles the quotes of the one before.
+  if (names.length > maxFilters)
+    throw new DefinitionError(`a value has ${names.length} filters; expected at most ${maxFilters}`)
   return names.reduce((current, given) => {
     const [name = ''] = given.split(':', 1)
-    const filter = filters[name]
+    const filter = Object.hasOwn(filters, name) ? filters[name] : undefined
     if (filter === undefined)
       throw new DefinitionError(`the filter '${name}' is not one of ${Object.keys(filters).join(', ')}`)
     return filter(current, given.slice(name.length + 1))

@@ -7,8 +7,22 @@ import { DefinitionError } from '../base/definition-error.ts'
 import { environmentPlaceholder, fill, fillEnvironment } from '../base/placeholders.ts'
 import { storedWord, withoutPasswords } from '../base/secrets.ts'
 
-/** Throws a `DefinitionError` if a quote is not closed. */
+/** Linux passes no longer argument to a program. */
+const maxLength = 1 << 17
+const maxWords = 2000
+
+/** Throws a `DefinitionError` if a quote is not closed, or if no program could get these words. */
 export function words(command: string): string[] {
+  const refuse = (what: string): never => {
+    throw new DefinitionError(`the command that begins with ${JSON.stringify(command.slice(0, 40))} has ${what}`)
+  }
+  if (command.includes('\0')) refuse('a NUL character')
+  if (command.length > maxLength) refuse(`more than ${maxLength} characters, which is the limit`)
+  const all = splitWords(command)
+  return all.length > maxWords ? refuse(`more than ${maxWords} words, which is the limit`) : all
+}
+
+function splitWords(command: string): string[] {
   try {
     return split(command.replace(parts, protect))
   } catch (cause) {

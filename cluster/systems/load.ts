@@ -35,7 +35,7 @@ export function loadDefinition(name: string): SystemDefinition | MaelstromDefini
   const path = resolve(name)
   if (!existsSync(path)) throw new DefinitionError(`there is no file ${path}`)
   const isData = dataExtensions.includes(extname(path).toLowerCase())
-  const text = isData ? readText(path, DefinitionError).replace(/\r\n?/g, '\n') : ''
+  const text = isData ? readText(path, { Refusal: DefinitionError, maxMegabytes: 1 }).replace(/\r\n?/g, '\n') : ''
   const directory = dirname(path)
   const definition = isData
     ? (maelstromTemplate(text) ?? clusterTemplate(text, directory, path) ?? templateDefinition(text, directory, path))

@@ -6,16 +6,22 @@ import { yaml } from '../../base/lazy-packages.ts'
 import { fillEnvironment } from '../../base/placeholders.ts'
 import { isObject, problemOf, unknownFields } from '../../base/schema.ts'
 import { isSecretName, maskedDefinition, withoutPasswords } from '../../base/secrets.ts'
+import { checkLimits, LimitError } from '../../base/value-limits.ts'
 import { warn } from '../../base/warnings.ts'
 import { oddSpace, parseYaml } from '../../base/yaml-text.ts'
 
+const limits = { maxValues: 5000 }
+
 export function parseText(text: string, check?: (document: Document) => void): unknown {
   try {
-    const document = parseYaml(text)
+    const document = parseYaml(text, limits)
     check?.(document)
-    return document.toJS()
+    const value: unknown = document.toJS()
+    checkLimits(value, limits)
+    return value
   } catch (error) {
     if (error instanceof DefinitionError) throw error
+    if (error instanceof LimitError) throw new DefinitionError(error.message)
     // The message quotes lines of the file.
     const why = maskedDefinition(error instanceof Error ? error.message : String(error))
     // biome-ignore lint/plugin: the YAML parser's quote of the user's file
@@ -77,7 +83,8 @@ const spacedPlaceholder = /(?<![$%{])\{(?= |[\w.|-]+ ) *([a-zA-Z][\w.|-]*) *\}(?
 function closeUpPlaceholders(scalar: Scalar, field: string): void {
   const { value } = scalar
   if (typeof value !== 'string' || /^(summary|install)$|\.summary$/.test(field)) return
-  const isGraphQl = /(^|\.)query$/.test(field) || /\b(query|mutation)\b.*\{|\) *\{ /s.test(value)
+  const beforeBraces = value.slice(0, value.lastIndexOf('{') + 1)
+  const isGraphQl = /(^|\.)query$/.test(field) || /\b(query|mutation)\b/.test(beforeBraces) || /\) *\{ /.test(value)
   scalar.value = value.replace(spacedPlaceholder, (whole, name: string) => {
     if (!placeholderName.test(name)) return whole
     if (/[.|]/.test(name)) return `{${name}}`

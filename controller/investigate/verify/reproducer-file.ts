@@ -1,10 +1,12 @@
 /** A reproducer as a small YAML file for the user's repository. Its paths start in its own directory. */
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { dirname, isAbsolute, relative, resolve } from 'node:path'
 import * as v from 'valibot'
 import { yaml } from '../../../cluster/base/lazy-packages.ts'
+import { readText } from '../../../cluster/base/read-text.ts'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { checkLimits } from '../../../cluster/base/value-limits.ts'
 import { parseYaml } from '../../../cluster/base/yaml-text.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { isPlan, planProblem } from '../../../nemesis/plan/plan-schema.ts'
@@ -53,7 +55,8 @@ export function readReproducer(file: string, text?: string): Reproducer {
     })
   let value: unknown
   try {
-    value = parseYaml(text ?? readFileSync(file, 'utf8')).toJS()
+    value = parseYaml(text ?? readText(file)).toJS()
+    checkLimits(value)
   } catch (error) {
     throw wrong(reasonOf(error))
   }

@@ -3,6 +3,7 @@
 import { readText } from '../../../cluster/base/read-text.ts'
 import type { Options } from '../../../cluster/base/settings.ts'
 import { setting, UsageError } from '../../../cluster/base/usage.ts'
+import { checkLimits } from '../../../cluster/base/value-limits.ts'
 import { warn } from '../../../cluster/base/warnings.ts'
 import { type Plan, planVersion } from '../../../nemesis/plan/plan.ts'
 import { planProblem, unknownPlanFields } from '../../../nemesis/plan/plan-schema.ts'
@@ -15,6 +16,7 @@ export function readPlan(file: string, use: PlanUse): Plan {
   let plan: unknown
   try {
     plan = JSON.parse(readText(file))
+    checkLimits(plan)
   } catch (cause) {
     throw wrongPlan(file, cause instanceof Error ? cause.message : String(cause), cause)
   }
