@@ -4,6 +4,7 @@ import { delimiter, join } from 'node:path'
 import { DefinitionError } from '../base/definition-error.ts'
 import { isObject, problemOf, unknownFields } from '../base/schema.ts'
 import { nearest } from '../base/usage.ts'
+import { described } from '../interfaces/user-code.ts'
 import type { MaelstromDefinition, ReadyCheck, SystemDefinition } from './definition.ts'
 import { fixedPorts } from './nodes.ts'
 import { clusterSchema, commandFields, maelstromSchema, systemSchema } from './schema.ts'
@@ -15,7 +16,7 @@ export function checkDefinition(value: unknown): asserts value is SystemDefiniti
 
 /** The same for a definition of any kind, also that of a running cluster. */
 export function checkForm(value: unknown): void {
-  const problem = problemOf(schemaOf(value), value, 'the definition')
+  const problem = described('a getter', () => problemOf(schemaOf(value), value, 'the definition'))
   // A misspelled name may be the reason why a field is missing.
   if (problem !== undefined) throw new DefinitionError([problem, ...definitionWarnings(value)].join('\n'))
   const { options = {}, upgrade, vary } = value as Pick<SystemDefinition, 'options' | 'upgrade' | 'vary'>

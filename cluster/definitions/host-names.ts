@@ -1,6 +1,8 @@
 /** The names under which nodes find each other, and the advice for a name that no node has. */
+
 import { DefinitionError } from '../base/definition-error.ts'
 import type { DefinedNode } from '../interfaces/defined-node.ts'
+import { describeValue } from '../interfaces/user-code.ts'
 
 /** The address of each name, in lower case. */
 export type HostTable = ReadonlyMap<string, string>
@@ -33,7 +35,7 @@ const validName = /^(?=.{1,64}$)(?![\d.]+$)\w[\w-]*(\.\w[\w-]*)*$/
 export function checkHostNames(nodes: readonly Named[]): void {
   const owners = new Map<string, string>()
   for (const { hostname, id } of nodes) {
-    const given = `hostname is ${JSON.stringify(hostname)} for ${id}`
+    const given = `hostname is ${describeValue(hostname)} for ${id}`
     if (typeof hostname !== 'string' || !validName.test(hostname) || /(^|\.)localhost$/i.test(hostname))
       throw new DefinitionError(`${given}; expected a name such as raft-1, without a port, and not localhost`)
     const owner = owners.get(plainName(hostname))

@@ -2,6 +2,8 @@
 import { fileURLToPath } from 'node:url'
 import { inspect } from 'node:util'
 import { createContext, Script } from 'node:vm'
+import { DefinitionError } from '../base/definition-error.ts'
+import { UsageError } from '../base/usage.ts'
 import { isJson } from './workload-spec.ts'
 
 /** Frames of Node.js, of its `vm` and of installed packages do not show where a mistake is. */
@@ -46,4 +48,14 @@ export function withinTime<Result>(call: () => Result, timeoutMs: number): Resul
 
 export function isOverTime(error: unknown): boolean {
   return Object(error).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT'
+}
+
+/** Calls a function of the definition. Its exceptions are mistakes of the definition, not of the tester. */
+export function described<Result>(name: string, call: () => Result): Result {
+  try {
+    return call()
+  } catch (cause) {
+    if (cause instanceof DefinitionError || cause instanceof UsageError) throw cause
+    throw new DefinitionError(`${name} threw ${describeThrown(cause)}`, { cause })
+  }
 }

@@ -2,11 +2,12 @@
 import { createRequire } from 'node:module'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { warn } from '../../base/warnings.ts'
-import { describeThrown } from '../../interfaces/user-code.ts'
+import { described } from '../../interfaces/user-code.ts'
 import { checksOf, isInstalled } from '../check-definition.ts'
 import type { DefinedNode, SystemDefinition } from '../definition.ts'
 import { assignPorts, definedNodes, servingNodes } from '../nodes.ts'
-import { commandsOf, startOf } from './node-start.ts'
+import { type NodeCommand, startOf } from './node-start.ts'
+import { withoutVariables } from './project-paths.ts'
 
 /** Calls the functions that describe a node, and looks for the commands, packages and ports that it names. */
 export function checkCommands(
@@ -28,23 +29,13 @@ export function checkCommands(
   for (const node of nodes) {
     described('files', () => definition.files?.(node))
     const given = described('start', () => definition.start(node))
-    for (const [name, command] of Object.entries(commandsOf(given))) {
-      const what = name === '' ? 'start' : `start.${name}`
-      if (!Array.isArray(command)) throw new DefinitionError(`${what} is not a list of words`)
-      for (const [at, word] of command.entries()) {
-        if (typeof word === 'string' || typeof word === 'number') continue
-        throw new DefinitionError(`word ${at + 1} of ${what} is ${word}: ${command.slice(0, at + 1).join(' ')}`)
-      }
-    }
     const { commands, warnings } = startOf(definition, node, given)
     warnings.forEach(warn)
-    for (const [name, { words }] of Object.entries(commands)) {
-      const [file = ''] = words
-      if (!isInstalled(file)) {
+    for (const [name, command] of Object.entries(commands)) {
+      const file = programIn(command)
+      if (file !== undefined && !isInstalled(file)) {
         const { install } = definition
-        const advice = /^\w+=/.test(file)
-          ? '. It runs without a shell, so put `env` before variables'
-          : install && `. Install it: ${install}`
+        const advice = install && `. Install it: ${install}`
         throw new DefinitionError(`the command '${file}' is not installed${advice ?? ''}`)
       }
       for (const check of checksOf(definition, name)) {
@@ -62,14 +53,12 @@ export function checkCommands(
   if (joining) described('start', () => startOf(definition, joining))
 }
 
-/** Calls a function of the definition. Its exceptions are mistakes of the definition, not of the tester. */
-function described<Result>(name: string, call: () => Result): Result {
-  try {
-    return call()
-  } catch (cause) {
-    if (cause instanceof DefinitionError) throw cause
-    throw new DefinitionError(`${name} threw ${describeThrown(cause)}`, { cause })
-  }
+/** Returns `undefined` if a flag of `env`, or the command's own `PATH`, decides which program runs. */
+function programIn({ env, words }: NodeCommand): string | undefined {
+  if (words[0] !== 'env') return words[0]
+  const inner = withoutVariables(words)
+  const [file] = inner.words
+  return file?.startsWith('-') || 'PATH' in { ...env, ...inner.env } ? undefined : file
 }
 
 function isPackage(name: string): boolean {

@@ -6,7 +6,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
 import type { DefinedNode, SystemDefinition } from '../definition.ts'
 import { assignPorts, definedNodes, fixedPorts } from '../nodes.ts'
-import { commandsOf, startOf } from './node-start.ts'
+import { startOf } from './node-start.ts'
 import { WaitInterrupted } from './turns/wait-limit.ts'
 
 const mostNodes = 9
@@ -42,10 +42,8 @@ function describedNodes(
   try {
     const ports = assignPorts(definition, ids, (count) => Array.from({ length: count }, (_none, at) => 61_231 + at))
     return definedNodes({ definition, directory: '/', ports, shared: {}, options }, '127.61.23.').map((node) => {
-      const given = definition.start(node)
-      const isShort = Object.values(commandsOf(given)).some((command) => command.some((word) => word === undefined))
-      if (isShort) throw new Error('a list has no element for this node')
-      const { commands, files } = startOf(definition, node, given)
+      // Throws if a list has no element for this node.
+      const { commands, files } = startOf(definition, node)
       const words = Object.values(commands).flatMap((command) => [
         ...command.words,
         ...Object.values(command.env ?? {}),

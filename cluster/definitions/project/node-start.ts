@@ -1,6 +1,7 @@
 /** Decides how a node of a definition starts, for real processes and the simulation alike. */
 
 import { basename } from 'node:path'
+import { isObject } from '../../base/schema.ts'
 import { writtenOf } from '../clients/advice.ts'
 import type { CommandLine, DefinedNode, SystemDefinition } from '../definition.ts'
 import { hostTable } from '../host-names.ts'
@@ -12,6 +13,7 @@ import { argumentsOf, withoutVariables, withPathsInOptions, withProjectPaths } f
 import { checkBuilds, checkManaged } from './script-checks.ts'
 import { recordedCommand } from './scripts/last-command.ts'
 import { type Invocation, NotRecordable, type Variables } from './scripts/recorder.ts'
+import { startWords } from './start-words.ts'
 import { useProject } from './turns/turns.ts'
 
 export interface NodeCommand {
@@ -35,7 +37,7 @@ type Definition = InProject & Partial<Pick<SystemDefinition, 'connect'>>
 
 /** Several processes have names; a single one has the name ''. */
 export function commandsOf(start: ReturnType<SystemDefinition['start']>): Readonly<Record<string, CommandLine>> {
-  return Array.isArray(start) ? { '': start } : (start as Readonly<Record<string, CommandLine>>)
+  return isObject(start) ? (start as Readonly<Record<string, CommandLine>>) : { '': start as CommandLine }
 }
 
 /**
@@ -44,7 +46,9 @@ export function commandsOf(start: ReturnType<SystemDefinition['start']>): Readon
  */
 export function startOf(definition: Definition, node: DefinedNode, given = definition.start(node)): NodeStart {
   const project = definition[definedIn]
-  const lines = Object.entries(commandsOf(given)).map(([name, line]) => [name, line.map(String)] as const)
+  const lines = Object.entries(commandsOf(given)).map(
+    ([name, line]) => [name, startWords(name, line, project)] as const,
+  )
   if (project === undefined)
     return {
       commands: Object.fromEntries(lines.map(([name, words]) => [name, { words }])),

@@ -146,7 +146,11 @@ test.each([
   ['options:', "url: 'https://{address}'\nca: package.json\noptions:", 'expected a file with certificates'],
   ['options:', 'ready: { https: grpc, path: / }\noptions:', "ready names the port 'grpc'"],
   ['start: store', 'start: no-such-command', "the command 'no-such-command' is not installed"],
-  ['start: store', 'start: LEVEL=3 store', 'It runs without a shell, so put `env` before variables'],
+  ['start: store', 'start: LEVEL=3 no-such-command', "the command 'no-such-command' is not installed"],
+  ['{port.http}', '{id|constructor}', "the filter 'constructor' is not one of"],
+  ['{port.http}', '{id|json|json|json|json|json|json|json|json|json|json|json}', 'expected at most 10'],
+  ['{port.http}', '{all.all.all.id}', 'nests too many lists of nodes'],
+  ['{port.http}', '{clientId}', 'put it into `headers`, or the request of an operation'],
   ['start: store', 'ready: { port: grpc }\nstart: ls', "ready names the port 'grpc', which is not in ports"],
 ])('%s written as %s is refused', (right, wrong, message) => {
   expect(() => {

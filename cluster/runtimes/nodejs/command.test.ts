@@ -1,6 +1,8 @@
+import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { words } from '../../definitions/command-words.ts'
+import { projectWith, startsIn } from '../../definitions/project/project.fixture.ts'
 import { programOf } from './command.ts'
 
 const plain = { script: '/store/a.ts', args: ['--port', '1'], env: {}, preloads: [] }
@@ -35,4 +37,28 @@ test.each([
   ['node', 'names no script'],
 ])('%s is refused', (command, why) => {
   expect(() => programOf({ words: words(command) }, '/store')).toThrow(why)
+})
+
+test.for([
+  'A=1 B={id} node a.js',
+  'env A=1 B={id} exec node a.js',
+  'exec env A=1 B={id} node a.js',
+  'cross-env A=1 B={id} node a.js',
+])('both runtimes accept %s', { tags: ['slow'] }, (start) => {
+  const directory = projectWith({ 'a.js': 'console.log(process.env.A, process.env.B)' })
+  const { words: [file = '', ...args] = [] } = startsIn(directory, `start: ${start}`)[0]?.commands[''] ?? {}
+  expect(execFileSync(file, args, { encoding: 'utf8' })).toBe('1 n1\n')
+  expect(programOf({ words: [file, ...args] }, '/')).toMatchObject({
+    script: join(directory, 'a.js'),
+    env: { A: '1', B: 'n1' },
+  })
+})
+
+test('both runtimes find a launcher among the packages of the project', () => {
+  vi.stubEnv('PATH', '')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const directory = projectWith({ 'a.ts': '', 'node_modules/.bin/tsx': '' })
+  const { words = [] } = startsIn(directory, 'start: tsx a.ts')[0]?.commands[''] ?? {}
+  expect(words).toEqual([join(directory, 'node_modules/.bin/tsx'), join(directory, 'a.ts')])
+  expect(programOf({ words }, '/').launcher).toBe('tsx')
 })

@@ -3,6 +3,7 @@ import { isObject } from '../../../cluster/base/schema.ts'
 import { maskAssignedSecrets, maskSecretVariables } from '../../../cluster/base/secrets.ts'
 import type { DefinedNode, SystemDefinition } from '../../../cluster/definitions/definition.ts'
 import { commandsOf } from '../../../cluster/definitions/project/node-start.ts'
+import { described } from '../../../cluster/interfaces/user-code.ts'
 
 const source = 'the definition'
 
@@ -22,10 +23,14 @@ export function withMaskedStarts<Definition extends Pick<SystemDefinition, 'star
     ...definition,
     ...(upgrade?.start && { upgrade: withMaskedStarts({ ...upgrade, start: upgrade.start }) }),
     start(node) {
-      const commands = definition.start(node)
-      // `checkCommands` reports a result of another form.
-      for (const command of Object.values(commandsOf(commands ?? [])))
-        if (Array.isArray(command)) maskSecretsInWords(command.map(String), node)
+      const commands = described('start', () => definition.start(node))
+      // `startOf` reports a result of another form.
+      for (const command of Object.values(commandsOf(commands)))
+        if (Array.isArray(command))
+          maskSecretsInWords(
+            command.filter((word) => typeof word === 'string'),
+            node,
+          )
       return commands
     },
   }
@@ -33,7 +38,7 @@ export function withMaskedStarts<Definition extends Pick<SystemDefinition, 'star
 
 /** A variable of `env` is a whole word. Any other word may be a line for a shell. A path in the node's directory is no secret. */
 function maskSecretsInWords(words: readonly string[], { dir }: DefinedNode): void {
-  let isInEnv = false
+  let isInEnv = true // A command may begin with its variables.
   for (const word of words) {
     const [, name, value] = /^(\w+)=(.*)$/s.exec(word) ?? []
     if (!isInEnv || name === undefined) maskAssignedSecrets(word.replaceAll(dir, '{dir}'), source)

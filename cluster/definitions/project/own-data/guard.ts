@@ -27,7 +27,8 @@ export interface Escape extends Setting {
 }
 
 /** The variables of the package managers describe the package. */
-export const ofManager = /^(p?npm_|PNPM_|YARN_|COREPACK_|BERRY_|(NODE|INIT_CWD|PROJECT_CWD|HOME|EDITOR|NODE_OPTIONS)$)/
+export const ofManager =
+  /^(p?npm_|PNPM_|YARN_|COREPACK_|BERRY_|NODE_RUN_|(NODE|INIT_CWD|PROJECT_CWD|HOME|EDITOR|NODE_OPTIONS)$)/
 
 /**
  * Reads a file of variables, and masks its secrets from now on. `env` has the variables of the node's command. Some programs

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -6,6 +7,7 @@ import { masked } from '../../../base/secrets.ts'
 import { isInstalled } from '../../check-definition.ts'
 import { projectWith, startsIn } from '../project.fixture.ts'
 import { useScriptsOf } from './last-command.ts'
+import { environmentWith, type Variables } from './recorder.ts'
 
 function project(scripts: object, files: Record<string, string> = {}): string {
   return projectWith({
@@ -37,6 +39,30 @@ test.each([
   expect(startsIn(directory, `start: ${start}`)[0]?.commands['']?.words.join(' ').replaceAll(directory, '~')).toBe(
     expected,
   )
+})
+
+test.for(['node --run start --', 'node --run=outer --'])(
+  '%s gives its script what Node.js gives it',
+  { tags: ['slow'] },
+  (start) => {
+    const print = `const { ID, NODE_RUN_PACKAGE_JSON_PATH, NODE_RUN_SCRIPT_NAME, PATH } = process.env
+    console.log(process.argv.slice(1), ID, NODE_RUN_PACKAGE_JSON_PATH, NODE_RUN_SCRIPT_NAME, PATH)`
+    const scripts = { prestart: 'exit 1', start: 'ID=own-$ID node a.js first', outer: 'node --run start -- second' }
+    const directory = project(scripts, { 'a.js': print })
+    const {
+      env = {},
+      managed,
+      words = [],
+    } = startsIn(directory, `start: ID=1 ${start} 'a b' {id}`)[0]?.commands[''] ?? {}
+    const outputOf = ([file = '', ...args]: readonly string[], variables: Variables): string =>
+      execFileSync(file, args, { cwd: directory, env: environmentWith(variables), encoding: 'utf8' })
+    expect([managed, words]).toEqual([undefined, expect.arrayContaining([join(directory, 'a.js')])])
+    expect(outputOf(words, env)).toBe(outputOf([...start.split(' '), 'a b', 'n1'], { ID: '1' }))
+  },
+)
+
+test('a script that is missing is reported for node --run', () => {
+  expect(() => threeNodes(project({}), 'node --run start')).toThrow("has no script 'start'")
 })
 
 describe.skipIf(!isInstalled('npm'))('a script (needs npm)', { tags: ['slow'] }, () => {
@@ -103,7 +129,7 @@ describe.skipIf(!isInstalled('npm'))('a script (needs npm)', { tags: ['slow'] },
     ['node a.js; echo stopped', /ends in echo/],
     ['node a.js && ./stop.sh', /ends in stop.sh/],
     ['nest start', /ends in nest/],
-    ['node --run dev', /node --run/],
+    ['node --no-warnings --run dev', /node --run/],
     ['nodemon --exec=babel-node a.js', /nodemon chooses/],
     ['cp a.ts $ID.ts && node a.js', /`cp a.ts \$ID.ts` depends on the node/],
     ['OWN=$ID; echo $OWN >id && node a.js', /depends on the node/],

@@ -58,6 +58,7 @@ const managerVariable = /^(?!npm_config_argv)(p?npm_config_|yarn_|corepack_|(PAT
 /** Returns `undefined` for any other command, such as `npm install`. */
 export function managerCallIn({ directory, words: [program = '', ...given] }: Invocation): ManagerCall | undefined {
   const tool = basename(program)
+  if (tool === 'node') return nodeCallIn({ directory, words: [program, ...given] })
   if (!['npm', 'pnpm', 'yarn'].includes(tool)) return undefined
   const manager = [program]
   let [prefix, choosesWorkspace] = [directory, false]
@@ -90,9 +91,20 @@ export function managerCallIn({ directory, words: [program = '', ...given] }: In
   return { runs: isProgram ? 'program' : 'script', manager, verb, name, flags, args: given, prefix }
 }
 
+/** `node --run NAME`, with any arguments after `--`. */
+function nodeCallIn({
+  directory,
+  words: [program = '', flag = '', ...others],
+}: Omit<Invocation, 'env'>): ManagerCall | undefined {
+  const [verb, name, dashes = '--', ...args] = [...flag.split(/(?<=^--run)=/), ...others]
+  if (verb !== '--run' || name === undefined || dashes !== '--') return undefined
+  return { runs: 'script', manager: [program], verb, name, flags: [], args, prefix: directory }
+}
+
 /** The scripts that run up to the named one, which comes last. Throws a `DefinitionError` if the package manager fails. */
 export function scriptsFor(call: ManagerCall, { directory, env }: Invocation): Script[] {
   if (call.runs === 'program') return [programScript(call, env)]
+  if (call.verb === '--run') return [nodeScript(call, env)]
   const settings = Object.fromEntries(Object.entries(env).filter(([name]) => managerVariable.test(name)))
   const asked = { ...call, args: call.args.length > 0 ? [argumentsMark] : [] }
   return remembered(['scripts', asked, directory, settings], () => ask(asked, { directory, env: settings }))
@@ -144,6 +156,29 @@ function programScript({ args, flags, name, prefix }: ManagerCall, env: Variable
     env: { PATH: [bin, env.PATH ?? process.env.PATH].join(delimiter) },
     directory: prefix,
   }
+}
+
+/** The shell of `node --run` cannot be replaced, so its script is read from `package.json`. It runs no `pre` script. */
+function nodeScript(call: ManagerCall, env: Variables): Script {
+  const { args, name, prefix } = call
+  const directory = directoryWith('package.json', prefix)
+  if (directory === undefined) throw refusal(call, `there is no package.json in ${prefix} or above it`)
+  const manifest = join(directory, 'package.json')
+  const text = manifestAbove(directory).scripts?.[name]
+  if (typeof text !== 'string') throw refusal(call, `${manifest} has no script '${name}'`)
+  const PATH = [...binFoldersFrom(prefix), env.PATH ?? process.env.PATH].join(delimiter)
+  return {
+    name,
+    shell: 'sh',
+    text: args.length > 0 ? `${text} ${argumentsMark}` : text,
+    env: { PATH, NODE_RUN_SCRIPT_NAME: name, NODE_RUN_PACKAGE_JSON_PATH: manifest },
+    directory,
+  }
+}
+
+function binFoldersFrom(directory: string): string[] {
+  const above = dirname(directory) === directory ? [] : binFoldersFrom(dirname(directory))
+  return [...[join(directory, 'node_modules/.bin')].filter(existsSync), ...above]
 }
 
 type Place = Omit<Invocation, 'words'>

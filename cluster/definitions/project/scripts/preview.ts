@@ -40,7 +40,7 @@ export function namesReadBy(words: readonly string[], directory: string, depth =
   const [program = '', ...args] = (words[0] === 'run' ? ['yarn', ...words] : words).filter(
     (word) => !/^\w+=|^-|^(npx|run|run-script)$/.test(word),
   )
-  if (/^(npm|pnpm|yarn)$/.test(program) && depth < 5) {
+  if ((/^(npm|pnpm|yarn)$/.test(program) || (program === 'node' && words.includes('--run'))) && depth < 5) {
     const { scripts = {} } = manifestAbove(directory)
     const commands = [`pre${args[0]}`, args[0] ?? '']
       .flatMap((name) => commandsIn(String(scripts[name] ?? '')))
