@@ -174,6 +174,16 @@ const cases: Record<string, { lines: readonly Line[]; sequential: Answer; text: 
     sequential: 'yes',
     text: 'The key is still sequentially consistent, so no single client can notice the anomaly.',
   },
+  'a client that reads while its own write is still open': {
+    lines: [
+      { ...anEvent(1, 1, 'invoke', 'write', 1), client: 1 },
+      ...did(2, 2, 'read', undefined, { value: null }).map((line) => ({ ...line, client: 1 })),
+      { ...anEvent(4, 1, 'ok', 'write', {}), client: 1 },
+      ...did(5, 3, 'read', undefined, { value: null }),
+    ],
+    sequential: 'yes',
+    text: 'The key is still sequentially consistent, so no single client can notice the anomaly.',
+  },
   'a client that goes back in time': {
     lines: [
       ...did(1, 1, 'write', 1, {}),

@@ -64,8 +64,7 @@ function hasPhantomRead(operations: readonly RecordedOperation[], initial: KvVal
 
 export function sessionsOf(operations: readonly RecordedOperation[]): readonly SessionHistory[] {
   const bySession = Map.groupBy(operations, ({ client, process }) => client ?? process)
-  return [...bySession.values()].map((ofSession) => {
-    const ordered = ofSession.toSorted(byCall)
+  return [...bySession.values()].flatMap(withoutOverlaps).map((ordered) => {
     const answered = ordered.filter((each) => !isPending(each))
     const pending = ordered.filter(isPending).map((operation) => ({
       operation,
@@ -75,6 +74,15 @@ export function sessionsOf(operations: readonly RecordedOperation[]): readonly S
     }))
     return { answered, pending }
   })
+}
+
+/** An operation gets its own session if its client began the next one before the response. Each session is sorted. */
+function withoutOverlaps(ofSession: readonly RecordedOperation[]): RecordedOperation[][] {
+  const ordered = ofSession.toSorted(byCall)
+  const overlapped = new Set(
+    ordered.filter((each, at) => !isPending(each) && (ordered[at + 1]?.call ?? Infinity) < each.return),
+  )
+  return [ordered.filter((each) => !overlapped.has(each)), ...Array.from(overlapped, (each) => [each])]
 }
 
 const names: Record<keyof Guarantees, string> = {

@@ -106,7 +106,7 @@ export interface Promises {
   readonly rejoinsEmpty?: boolean | undefined
   /** A node syncs a directory before it relies on a changed name in it. Simulated campaigns then draw `disk-step:names`. */
   readonly syncsDirectories?: boolean | undefined
-  /** A write that is sent again with its `{clientId}` and `{serial}` takes effect only once. Only YAML can promise it. */
+  /** A write that is sent again with its `{clientId}` and `{serial}` takes effect only once, and has one result. Only YAML can promise it. */
   readonly exactlyOnce?: boolean | undefined
 }
 

@@ -16,7 +16,7 @@ export interface Cues {
   /** Sends concurrent writes, by default one. They follow no hint to the leader. */
   write(node: NodeId, options?: WriteOptions): Cued
   /** Reads the keys of the newest acknowledged writes, by default one. It follows no hint to the leader. */
-  read(node: NodeId, options?: { readonly keys?: number; readonly timeoutMs?: number }): Cued
+  read(node: NodeId, options?: ReadOptions): Cued
   /** Why `write` and `read` send nothing with this workload. */
   readonly whyNot: string | undefined
 }
@@ -26,6 +26,13 @@ interface WriteOptions {
   readonly timeoutMs?: number
   /** Thousands of such writes follow. They share fewer keys, as the final reads take each key many times. */
   readonly isBulk?: boolean
+}
+
+interface ReadOptions {
+  readonly keys?: number
+  /** This key is read instead. */
+  readonly key?: string
+  readonly timeoutMs?: number
 }
 
 /** Counts the ops of one cue. The numbers change as the ops end. */
@@ -114,11 +121,12 @@ export class CuedClients implements Cues {
     return this.#sendAll(node, writes, timeoutMs)
   }
 
-  read(node: NodeId, { keys = 1, timeoutMs = defaultTimeoutMs } = {}): Cued {
+  read(node: NodeId, { key, keys = 1, timeoutMs = defaultTimeoutMs }: ReadOptions = {}): Cued {
     const { anyReads, previousReads } = this.#options.options
     // With these options, the user has asked for reads at the leader only.
-    const wanted = anyReads === 0 && previousReads === 0 ? [] : this.#newestKeys.slice(0, keys)
-    const reads = wanted.flatMap((key) => this.#requests?.read(key) ?? [])
+    const isLeaderOnly = anyReads === 0 && previousReads === 0
+    const wanted = key === undefined ? this.#newestKeys.slice(0, keys) : [key]
+    const reads = (isLeaderOnly ? [] : wanted).flatMap((each) => this.#requests?.read(each) ?? [])
     return this.#sendAll(node, reads, timeoutMs)
   }
 

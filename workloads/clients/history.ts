@@ -25,6 +25,9 @@ export interface Invocation {
   readonly node: NodeId
 }
 
+type Completion = (reply: Reply, response?: Response) => HistoryEvent
+type Caller = Readonly<Record<'client' | 'process', number>>
+
 export interface Counts {
   readonly invoke: number
   readonly ok: number
@@ -98,23 +101,36 @@ export class History {
       this.#options.isSimulated && value !== undefined ? { f, key, value: compacted(value), node } : invocation
     this.#open[client] = open
     this.#opsByKey.set(key, (this.#opsByKey.get(key) ?? 0) + 1)
-    const event = this.#record(client, open)
+    const event = this.#record({ client, process: this.process(client) }, open)
     this.#invoked[client] = event
     return event
   }
 
   /** Ends the client's open op. Must be called after the reply was read. */
   complete(client: number, reply: Reply, response?: Response): HistoryEvent {
-    const invocation = this.#open[client]
-    assert(invocation !== undefined, `client ${client} has no op open`)
-    const node = reply.type === 'ok' ? reply.node : undefined
-    this.#open[client] = undefined
-    const event = this.#record(client, node === undefined ? invocation : { ...invocation, node }, reply)
-    if (reply.type !== 'ok') this.responses.contacts.set(event.index, reply.contact)
-    const invoked = this.#invoked[client]
-    if (response && invoked) this.responses.add(invoked, event, response)
+    const event = this.#release(client)(reply, response)
     if (reply.type === 'info') this.#replaceProcess(client)
     return event
+  }
+
+  /** Lets the client go on as a new process. Its op stays open in the old one, until the returned function ends it. */
+  leaveOpen(client: number): Completion {
+    const complete = this.#release(client)
+    this.#replaceProcess(client)
+    return complete
+  }
+
+  #release(client: number): Completion {
+    const [invocation, invoked, process] = [this.#open[client], this.#invoked[client], this.process(client)]
+    assert(invocation !== undefined, `client ${client} has no op open`)
+    this.#open[client] = undefined
+    return (reply, response) => {
+      const node = reply.type === 'ok' ? reply.node : undefined
+      const event = this.#record({ client, process }, node === undefined ? invocation : { ...invocation, node }, reply)
+      if (reply.type !== 'ok') this.responses.contacts.set(event.index, reply.contact)
+      if (response && invoked) this.responses.add(invoked, event, response)
+      return event
+    }
   }
 
   #replaceProcess(client: number): void {
@@ -124,14 +140,14 @@ export class History {
     this.#lastProcess = Math.max(this.#lastProcess, process)
   }
 
-  #record(client: number, { f, key, value, node }: Invocation, reply?: Reply): HistoryEvent {
+  #record({ client, process }: Caller, { f, key, value, node }: Invocation, reply?: Reply): HistoryEvent {
     const { clock, startUs, sink, isSimulated } = this.#options
     this.#lastUs = Math.max(this.#lastUs, clock.monotonicUs() - startUs)
     const type = reply?.type ?? 'invoke'
     const built: { -readonly [Field in keyof HistoryEvent]: HistoryEvent[Field] } = {
       index: this.#events.length,
       timeUs: this.#lastUs,
-      process: this.process(client),
+      process,
       type,
       f,
       key,

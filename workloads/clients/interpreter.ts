@@ -3,6 +3,7 @@
  * callbacks, never promises or files.
  */
 import assert from 'node:assert/strict'
+import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import type { Random } from '../../cluster/base/random.ts'
 import type { LeaderTracker } from '../../cluster/interfaces/events.ts'
@@ -12,7 +13,7 @@ import { type Connection, type NodeId, type System, servingNodesOf } from '../..
 import type { DrawnOp, Generator } from '../generators/generator.ts'
 import { ClientView } from './client-view.ts'
 import type { History } from './history.ts'
-import type { RepeatedWrites } from './repeated-writes.ts'
+import type { RepeatedOp, RepeatedWrites } from './repeated-writes.ts'
 
 export interface InterpretOptions {
   readonly system: System
@@ -28,7 +29,7 @@ export interface InterpretOptions {
   readonly opTimeoutMs: number
   /** Returns the timeout of an op, if it is another one. */
   readonly timeoutFor?: ((client: number, request: Request) => number | undefined) | undefined
-  readonly repeats?: Pick<RepeatedWrites, 'offer'> | undefined
+  readonly repeats?: RepeatedWrites | undefined
   /** See `ClientView.preferred`. Default: false. */
   readonly prefersLeader?: boolean | undefined
   readonly history: History
@@ -177,13 +178,32 @@ class Interpreter implements Interpretation {
       assert(isOpen, `${node} ended a call of client ${client.number} twice`)
       isOpen = false
       if (isAbandoned) return
-      if (repeats?.offer({ request, node, invocation }, reply, response)) disconnect(client, node)
-      this.#ended(client, node, reply, response)
+      const repeated = repeats?.choose({ request, node, invocation, reply, response })
+      if (repeats && repeated) this.#repeat(client, repeated, repeats)
+      else this.#ended(client, node, reply, response)
     })
   }
 
+  #repeat(client: Client, op: RepeatedOp, repeats: RepeatedWrites): void {
+    const { invocation, node, reply, response } = op
+    disconnect(client, node)
+    if (reply.type === 'ok') {
+      repeats.repeat(op)
+      this.#ended(client, node, reply, response)
+    } else if (repeats.blocksClient) {
+      repeats.retry(op, (last, lastResponse) => this.#ended(client, node, last, lastResponse))
+    } else {
+      repeats.retry(op, this.#options.history.leaveOpen(client.number))
+      // The generator learns only what its client has seen.
+      this.#goOn(client, node, reply, { ...invocation, type: 'info', error: reply.error })
+    }
+  }
+
   #ended(client: Client, node: NodeId, reply: Reply, response?: Response): void {
-    const event = this.#options.history.complete(client.number, reply, response)
+    this.#goOn(client, node, reply, this.#options.history.complete(client.number, reply, response))
+  }
+
+  #goOn(client: Client, node: NodeId, reply: Reply, event: HistoryEvent): void {
     // A late answer on this connection must not be taken for the answer to a later op.
     if (reply.type === 'info') disconnect(client, node)
     const waitUs = client.view.learn(node, reply)
@@ -194,7 +214,7 @@ class Interpreter implements Interpretation {
   }
 
   /** Passes an event to the generator. If that changes the generator, it is called again for pending clients. */
-  #update(event: Parameters<Generator['update']>[0]): void {
+  #update(event: HistoryEvent): void {
     const updated = this.#generator.update(event)
     if (updated === this.#generator) return
     this.#generator = updated

@@ -44,6 +44,13 @@ test.each<[string, number | null, Response, Response, unknown[]]>([
   expect(await cas(operations, from, read, write)).toEqual(expected)
 })
 
+test('a repetition reports no mismatch, because its first attempt may have changed the value', async () => {
+  const server = createServer((_request, response) => response.end('{"value":6,"index":18}'))
+  const { call } = clientOf(operations, [await listening(server)])
+  const ids = { requestId: 1, clientId: 1, serial: 1 }
+  expect(await call({ f: 'cas', key: 'k', value: [5, 6] }, 30_000, { ids })).toMatchObject({ type: 'fail' })
+})
+
 test('the version may be a header, and an absent key may need another request', async () => {
   const fields = operations
     .replace('version: index', 'version: $headers.ETag')

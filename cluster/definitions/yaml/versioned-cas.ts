@@ -5,6 +5,7 @@
  * - The read has another value: a mismatch, at the moment of that read.
  * - The write succeeds: the key had that version, and so the expected value.
  * - The read fails, or the version has changed: no effect. The value may be the same again, so that is no mismatch.
+ * - The read of a repetition has another value: no result, because the first attempt may have written that value.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { DefinitionError } from '../../base/definition-error.ts'
@@ -57,7 +58,9 @@ export function versionedCas(read: Send<Versioned>, write: Send<unknown>): Send<
     const { value, version } = await read(client, { key: args.key ?? null }).catch((cause: unknown) => {
       throw cause instanceof DefinitionError ? cause : new Failure(`its read failed: ${textOf(cause)}`, { cause })
     })
-    if (!isDeepStrictEqual(value, args.from)) return false
+    const isMismatch = !isDeepStrictEqual(value, args.from)
+    if (isMismatch && operation?.delivery.ids) throw new Failure('the value has changed since the first attempt')
+    if (isMismatch) return false
     if (operation) operation.isOnlyReading = false
     const result = await write(client, { ...args, version })
     if (result !== false) return result

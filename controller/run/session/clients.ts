@@ -95,6 +95,7 @@ export class Clients {
       clock,
       random: random.fork('repeats'),
       operations: workload.operations,
+      cues: this.cues,
       share: exactlyOnce ? plan.repeatShare : undefined,
     })
   }
@@ -138,6 +139,7 @@ export class Clients {
   abandon(): void {
     this.cues.abandon()
     this.#interpreter?.abandon()
+    this.repeats.stop()
   }
 
   /** Ends cues, silences, long timeouts and repetitions. The ordinary clients continue. */
