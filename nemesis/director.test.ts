@@ -140,7 +140,7 @@ test.each([
 })
 
 /** Plays these steps once, at a leader that acknowledges its first `accepted` writes. Returns what happened, in order. */
-function playedOnce(steps: readonly Step[], { accepted = Infinity, durationMs = 30_000 } = {}) {
+function playedOnce(steps: readonly Step[], { accepted = Infinity, durationMs = 30_000, snapshotEvery = 0 } = {}) {
   const clock = new Scheduler()
   const system = new ScriptedSystem({ nodes, scheduler: clock })
   const happened: string[] = []
@@ -151,6 +151,8 @@ function playedOnce(steps: readonly Step[], { accepted = Infinity, durationMs = 
   const acknowledge = (node: string): void => {
     if (acknowledged >= accepted) return
     acknowledged++
+    if (acknowledged % snapshotEvery === 0)
+      system.emit({ type: 'trace', node, event: { type: 'snapshot-taken', index: acknowledged } })
     director.acknowledged(node)
   }
   const list = ['s1', 's2'].map((id) => ({ id, name: 'test', steps }))
@@ -162,7 +164,7 @@ function playedOnce(steps: readonly Step[], { accepted = Infinity, durationMs = 
     hasOddList: () => false,
     begin() {
       note('fault')
-      return { end() {}, isDone: () => true }
+      return { end: (lacks) => lacks && note(`no ${lacks}`), isDone: () => true }
     },
     checkLiveness: () => note('check'),
     onPlayed: () => note('end'),
@@ -194,6 +196,22 @@ test('a step fill ends its scenario if the nodes stop acknowledging, and the liv
   expect(playedOnce(filling, { accepted: 30 }).happened).toEqual(
     ['check', 'check', 'end'].map((what) => `${what} after 30 writes`),
   )
+})
+
+const compacting: readonly Step[] = [
+  { step: 'choose', as: 'node', role: 'leader', count: 1, outside: [], draw: 0 },
+  { step: 'begin', as: 'first', fault: 'kill', target: { pick: 'one', draw: 0 } },
+  { step: 'fill', count: 100, outside: [], burst: 10, snapshotOf: 'node', needsSnapshot: true },
+  { step: 'begin', as: 'second', fault: 'kill', target: { pick: 'one', draw: 0 } },
+]
+
+test.each([
+  [{ snapshotEvery: 70 }, 'fault after 70 writes', 'fault after 140 writes'],
+  [{ snapshotEvery: 900 }, 'no snapshot after 100 writes', 'no snapshot after 200 writes'],
+  [{ accepted: 30 }, 'no writes after 30 writes', 'no writes after 30 writes'],
+])('with %j, each fill waits for its own snapshot, or tells the faults what it lacks', (store, first, second) => {
+  const { bursts, happened } = playedOnce(compacting, store)
+  expect([bursts[0], happened[1], happened[4]]).toEqual(['10 at n2', first, second])
 })
 
 test('scenarios that end the main phase are each played once, also after its estimated duration', () => {

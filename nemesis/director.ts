@@ -10,7 +10,7 @@ import type { Cues } from '../workloads/clients/cues.ts'
 import { Coroutine, type Waiting } from './coroutine.ts'
 import { idInRound } from './plan/fault-id.ts'
 import type { LivenessCheck } from './plan/liveness-check.ts'
-import type { PlannedFault } from './plan/plan.ts'
+import type { FaultEvidence, PlannedFault } from './plan/plan.ts'
 import type {
   BeginStep,
   ChooseStep,
@@ -50,7 +50,8 @@ export interface DirectorOptions {
 }
 
 export interface DirectedFault {
-  end(): void
+  /** `lacks` says why its scenario ends early. */
+  end(lacks?: FaultEvidence['lacks']): void
   /** Whether a fault that works towards a goal, such as a change of members, a hold or a disk error, has reached it. True for other faults. */
   isDone(): boolean
 }
@@ -63,6 +64,7 @@ interface Play {
   readonly faults: Map<string, DirectedFault>
   /** Exists while the clients are silent. */
   endSilence?: (() => void) | undefined
+  lacks?: FaultEvidence['lacks']
 }
 
 /** Until a fault has taken effect, acknowledgements say nothing about it. */
@@ -91,6 +93,8 @@ export class Director {
   #recent: NodeId[] = []
   readonly #failoversMs: number[] = []
   readonly #down = new Set<NodeId>()
+  /** The nodes that have reported a snapshot since the latest fault began. */
+  readonly #compacted = new Set<NodeId>()
   readonly #unsubscribe: () => void
   #hasAwaitedFailover = false
   /** How often the leader was unknown. */
@@ -105,6 +109,7 @@ export class Director {
     this.#unsubscribe = options.system.subscribe((event) => {
       if (event.type === 'node-dead') this.#down.add(event.node)
       if (event.type === 'node-ready') this.#down.delete(event.node)
+      if (event.type === 'trace' && event.event.type === 'snapshot-taken') this.#compacted.add(event.node)
     })
     this.#coroutine = new Coroutine(this.#playAll(), options.clock)
   }
@@ -160,7 +165,7 @@ export class Director {
       if (step.step !== 'failover' && step.step !== 'fill') yield* this.#take(step, play)
       else if (!(yield* step.step === 'fill' ? this.#fill(step, play) : this.#failover(step, play))) break
     }
-    for (const fault of play.faults.values()) fault.end()
+    for (const fault of play.faults.values()) fault.end(play.lacks)
     play.endSilence?.()
   }
 
@@ -232,6 +237,7 @@ export class Director {
   }
 
   #begin({ fault, from, on, target }: BeginStep, { faults, id, name, nodes }: Play): DirectedFault {
+    this.#compacted.clear()
     return this.#options.begin({
       id: `${id}.${faults.size + 1}`,
       composite: name,
@@ -274,19 +280,27 @@ export class Director {
     return true
   }
 
-  *#fill({ count, fault: name = '', outside }: FillStep, play: Play): Waiting<boolean> {
+  *#fill(step: FillStep, play: Play): Waiting<boolean> {
+    play.lacks = yield* this.#lackAfter(step, play)
+    return play.lacks === undefined
+  }
+
+  /** Sends the writes of the step. Returns what they have not achieved. */
+  *#lackAfter(step: FillStep, play: Play): Waiting<Play['lacks']> {
+    const { count, fault: name = '', needsSnapshot, outside, snapshotOf = '' } = step
     const nodes = this.#outside(outside, play)
     const goal = this.#writesOf(nodes) + count
     let progressMs = this.#nowMs
     const fault = play.faults.get(name)
-    for (let done = goal - count; done < goal && !fault?.isDone(); done = this.#writesOf(nodes)) {
-      const burst = Math.min(fault ? fillBurst.untilFault : fillBurst.usual, goal - done)
+    const isReached = () => fault?.isDone() || play.nodes.get(snapshotOf)?.some((node) => this.#compacted.has(node))
+    for (let done = goal - count; done < goal && !isReached(); done = this.#writesOf(nodes)) {
+      const burst = Math.min(step.burst ?? (fault ? fillBurst.untilFault : fillBurst.usual), goal - done)
       this.#writeAtLeader(nodes, { count: burst, isBulk: true })
       yield* this.#writes(nodes, burst, this.#failoverMs)
       if (this.#writesOf(nodes) > done) progressMs = this.#nowMs
-      else if (this.#nowMs - progressMs >= timeLimits * this.#failoverMs) return false
+      else if (this.#nowMs - progressMs >= timeLimits * this.#failoverMs) return 'writes'
     }
-    return true
+    return needsSnapshot && !isReached() ? 'snapshot' : undefined
   }
 
   #writesOf(nodes: readonly NodeId[]): number {

@@ -19,6 +19,7 @@ export interface Entry {
   /** How many of the events that the fault waits for have happened. */
   counted: number
   skipped?: string
+  lacks?: FaultEvidence['lacks']
   resolved?: ResolvedTarget
   /** What it has done with the controls of the system. */
   readonly begun: BegunFault[]
@@ -64,6 +65,7 @@ export function evidenceOf(entry: Entry, run: RunSoFar): FaultEvidence {
     ...(repairedUs === undefined ? {} : { endedUs: repairedUs - run.startUs }),
     ...(resolved === undefined ? {} : { resolved, ...(effectOf(entry, resolved, run) ?? failureOf(entry, run)) }),
     ...(skipped === undefined ? {} : { skipped }),
+    ...(entry.lacks && { lacks: entry.lacks }),
   }
 }
 

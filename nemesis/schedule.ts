@@ -152,7 +152,8 @@ export class Schedule {
     const entry = this.#injector.entryOf({ ...fault, begin: { atMs }, forMs: untilEndMs })
     this.#entries.push(entry)
     if (entry.state === 'planned') this.#beginOrPostpone(entry)
-    const end = (): void => {
+    const end: DirectedFault['end'] = (lacks) => {
+      entry.lacks ??= lacks
       if (entry.state !== 'active') return
       entry.cancel()
       entry.planned = { ...entry.planned, forMs: nowMs() - atMs }

@@ -46,6 +46,17 @@ test.each([
   expect(tallyOf(played(name, idle), allScenarios).scenarios).toEqual({ [name]: { tries: 1, effects: 1 } })
 })
 
+test.each([
+  ['writes', { why: 'the nodes stopped acknowledging its writes' }],
+  ['snapshot', { why: 'its writes led to no snapshot', lacksSnapshot: true }],
+] as const)('a scenario that lacks its %s does not count, although all its faults took effect', (lacks, count) => {
+  const run = played('short-backlog', [])
+  const evidence = run.evidence.map((each) => ({ ...each, lacks }))
+  expect(tallyOf({ ...run, evidence }, allScenarios).scenarios).toEqual({
+    'short-backlog': { tries: 1, effects: 0, ...count },
+  })
+})
+
 test('a scenario that the plan has cut short does not count', () => {
   const { plan, ...run } = played('sleeper', [])
   const list = plan.scenarios!.list.map((scenario) => ({ ...scenario, isCutShort: true as const }))

@@ -1,7 +1,7 @@
 /** Decides the exit code of a campaign, and says so if too few of its runs have a result. */
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import { type Coverage, missingRows } from '../../results/analysis/coverage/coverage.ts'
-import { applicable, hasTooFewResults, inState, type TestRow } from '../../results/analysis/coverage/suite-rows.ts'
+import { inState, type TestRow, whyTooFewResults } from '../../results/analysis/coverage/suite-rows.ts'
 import type { CampaignRun, Finding } from '../../results/findings/finding.ts'
 import { unexplainedIn } from '../../results/findings/known-issues.ts'
 import { count, plural } from '../../results/format/figures.ts'
@@ -39,10 +39,7 @@ type Settings = 'drawn' | 'brief' | 'named'
 export function verdictOf(judged: Judged): Verdict {
   const { codes, coverage, isCutShort, isEditLoop, left, modes, tests } = judged
   const parts = modes.map((mode) => verdictOfPart(mode, judged))
-  const unreached =
-    isEditLoop && hasTooFewResults(tests)
-      ? `${inState(tests, 'not reached').length} of ${applicable(tests).length} tests were not reached, which is more than a fifth`
-      : undefined
+  const unreached = isEditLoop ? whyTooFewResults(tests) : undefined
   const lacksRuns = isCutShort && (left > 0 || inState(tests, 'not run').length > 0)
   const lacksNamed = coverage !== undefined && missingRows(coverage).length > 0
   const ofGaps = lacksRuns || lacksNamed || unreached ? [outcomes.vacuous.exitCode] : []

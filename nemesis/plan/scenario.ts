@@ -93,6 +93,12 @@ export interface FillStep {
   readonly count: number
   /** A disk fault. The writes stop as soon as it has struck a call. */
   readonly fault?: string
+  /** The writes stop as soon as one of these nodes has reported a snapshot since the latest fault began. */
+  readonly snapshotOf?: Label
+  /** If all `count` writes pass without that call or that snapshot, the scenario ends. Default: it goes on. */
+  readonly needsSnapshot?: true
+  /** The writes that are sent at once. Default: 25, or 5 with a `fault`. */
+  readonly burst?: number
   readonly outside: readonly Label[]
 }
 
@@ -162,5 +168,6 @@ export interface Scenarios {
 export function labelsOf(step: Step): readonly Label[] {
   if (step.step === 'begin') return [step.on, step.from].filter((label) => label !== undefined)
   if ('on' in step) return [step.on]
+  if (step.step === 'fill' && step.snapshotOf !== undefined) return [step.snapshotOf, ...step.outside]
   return 'outside' in step ? step.outside : []
 }

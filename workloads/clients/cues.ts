@@ -51,6 +51,7 @@ export interface CuedClientsOptions {
   readonly options: WorkloadOptions
   /** Ops beyond this number of open ones are not sent. */
   readonly mostOpen: number
+  /** It also holds for bulk writes. */
   readonly writesPerKey?: number
   silence(): () => void
 }
@@ -111,10 +112,12 @@ export class CuedClients implements Cues {
   }
 
   write(node: NodeId, { count = 1, isBulk, timeoutMs = defaultTimeoutMs }: WriteOptions = {}): Cued {
-    const { writesPerKey = usualWritesPerKey } = this.#options
+    const { writesPerKey } = this.#options
     // The writes that are open together get different keys.
     const keyOf = (number: number): string =>
-      isBulk ? `bulk${number % bulkKeys}` : `cue${Math.floor(number / writesPerKey)}`
+      isBulk && writesPerKey === undefined
+        ? `bulk${number % bulkKeys}`
+        : `cue${Math.floor(number / (writesPerKey ?? usualWritesPerKey))}`
     const writes = Array.from({ length: Math.min(count, this.#options.mostOpen) }, () => this.#writes++).flatMap(
       (number) => this.#requests?.write(keyOf(number), number) ?? [],
     )

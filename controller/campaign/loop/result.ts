@@ -65,6 +65,8 @@ export interface Covered {
   readonly reruns: number
   /** The runs of the suite and of the search. */
   readonly runs: number
+  /** The successful operations of those. */
+  readonly operations: number
   /** The number of faults of each kind that took effect in those. */
   readonly faults: Readonly<Record<string, number>>
   /** What looked suspicious in them without failing a run. It may be a bug. `dir` is a run that shows it. */

@@ -10,7 +10,7 @@ import type { PlannedRun } from '../../run/parallel/planned-run.ts'
 /** Returns why a scenario or a kind of fault misses its aim, or `undefined` if it reaches it. */
 export type WhyMissed = (name: string) => string | undefined
 
-/** A valid run that has played all scenarios of its plan, and in which a follower got a snapshot. */
+/** A valid run that has played all scenarios of its plan, and in which a follower got a snapshot. It has thousands of operations. */
 export function passedRun({ plan, ...planned }: PlannedRun, whyMissed: WhyMissed = () => undefined): CampaignRun {
   const countOf = (name: string) => {
     const why = whyMissed(name)
@@ -19,7 +19,7 @@ export function passedRun({ plan, ...planned }: PlannedRun, whyMissed: WhyMissed
   const tally: Tally = {
     ...emptyTally,
     runs: 1,
-    operations: 100,
+    operations: 2500,
     faults: Object.fromEntries(faultsOf(plan).map(({ fault, target }) => [`${fault}:${target.pick}`, countOf(fault)])),
     scenarios: Object.fromEntries(plan.scenarios?.list.map(({ name }) => [name, countOf(name)]) ?? []),
     workloads: { [plan.workload.name]: { tries: 1, effects: 1 } },

@@ -2,6 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
+import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import { inState, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
 import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
@@ -9,6 +10,7 @@ import type { CampaignRun } from '../../../results/findings/finding.ts'
 import { storedHeadlineOf } from '../../../results/headline/headline.ts'
 import { validRun } from '../../../results/store/examples.fixture.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
+import { definitionWith } from '../../planning/suite/suite.fixture.ts'
 import type { PlannedRun } from '../../run/parallel/planned-run.ts'
 import { Campaign } from '../campaign.ts'
 import { openingSuite, simulatedRuns } from './planned-runs.ts'
@@ -45,7 +47,7 @@ const statesOf = (suite: SuiteRuns, ...names: string[]) => names.map((name) => r
 
 test('a test that reaches its aim has passed after one run', () => {
   const suite = suiteWith({ faults: ['kill'] })
-  const titles = ['reboot', 'single', 'kill', 'register']
+  const titles = ['reboot', 'single', 'kill', 'register', 'long-run']
   expect(statesOf(suite, ...titles, 'pause')).toEqual([...titles.map(() => 'not run'), 'does not apply'])
   expect(play(suite, passedRun)).toHaveLength(1)
   expect(inState(suite.rows(), 'passed').map(({ name }) => name)).toEqual(titles)
@@ -130,23 +132,59 @@ test.each([
 })
 
 test('the tests of snapshots do not apply to a store that has sent none', { tags: ['slow'] }, () => {
-  const suite = suiteWith({})
+  const suite = suiteWith({ system: definitionWith('protocol: raft') })
   play(suite, (run) => ({ ...passedRun(run), situations: {} }))
   expect(statesOf(suite, 'late-snapshot', 'late-append')).toEqual(['does not apply', 'passed'])
 })
 
+const declared = 'protocol: raft\nlogEvents: { snapshot-taken: took, snapshot-installed: installed }'
+const isSending = (title: string): boolean => ['after-snapshot', 'late-snapshot', 'failed-install'].includes(title)
+
+/** A valid run of a store without snapshots, in which `failed-compaction` has written in vain. */
+function withoutSnapshots(planned: PlannedRun): CampaignRun {
+  const run = passedRun(planned)
+  const vain = { 'failed-compaction': { tries: 1, effects: 0, lacksSnapshot: true } } as const
+  return { ...run, situations: {}, tally: { ...run.tally!, scenarios: { ...run.tally!.scenarios, ...vain } } }
+}
+
+test('a store that sends no snapshot still gets the test of its own', { tags: ['slow'] }, () => {
+  const suite = suiteWith({ system: definitionWith('protocol: raft') })
+  play(suite, (run) => ({ ...passedRun(run), situations: {} }))
+  expect(statesOf(suite, 'failed-install', 'failed-compaction')).toEqual(['does not apply', 'passed'])
+})
+
 test.for([
-  [undefined, 'passed'],
-  ['no call failed', 'does not apply'],
-])('a store that sends no snapshot still gets the test of its own (%s)', { tags: ['slow'] }, ([why, state]) => {
-  const suite = suiteWith({
-    system: join(import.meta.dirname, '../../../calibration/pipelined/kv.yaml'),
+  ['protocol: raft', 'does not apply', 0, /logEvents\.snapshot-taken/],
+  [declared, 'not reached', 1, /Lower its threshold/],
+] as const)('with %j and no snapshot, their tests end as %s', { tags: ['slow'] }, ([lines, state, tries, advice]) => {
+  const suite = suiteWith({ system: definitionWith(lines) })
+  const titles = play(suite, withoutSnapshots).flatMap((round) => round.flatMap(({ tests = [] }) => tests))
+  expect(statesOf(suite, 'after-snapshot', 'failed-install', 'failed-compaction')).toEqual([state, state, state])
+  expect(rowOf(suite, 'failed-compaction')?.why).toMatch(advice)
+  expect([titles.filter(isSending).length, titles.filter((each) => each === 'failed-compaction').length]).toEqual([
+    tries,
+    1,
+  ])
+})
+
+test('the tests of snapshots reach a store that sends one only after thousands of writes', { tags: ['slow'] }, () => {
+  const suite = suiteWith({ system: definitionWith(declared) })
+  const isLong = ({ steps }: PlannedScenario) => steps.some((step) => step.step === 'fill' && step.count === 2100)
+  play(suite, (run) => {
+    const hasSent = run.tests?.some(isSending) && run.plan.scenarios?.list.some(isLong)
+    return { ...passedRun(run), situations: hasSent ? { 'snapshot-installed': 1 } : {} }
   })
-  play(suite, (run) => ({
-    ...passedRun(run, (name) => (name === 'failed-compaction' ? why : undefined)),
-    situations: {},
-  }))
-  expect(statesOf(suite, 'failed-install', 'failed-compaction')).toEqual(['does not apply', state])
+  expect(statesOf(suite, 'after-snapshot', 'late-snapshot', 'failed-install')).toEqual(['passed', 'passed', 'passed'])
+})
+
+test.each([
+  [undefined, 0],
+  ['it stalled', 1],
+])('if long-log misses its aim because %s, the long run needs %i runs of its own', { tags: ['slow'] }, (why, count) => {
+  const suite = suiteWith({ faults: ['partition'] })
+  const runs = play(suite, (run) => passedRun(run, (name) => (name === 'long-log' ? why : undefined))).flat()
+  expect(runs.filter(({ tests }) => tests?.includes('long-run'))).toHaveLength(count)
+  expect(rowOf(suite, 'long-run')).toMatchObject({ state: 'passed', operations: 2500 })
 })
 
 test('a run without a verdict does not show that a store takes no snapshots', { tags: ['slow'] }, () => {
@@ -162,11 +200,11 @@ test('a run without a verdict does not show that a store takes no snapshots', { 
 test('a run whose fault had no effect passes no test, but shows that a store takes no snapshots', {
   tags: ['slow'],
 }, () => {
-  const suite = suiteWith({ system: join(import.meta.dirname, '../../../calibration/pipelined/kv.yaml') })
+  const suite = suiteWith({ system: definitionWith('protocol: raft') })
   const outcome = { ...validRun().outcome!, outcome: 'vacuous', isOfIdleFault: true } as const
   let compactions = 0
   for (let planned = suite.next(); planned; planned = suite.next()) {
-    const run = { ...passedRun(planned, (name) => (name === 'failed-compaction' ? 'idle' : undefined)), situations: {} }
+    const run = withoutSnapshots(planned)
     const isCompaction = planned.tests?.includes('failed-compaction')
     if (isCompaction) compactions++
     if (isCompaction || planned.tests?.includes('tie')) suite.learn({ run, outcome }, 'vacuous')
@@ -202,8 +240,13 @@ test('a campaign does the runs of its suite before its seeds, and its summary ha
   const campaign = new Campaign({ dir, root, signal, system: 'raft-kv', bug: undefined, modes: ['sim'], doRuns })
   const tests = openingSuite({ open: { firstSeed: '1', common, faultSets: [['kill']] } })
   await campaign.run(simulatedRuns({ ...common, seed: '1' }, 2), { tests })
-  expect(ids.map((id) => id.replace(/ \S+$/, ''))).toEqual(['simulated suite run', 'seed', 'seed'])
-  expect(inState(campaign.close().summary.tests ?? [], 'passed')).toHaveLength(4)
+  expect(ids.map((id) => id.replace(/ \S+$/, ''))).toEqual([
+    'simulated suite run',
+    'simulated suite run',
+    'seed',
+    'seed',
+  ])
+  expect(inState(campaign.close().summary.tests ?? [], 'passed')).toHaveLength(5)
 })
 
 test.each([

@@ -4,9 +4,10 @@
  */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { countOf } from '../../../results/analysis/coverage/coverage.ts'
-import { type TestRow, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
+import { longRun, type TestRow, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
 import { type Count, emptyTally, type Tally, withTally } from '../../../results/analysis/coverage/tally.ts'
 import { isUnreadable } from '../../../results/analysis/coverage/triggers.ts'
+import { plural } from '../../../results/format/figures.ts'
 import { type OutcomeName, outcomes } from '../../../results/store/outcome.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { seedAfter } from '../../planning/inputs/seed.ts'
@@ -14,6 +15,7 @@ import { declaredBy, needsOf } from '../../planning/suite/plan.ts'
 import { runsFor, type SuiteRun } from '../../planning/suite/runs.ts'
 import { type Suite, type SuiteTest, suiteOf } from '../../planning/suite/suite.ts'
 import { asWord, type PlannedRun, type RunResult, type TestRuns } from '../../run/parallel/planned-run.ts'
+import { SnapshotTests } from './snapshot-tests.ts'
 
 interface Progress {
   attempts: number
@@ -23,8 +25,12 @@ interface Progress {
   failedIn?: string
 }
 
+type State = Pick<TestRow, 'operations' | 'run' | 'state' | 'why'>
+
 /** The seeds that a test gets to reach its aim. */
 const mostAttempts = 3
+/** The aim of the long run. */
+const manyOperations = 2000
 
 export class SuiteRuns implements TestRuns {
   readonly #suite: Suite
@@ -37,15 +43,18 @@ export class SuiteRuns implements TestRuns {
   #planned = 0
   /** The sum of the runs that have passed. */
   #tally = emptyTally
-  #hasSeenSnapshot = false
-  /** What the rounds before this one have shown the store to lack. */
-  #lacks: { readonly messages?: boolean; readonly snapshots?: boolean } = {}
+  readonly #snapshots: SnapshotTests
+  /** The most operations of a valid run that has waited for thousands of writes. */
+  #longest = 0
+  /** The rounds before this one have shown that no message can be read. */
+  #lacksMessages = false
 
   /** The seed of the options is the first one. Throws a `UsageError` for invalid options. */
   constructor(options: PlanOptions) {
     this.#suite = suiteOf(options)
     this.#mode = options.isSimulated ? 'sim' : 'real'
     this.#firstSeed = options.seed
+    this.#snapshots = new SnapshotTests(this.#suite)
     this.#tests = new Map(this.#suite.tests.map((test) => [test, { attempts: 0, count: { tries: 0, effects: 0 } }]))
     this.#beginRound()
   }
@@ -55,12 +64,14 @@ export class SuiteRuns implements TestRuns {
   }
 
   learn(finished: RunResult, outcome: OutcomeName): void {
-    const { id, situations, tally = emptyTally } = finished.run
+    const { id, tally = emptyTally } = finished.run
     const { cause } = finished.outcome ?? finished.run
     const { tests = [] } = this.#open.get(id) ?? {}
     if (!this.#open.delete(id)) return
     if (outcome === 'valid') this.#tally = withTally(this.#tally, tally)
-    this.#hasSeenSnapshot ||= Number(situations?.['snapshot-installed']) > 0
+    if (outcome === 'valid' && tests.some((test) => isLong(test, tally)))
+      this.#longest = Math.max(this.#longest, tally.operations)
+    this.#snapshots.learn(finished.run, outcome === 'valid')
     const played = tests.filter((test) => countIn(tally, test).tries > 0)
     for (const [test, progress] of this.#tests) {
       if (!tests.includes(test)) continue
@@ -68,7 +79,7 @@ export class SuiteRuns implements TestRuns {
       const count = countIn(tally, test)
       // A run that is vacuous only for a fault without effect passes no test, but shows why one has missed its aim.
       const isMissed = outcome === 'vacuous' && finished.outcome?.isOfIdleFault && count.effects === 0
-      if (outcome === 'valid' || isMissed) progress.count = count
+      if (outcome === 'valid' || isMissed) progress.count = this.#snapshots.counted(test, count, finished.run)
       else if (outcomes[outcome].exitCode !== 1)
         progress.count = { tries: 0, effects: 0, why: `its run was ${outcome}: ${cause}` }
       else if (played.includes(test) || played.length === 0) progress.failedIn = id
@@ -89,36 +100,30 @@ export class SuiteRuns implements TestRuns {
     ]
   }
 
-  #stateOf(test: SuiteTest, { attempts, count, failedIn }: Progress): Pick<TestRow, 'run' | 'state' | 'why'> {
+  #stateOf(test: SuiteTest, { attempts, count, failedIn }: Progress): State {
     if (failedIn !== undefined) return { state: 'failed', run: failedIn }
-    if (this.#lacks.messages && needsOf(test).includes('hold'))
+    if (test.kind === longRun.kind && this.#longest >= manyOperations)
+      return { state: 'passed', operations: this.#longest }
+    if (this.#lacksMessages && needsOf(test).includes('hold'))
       return { state: 'does not apply', why: 'no message between the nodes could be read as Raft' }
     if (count.effects > 0) return { state: 'passed' }
     if (count.isNeedless) return { state: 'does not apply', why: 'the nodes send each other no messages' }
-    const needed = this.#lacks.snapshots && declaredBy(test).needsSnapshots
-    if (needed === 'sent')
-      return { state: 'does not apply', why: 'the store sent no snapshot to a follower that had missed many writes' }
-    if (needed === 'taken' && count.tries > 0)
-      return {
-        state: 'does not apply',
-        why: 'its faults met no file beside the log, so the store seems to take no snapshots',
-      }
+    const end = this.#snapshots.endOf(test, count)
+    if (end) return end
     return attempts < mostAttempts
       ? { state: 'not run' }
       : { state: 'not reached', why: count.why ?? 'the run ended before this test' }
   }
 
   #beginRound(): void {
-    // The tests that the user has named may have too few writes for a snapshot.
-    const hasTried = this.#tally.runs > 0 && this.#suite.ranges.given.scenarios === undefined
-    this.#lacks = { messages: isUnreadable(this.#tally), snapshots: hasTried && !this.#hasSeenSnapshot }
+    this.#lacksMessages = isUnreadable(this.#tally)
+    this.#snapshots.beginRound()
     const open = [...this.#tests].flatMap(([test, progress]) =>
       this.#stateOf(test, progress).state === 'not run' ? test : [],
     )
-    // The first round shows whether the store sends snapshots.
-    const others = open.filter((test) => !declaredBy(test).needsSnapshots)
-    const tests = this.#planned === 0 && others.length > 0 ? others : open
-    const suite = { ...this.#suite, lacksSnapshots: this.#lacks.snapshots === true }
+    const waiting = this.#planned === 0 ? afterFirstRound(open) : this.#snapshots.waiting(open)
+    const tests = waiting.length < open.length ? open.filter((test) => !waiting.includes(test)) : open
+    const suite = { ...this.#suite, ...this.#snapshots.settings }
     this.#waiting = runsFor(suite, tests, seedAfter(this.#firstSeed, this.#planned)).map((run) => {
       const id = `${this.#mode === 'sim' ? 'simulated' : 'real'} suite run ${++this.#planned}`
       this.#open.set(id, run)
@@ -133,8 +138,21 @@ export class SuiteRuns implements TestRuns {
   }
 }
 
+/** The first round shows whether the store sends snapshots. A long log in it saves the long run. */
+function afterFirstRound(tests: readonly SuiteTest[]): SuiteTest[] {
+  const hasLongLog = tests.some((test) => declaredBy(test).setup === 'long-log')
+  return tests.filter((test) => declaredBy(test).needsSnapshots || (hasLongLog && test.kind === longRun.kind))
+}
+
+/** Whether a test has got thousands of writes in its run. Other runs may have as many operations, but most are reads. */
+function isLong(test: SuiteTest, tally: Tally): boolean {
+  return (test.kind === longRun.kind || declaredBy(test).setup === 'long-log') && countIn(tally, test).effects > 0
+}
+
 /** A workload or a size has reached its aim with any run that has a verdict. */
 function countIn(tally: Tally, { kind, name, pick }: SuiteTest): Count {
+  if (kind === longRun.kind && tally.operations < manyOperations)
+    return { tries: tally.runs, effects: 0, why: `its run ended after ${plural(tally.operations, 'operation')}` }
   if (kind !== 'scenario' && kind !== 'fault') return { tries: tally.runs, effects: tally.runs }
   return countOf({ kind, name, ...(pick && { picks: [pick] }) }, tally)
 }

@@ -80,15 +80,17 @@ function suiteLines(system: string): string[] {
   const given = { system, seed: firstSeed }
   const isSimulated = obstacleToSimulation(given) === undefined
   const rows = suiteRuns({ ...given, isSimulated }).rows()
-  const entryOf = (test: TestRow): [string, Listed] => [
-    testTitle(test),
-    { summary: test.why ?? (test.kind === 'scenario' ? scenarioText(test.name) : '') },
-  ]
+  const entryOf = (test: TestRow): [string, Listed] => [testTitle(test), { summary: test.why ?? summaryOf(test) }]
   const title = `its suite ${isSimulated ? 'in simulation' : 'on real processes'} (faultline test)`
   return [
     ...section(title, Object.fromEntries(applicable(rows).map(entryOf))),
     ...section('tests that do not apply', Object.fromEntries(inState(rows, 'does not apply').map(entryOf))),
   ]
+}
+
+function summaryOf({ kind, name }: TestRow): string {
+  if (kind === 'load') return 'one run has thousands of operations'
+  return kind === 'scenario' ? scenarioText(name) : ''
 }
 
 /** The sentences are the rows under "Targets" in the manual. Those of `leader` and its like serve several faults. */

@@ -160,7 +160,7 @@ test('a store whose runs do not repeat does not pass in simulation', { timeout: 
   await eventually('the real search', () => output.includes('on real processes, with'), 200_000)
   call.kill('SIGINT')
   await call
-  expect(output).toMatch(/Running 2 tests in simulation.*Using real processes, because .*another\s+run\s+each\s+time/s)
+  expect(output).toMatch(/Running 3 tests in simulation.*Using real processes, because .*another\s+run\s+each\s+time/s)
 })
 
 test('a known issue does not stop it, and the library returns the same result', { timeout: 400_000 }, async () => {

@@ -57,13 +57,14 @@ test('a correct store passes, and the result has each test, the seed and the fla
     { kind: 'scenario', name: 'single', mode: 'sim', state: 'passed' },
     { kind: 'fault', name: 'kill', mode: 'sim', state: 'passed' },
     { kind: 'workload', name: 'register', mode: 'sim', state: 'passed' },
+    { kind: 'load', name: 'long-run', mode: 'sim', state: 'passed', operations: expect.any(Number) },
   ])
   const pause = { kind: 'fault', name: 'pause', mode: 'sim', state: 'does not apply', why: 'not in --faults' }
   expect(result.tests).toContainEqual(pause)
   expect(result.text).toMatch(
-    /^Passed: 4 of 4 tests reached their aims in 1 run. The suite was narrowed by --faults.$/m,
+    /^Passed: 5 of 5 tests reached their aims in 2 runs. \d,\d{3} operations succeeded, with \d,\d{3} in one run. The suite was narrowed by --faults.$/m,
   )
-  expect(readFileSync(result.page ?? '', 'utf8')).toContain('The suite in simulation: 4 passed')
+  expect(readFileSync(result.page ?? '', 'utf8')).toContain('The suite in simulation: 5 passed')
 })
 
 test('a correct store passes without faults', async () => {
@@ -108,6 +109,18 @@ test.each([
     outcome,
     exitCode,
   })
+})
+
+test('a suite without a long run is undecided, unless the definition excludes that run', async () => {
+  const doRuns = doRunsWith((planned) => {
+    const run = passedRun(planned)
+    return { ...run, tally: { ...emptyTally, ...run.tally, operations: 170 } }
+  })
+  const first = await call({ system: definitionWith(), faults: ['kill'], doRuns })
+  expect(first).toMatchObject({ outcome: 'undecided', reason: 'no run had thousands of operations' })
+  expect(first.text).toContain('not reached long-run: its run ended after 170 operations')
+  const [line] = /vary: .*/.exec(first.text) ?? []
+  expect(await call({ system: definitionWith(line), faults: ['kill'], doRuns })).toMatchObject({ outcome: 'passed' })
 })
 
 test('an undecided call says why, and its line for the definition makes the next call pass', async () => {

@@ -249,6 +249,7 @@ function coveredIn({ closing: { summary } }: LoopResult, { payloads }: Setup): C
   return {
     reruns,
     runs: summary.finished - reruns,
+    operations: summary.coverage?.operations ?? 0,
     faults: Object.fromEntries(faults.map(({ times, title }) => [title, times])),
     hints: (summary.hints ?? []).map(({ dir, name, text }) => ({ name, text, ...(dir && { dir }) })),
     ...(uncheckedRules && { uncheckedRules }),

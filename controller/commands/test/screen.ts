@@ -27,6 +27,9 @@ export function passLines({ closing, droppedTests, earlier }: LoopResult, { cove
   const { findings = [], hints = [], lacksFailover, runs, tests = [] } = summary
   const searched = runs.filter((run) => run.repeat !== undefined).length
   const search = searched === 0 ? '' : ` ${plural(searched, 'random run')} found nothing either.`
+  const longest = tests.find(({ operations }) => operations !== undefined)?.operations
+  const inOne = longest === undefined ? '' : `, with ${count(longest)} in one run`
+  const work = ` ${plural(covered.operations, 'operation')} succeeded${inOne}.`
   const dropped = droppedTests === 0 ? '' : ` ${plural(droppedTests, 'other test')} turned out not to apply.`
   const narrowed = narrowedBy.length === 0 ? '' : ` The suite was narrowed by ${narrowedBy.join(', ')}.`
   const reached = `${count(inState(tests, 'passed').length)} of ${plural(applicable(tests).length, 'test')}`
@@ -52,7 +55,7 @@ export function passLines({ closing, droppedTests, earlier }: LoopResult, { cove
   return [
     pc.green(
       oneLine(
-        `Passed: ${reached} reached their aims in ${plural(summary.finished - searched, 'run')}.${dropped}${search}${narrowed}`,
+        `Passed: ${reached} reached their aims in ${plural(summary.finished - searched, 'run')}.${work}${dropped}${search}${narrowed}`,
         2,
       ),
     ),
@@ -65,7 +68,7 @@ export function passLines({ closing, droppedTests, earlier }: LoopResult, { cove
 export function unreachedLines(tests: readonly TestRow[]): string[] {
   const unreached = inState(tests, 'not reached')
   const names = unreached.flatMap((test) =>
-    test.kind === 'scenario' ? testTitle(test) : ['fault', 'workload'].includes(test.kind) ? nameIn(test.name) : [],
+    test.kind === 'scenario' ? testTitle(test) : ['finding', 'nodes'].includes(test.kind) ? [] : nameIn(test.name),
   )
   return [
     ...byReason(unreached).map((text) => wrapped(visible(labelled('not reached', text)))),

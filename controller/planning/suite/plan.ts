@@ -4,6 +4,7 @@ import { controlsOf } from '../../../cluster/interfaces/fault.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import { isExtra, nameIn } from '../../../nemesis/registry.ts'
+import { longRun } from '../../../results/analysis/coverage/suite-rows.ts'
 import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import { workloadFor } from '../inputs/parts.ts'
 import { parseSeed } from '../inputs/seed.ts'
@@ -44,6 +45,14 @@ const usualLoad: Load = { clients: 4, rate: 6 }
 const loads: Readonly<Partial<Record<TestSetup, Load>>> = {
   'long-log': { clients: 4, rate: 5, workload: 'register' },
   crowd: { clients: 40, rate: 20, workload: 'append' },
+  'long-run': { clients: 8, rate: 50, workload: 'register' },
+}
+
+/** With bursts of one write, the reads and the other operations of the ordinary clients come between them. */
+const longRunScenario: PlannedScenario = {
+  id: 's1',
+  name: longRun.name,
+  steps: [{ step: 'fill', count: 2100, outside: [], burst: 1 }],
 }
 
 /** The index of the run that checks the calm cluster in full, and spreads its requests over all nodes. */
@@ -79,7 +88,8 @@ export function planFor(suite: Suite, tests: readonly SuiteTest[], place: Place)
   const mayTrace = tests.flatMap(needsOf).some((fault) => isTraced(fault, suite))
   const isUsable = (fault: string): boolean =>
     whyNoFault(ranges, fault, workload, place.nodes) === undefined && (mayTrace || !isTraced(fault, suite))
-  const list = scenariosOf(tests, { suite, ranges, settings, isUsable })
+  const isLongRun = tests[0]?.kind === longRun.kind
+  const list = isLongRun ? [longRunScenario] : scenariosOf(tests, { suite, ranges, settings, isUsable })
   const plan: Plan = {
     ...settings,
     ...drawClients(ranges, settings, pick),
@@ -165,6 +175,11 @@ function scenariosOf(tests: readonly SuiteTest[], options: ScenarioOptions): Pla
       without: [...unsupportedTargets(subject, faults, supportOf(subject, system)), ...unsent],
       random: seededRandom(seed).fork('scenarios'),
       slowShare: 0.3,
+      test: {
+        needsSentSnapshot: scenario.test?.needsSnapshots === 'sent',
+        reportsSnapshots: subject.kind.reports.includes('snapshot-taken'),
+        hasLateSnapshots: suite.hasLateSnapshots === true,
+      },
     }
     // A seed can do with a play that waits in vain, but a test would miss its aim.
     const steps = reachableSteps([name, { ...scenario, write, hasNoOverlap: true }], at, stepOptions, 100)

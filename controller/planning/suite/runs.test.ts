@@ -24,7 +24,7 @@ function runsOf(options: Partial<PlanOptions>, seed = '1'): SuiteRun[] {
 function plays(plan: Plan, { kind, name, pick, setup, sizes }: SuiteTest): boolean {
   if (setup === 'payloads') return plan.workload.options.payloads === 'all'
   if (!sizes.includes(plan.system.nodes) && kind !== 'workload') return false
-  if (kind === 'scenario') return plan.scenarios?.list.some((each) => each.name === name) ?? false
+  if (kind === 'scenario' || kind === 'load') return plan.scenarios?.list.some((each) => each.name === name) ?? false
   if (kind === 'fault')
     return faultsOf(plan).some(({ fault, target }) => fault === nameIn(name) && (pick ?? target.pick) === target.pick)
   return name === (kind === 'nodes' ? String(plan.system.nodes) : plan.workload.name)
@@ -82,6 +82,17 @@ test.each<Partial<PlanOptions>>([{}, { nodes: 1 }])('with %j, one run has payloa
   const plans = runsOf({ system: definitionWith(), isSimulated: true, ...options }).map(({ plan }) => plan)
   const withPayloads = plans.filter(({ workload }) => workload.options.payloads === 'all')
   expect(withPayloads.map((plan) => faultsOf(plan).some(({ fault }) => fault === 'kill'))).toEqual([true])
+})
+
+test.each(['1', '2', '3', '4'])('with the seed %s, the short backlog has the large values first', (seed) => {
+  const [run] = runsOf(
+    { system: definitionWith(), isSimulated: true, scenarios: ['long-backlog', 'short-backlog'] },
+    seed,
+  )
+  expect(run?.plan.scenarios?.list.map(({ name, steps }) => [name, steps.at(-1)?.step])).toEqual([
+    ['short-backlog', 'fill'],
+    ['long-backlog', 'fill'],
+  ])
 })
 
 test('a test of load gets its clients, unless a flag sets them', () => {

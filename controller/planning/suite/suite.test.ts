@@ -58,14 +58,14 @@ test('an own fault gets a test, whose run injects it', () => {
 })
 
 test.each<[Given, string[]]>([
-  [{ faults: ['kill'], nodes: 3, workload: 'append' }, ['reboot', 'single', 'kill', 'append']],
-  [{ faults: ['kill:n5'], workload: 'append' }, ['single', 'kill:n5', 'append']],
-  [{ faults: [] }, ['register', 'append', '3', '5']],
+  [{ faults: ['kill'], nodes: 3, workload: 'append' }, ['reboot', 'single', 'kill', 'append', 'long-run']],
+  [{ faults: ['kill:n5'], workload: 'append' }, ['single', 'kill:n5', 'append', 'long-run']],
+  [{ faults: [] }, ['register', 'append', '3', '5', 'long-run']],
   [{ scenarios: ['tie', 'long-log'] }, ['tie', 'long-log']],
-  [{ hasScenarios: false, faults: ['kill'] }, ['kill', 'register', 'append', '3', '5']],
+  [{ hasScenarios: false, faults: ['kill'] }, ['kill', 'register', 'append', '3', '5', 'long-run']],
   [
     { line: 'vary: { faults: [disk:full], nodes: [3], workloads: [register] }' },
-    ['single', 'disk:full', 'register', 'register with payloads'],
+    ['single', 'disk:full', 'register', 'register with payloads', 'long-run'],
   ],
 ])('%j narrows the suite to %j', (given, names) => {
   expect(suiteWith(given).tests.map(({ name }) => name)).toEqual(names)
@@ -83,6 +83,7 @@ test.each<[Given, string, string]>([
   [{ line: 'vary: { exclude: { pause: slow } }' }, 'sleeper', 'vary excludes pause'],
   [{ line: 'vary: { exclude: { disk: slow } }' }, 'disk:full', 'vary excludes disk'],
   [{ line: 'vary: { exclude: { long-log: slow } }' }, 'long-log', 'vary excludes it'],
+  [{ line: 'vary: { exclude: { long-run: slow } }' }, 'long-run', 'vary excludes it'],
   [{ line: 'vary: { exclude: { append: slow } }' }, 'append', 'vary excludes it'],
   [{ line: 'vary: { faults: [partition] }' }, 'kill', 'not in vary.faults'],
   [{ line: 'vary: { faults: [partition] }' }, 'restart', 'it needs the fault kill'],

@@ -1,11 +1,12 @@
 /**
- * The suite of a definition: a test for each scenario, each kind of fault, each workload and each size of the cluster.
+ * The suite of a definition: a test for each scenario, each kind of fault, each workload and each size of the cluster,
+ * and one for a long run.
  * Scenarios and faults declare what their tests need, so this file names none of them. `runs.ts` deals the tests to runs.
  */
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { changes, isExtra, nameIn, parseFault, restartFaults } from '../../../nemesis/registry.ts'
 import { shownScenarioName } from '../../../results/analysis/coverage/scenario-texts.ts'
-import type { TestName } from '../../../results/analysis/coverage/suite-rows.ts'
+import { longRun, type TestName } from '../../../results/analysis/coverage/suite-rows.ts'
 import { keyRequestsOf } from '../../../workloads/clients/cues.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import type { PlanOptions } from '../inputs/options.ts'
@@ -20,7 +21,7 @@ import { allScenarios, generalScenarios, minNodesOf, scenariosByShownName } from
 import { allows, type Scenario, type TestSetup } from '../planner/scenarios/script.ts'
 
 export interface SuiteTest extends TestName {
-  /** The scenario that plays it. A workload or a size has none, and takes any run. */
+  /** The scenario that plays it. A workload, a size and the long run have none. */
   readonly scenario?: string
   /** Default: that of its scenario. */
   readonly setup?: TestSetup
@@ -42,6 +43,8 @@ export interface Suite {
   readonly inapplicable: readonly InapplicableTest[]
   /** Earlier runs have shown that the store sends no snapshots, so no drawn step waits for one. */
   readonly lacksSnapshots?: boolean
+  /** See `TestFacts`. */
+  readonly hasLateSnapshots?: boolean
 }
 
 type Basis = Pick<Suite, 'ranges' | 'workloads'>
@@ -56,7 +59,7 @@ export function suiteOf(given: PlanOptions): Suite {
   const basis = { ranges, workloads: mainWorkloads(ranges) }
   const scenarios = scenarioTests(basis)
   const workloads = [...workloadTests(basis), ...payloadTests(basis, scenarios)]
-  const candidates = [...scenarios, ...faultTests(basis), ...workloads, ...sizeTests(basis)]
+  const candidates = [...scenarios, ...faultTests(basis), ...workloads, ...sizeTests(basis), longRunTest(basis)]
   return {
     ...basis,
     tests: candidates.filter((test) => 'sizes' in test),
@@ -137,7 +140,7 @@ function workloadTests({ ranges }: Basis): Candidate[] {
   const { given, rareWorkloads, subject, workloads } = ranges
   const drawn = [...new Set([...workloads, ...rareWorkloads])]
   const excluded = Object.keys(subject.kind.vary?.exclude ?? {}).filter(
-    (name) => ![...drawn, ...Object.keys({ ...subject.known, ...scenariosByShownName })].includes(name),
+    (name) => ![...drawn, longRun.name, ...Object.keys({ ...subject.known, ...scenariosByShownName })].includes(name),
   )
   const sizes = preferred(usualSizes(ranges), { needs: [] }, ranges)
   return [
@@ -158,6 +161,13 @@ function sizeTests({ ranges }: Basis): Candidate[] {
   const sizes = usualSizes(ranges)
   if (sizes.length < 2 || ranges.given.scenarios) return []
   return sizes.map((size) => ({ kind: 'nodes', name: String(size), sizes: [size] }))
+}
+
+/** It needs no fault, no cues and only one node. */
+function longRunTest({ ranges }: Basis): Candidate {
+  if (ranges.given.scenarios) return { ...longRun, why: notNamed }
+  if (ranges.isExcluded(longRun.name)) return { ...longRun, why: 'vary excludes it' }
+  return { ...longRun, setup: 'long-run', sizes: preferred(usualSizes(ranges), { needs: [] }, ranges).slice(0, 1) }
 }
 
 function usualSizes(ranges: Ranges): number[] {

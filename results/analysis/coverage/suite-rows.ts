@@ -3,8 +3,8 @@ import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { shownScenarioName } from './scenario-texts.ts'
 
 export interface TestName {
-  /** A `finding` reruns the plans with which it has failed. `nodes` is a size of the cluster. */
-  readonly kind: 'finding' | 'scenario' | 'fault' | 'workload' | 'nodes'
+  /** A `finding` reruns the plans with which it has failed. `nodes` is a size of the cluster. `load` is `longRun`. */
+  readonly kind: 'finding' | 'scenario' | 'fault' | 'workload' | 'nodes' | 'load'
   /** A fault may have its target: `disk:full`. */
   readonly name: string
 }
@@ -25,13 +25,26 @@ export interface TestRow extends TestName {
   readonly why?: string
   /** The id of the run that has failed. */
   readonly run?: string
+  /** For `longRun`: the successful operations of the run with which it has passed. */
+  readonly operations?: number
 }
+
+/** The test of each suite whose aim is one run with thousands of operations. */
+export const longRun = { kind: 'load', name: 'long-run' } as const satisfies TestName
 
 /** A suite in which a larger share is not reached decides nothing. */
 const mostUnreached = 1 / 5
 
 export function hasTooFewResults(rows: readonly TestRow[]): boolean {
-  return inState(rows, 'not reached').length > mostUnreached * applicable(rows).length
+  return whyTooFewResults(rows) !== undefined
+}
+
+/** Says why a suite without a failure is no pass. `undefined` if it is one. */
+export function whyTooFewResults(rows: readonly TestRow[]): string | undefined {
+  const [unreached, all] = [inState(rows, 'not reached'), applicable(rows)]
+  if (unreached.length > mostUnreached * all.length)
+    return `${unreached.length} of ${all.length} tests were not reached, which is more than a fifth`
+  return unreached.some(({ kind }) => kind === longRun.kind) ? 'no run had thousands of operations' : undefined
 }
 
 export function inState(rows: readonly TestRow[], ...states: readonly TestState[]): TestRow[] {
@@ -44,6 +57,7 @@ export function applicable(rows: readonly TestRow[]): TestRow[] {
 
 /** `lagging-majority`, `fault kill`, `workload append`, `nodes 5`. */
 export function testTitle({ kind, name }: TestName): string {
+  if (kind === longRun.kind) return name
   return kind === 'scenario' ? shownScenarioName(name) : `${kind} ${name}`
 }
 

@@ -55,6 +55,8 @@ export interface Count {
   readonly isNeedless?: true
   /** A power cut has met no data. */
   readonly hasNoData?: true
+  /** A scenario has written all that it may, and has met no snapshot. */
+  readonly lacksSnapshot?: true
   /** The effects of a scenario whose situation could not be looked for in the messages. Absent if there were none. */
   readonly unconfirmed?: number
 }
@@ -147,6 +149,7 @@ export function sumOf(counts: readonly Count[]): Count {
     ...(why !== undefined && { why }),
     ...(counts.some(({ isNeedless }) => isNeedless) && { isNeedless: true }),
     ...(counts.some(({ hasNoData }) => hasNoData) && { hasNoData: true }),
+    ...(counts.some(({ lacksSnapshot }) => lacksSnapshot) && { lacksSnapshot: true }),
     ...(unconfirmed > 0 && { unconfirmed }),
   }
 }
@@ -203,6 +206,10 @@ function scenarioCounts(run: CountedRun, known: KnownScenarios): Named[] {
   return [...plays].flatMap(([play, faults]): Named[] => {
     const scenario = scenarioOf(list, play)
     if (scenario === undefined || scenario.isCutShort) return []
+    const lacks = faults[0]?.lacks
+    if (lacks === 'writes') return [[scenario.name, oneTry(false, 'the nodes stopped acknowledging its writes')]]
+    if (lacks === 'snapshot')
+      return [[scenario.name, { ...oneTry(false, 'its writes led to no snapshot'), lacksSnapshot: true }]]
     const why = whyIneffective({ ...scenario, needs: known[scenario.name]?.needs ?? [] }, faults, run)
     const [aim, isShown] = [scenarioAims.get(scenario.name), run.outcome.audited?.plays?.[play]]
     if (aim === undefined) return [[scenario.name, oneTry(why === undefined, why)]]

@@ -86,6 +86,8 @@ function scenarioSteps({ steps }: PlannedScenario, { failoverMs }: Scenarios, no
     if (step.step === 'read') return `Read at ${nameOf(step.on)}.`
     if (!('outside' in step)) return step.step === 'silence' ? 'Stop the clients.' : 'Let the clients continue.'
     if (step.step === 'fill' && step.fault) return 'Write at the leader until the disk fault strikes.'
+    if (step.step === 'fill' && step.snapshotOf)
+      return `Write at the leader until ${nameOf(step.snapshotOf)} takes a snapshot.`
     if (step.step === 'fill') return `Write ${plural(step.count, 'value')} at the leader${outside(step.outside)}.`
     if (step.step === 'election') return `Wait for a leader${outside(step.outside)}.`
     return `Wait for ${plural(step.step === 'writes' ? step.count : 1, 'acknowledged write')}${outside(step.outside)}.`

@@ -7,6 +7,7 @@ import type { RunSettings, Variations } from '../../../../cluster/base/settings.
 import { lookUp, setting, UsageError } from '../../../../cluster/base/usage.ts'
 import type { SearchRanges } from '../../../../cluster/interfaces/runtime.ts'
 import { changes, nameIn } from '../../../../nemesis/registry.ts'
+import { longRun } from '../../../../results/analysis/coverage/suite-rows.ts'
 import type { Workload } from '../../../../workloads/definition/workload.ts'
 import { workloads } from '../../../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../../inputs/options.ts'
@@ -293,6 +294,7 @@ function refuseUnknownNames(
   const excludable = {
     ...faults,
     ...scenariosByShownName,
+    [longRun.name]: longRun,
     ...Object.fromEntries([...named, ...all.map(({ name }) => name)].map((name) => [name, name])),
   }
   for (const name of Object.keys(vary.exclude ?? {})) lookUp('workload, fault or scenario', excludable, name, String)

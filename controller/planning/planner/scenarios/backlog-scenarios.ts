@@ -5,22 +5,22 @@
 import type { Scenario } from './script.ts'
 
 /**
- * The short one comes first, because a leader that resends megabytes in vain is slow to simulate. Its bursts are small, so
- * that the other followers keep up.
+ * The short one comes first, because the long one uses up the budget for large values, and a leader that resends megabytes
+ * in vain is slow to simulate. Its bursts are small, so that the other followers keep up.
  */
 export const backlogScenarios: Readonly<Record<string, Scenario>> = {
-  'short-backlog': backlogOf({ bursts: 8, writes: 2 }),
-  'long-backlog': backlogOf({ bursts: 10, writes: 24 }),
+  'short-backlog': backlogOf({ bursts: 8, writes: 2, rank: 4 }),
+  'long-backlog': backlogOf({ bursts: 10, writes: 24, rank: 5 }),
 }
 
-function backlogOf({ bursts, writes }: Record<'bursts' | 'writes', number>): Scenario {
+function backlogOf({ bursts, rank, writes }: Record<'bursts' | 'writes' | 'rank', number>): Scenario {
   return {
     needs: ['partition'],
     uses: ['kill'],
     keepsLinks: true,
     hasNoOverlap: true,
     checks: ['lead', 'bare-restart'],
-    test: { setup: 'payloads', rank: 4 },
+    test: { setup: 'payloads', rank },
     write(s) {
       // Meanwhile, the ordinary clients write to many keys, and read what the last play has left.
       s.wait(0, 0, 1000)
@@ -29,6 +29,7 @@ function backlogOf({ bursts, writes }: Record<'bursts' | 'writes', number>): Sce
       // Behind a cut link, each unanswered request would keep its copy of the backlog in the leader's memory.
       s.hit(s.has('kill') ? 'kill' : 'partition', node)
       s.wait(0.1, 0.1)
+      if (s.isTest) return s.fillInBursts(bursts * writes, [node], writes)
       const leader = s.choose('leader', 1, [node])
       for (let left = bursts; left > 0; left--) {
         s.write(leader, writes)

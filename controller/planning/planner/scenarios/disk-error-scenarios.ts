@@ -135,12 +135,14 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
     write(s) {
       s.silence()
       const node = s.choose(s.random.pick(rolesOf(s)), 1)
-      for (const [at, strike] of s.random.shuffle(replacement).entries()) {
+      // Each snapshot needs a write, but not a sync or a rename. So a test learns from its first fault if there are any.
+      for (const [at, strike] of (s.isTest ? replacement : s.random.shuffle(replacement)).entries()) {
         if (at > 0) s.endSoon(s.hit(s.worstDeath(), node))
         s.ready(node)
         s.election([])
         const fault = s.strike(strike, node)
-        s.fill(250, [], fault)
+        if (s.isTest) s.fillUntilSnapshot(node, { outside: [], fault, ...(at === 0 && { needsSnapshot: true }) })
+        else s.fill(250, [], fault)
         s.wait(0.1, 0.2, 100)
         s.end(fault)
       }

@@ -5,7 +5,7 @@ import { drawTarget, type MemberChange } from '../../../../cluster/interfaces/fa
 import type { Place, Target } from '../../../../cluster/interfaces/fault-target.ts'
 import type { HeldMessage, HoldExtent } from '../../../../cluster/interfaces/hold.ts'
 import type { FaultTask } from '../../../../nemesis/plan/liveness-check.ts'
-import type { Label, Step } from '../../../../nemesis/plan/scenario.ts'
+import type { FillStep, Label, Step } from '../../../../nemesis/plan/scenario.ts'
 import { type FaultNames, nameIn, parseFault } from '../../../../nemesis/registry.ts'
 
 export interface ScriptOptions extends FaultNames {
@@ -15,7 +15,22 @@ export interface ScriptOptions extends FaultNames {
   readonly without: readonly string[]
   readonly nodes: number
   readonly random: Random
+  /** Present if the suite plays the scenario as a test. It then goes on writing until its aim exists. */
+  readonly test?: TestFacts | undefined
 }
+
+/** What the suite knows about the snapshots of the store. */
+export interface TestFacts {
+  /** The aim of this test is a snapshot that a follower gets. */
+  readonly needsSentSnapshot: boolean
+  /** The nodes report each snapshot that they take. */
+  readonly reportsSnapshots: boolean
+  /** The usual few hundred writes may not suffice for a follower to need a snapshot. */
+  readonly hasLateSnapshots: boolean
+}
+
+/** Many stores compact their logs at 1,000 to 2,048 entries, and some at 10,000. Only a reported snapshot is worth that many. */
+const writesForSnapshot = { unreported: 2100, reported: 10_500 }
 
 export interface Scenario {
   /** The faults that it cannot do without. */
@@ -50,7 +65,7 @@ export interface Scenario {
 }
 
 /** The clusters and clients that some tests need. `../../suite/plan.ts` has their settings. */
-export type TestSetup = 'even' | 'payloads' | 'crowd' | 'long-log'
+export type TestSetup = 'even' | 'payloads' | 'crowd' | 'long-log' | 'long-run'
 
 /** A target of the fault `disk`, and the call that it strikes. */
 export type DiskStrike = Pick<Target, 'pick' | 'call' | 'nth' | 'sparesLog'>
@@ -82,6 +97,10 @@ export class Script {
   /** The size of the largest minority, or 1 if partitions may only isolate the leader. */
   get minority(): number {
     return Math.min((this.nodes - 1) >> 1, this.has('partition') ? this.nodes : 1)
+  }
+
+  get isTest(): boolean {
+    return this.#options.test !== undefined
   }
 
   has(fault: string): boolean {
@@ -212,6 +231,16 @@ export class Script {
     this.steps.push({ step: 'fill', count, outside, ...(fault && { fault }) })
   }
 
+  fillInBursts(count: number, outside: readonly Label[], burst: number): void {
+    this.steps.push({ step: 'fill', count, outside, burst })
+  }
+
+  /** Writes until the node takes a snapshot, or the disk fault strikes a call. */
+  fillUntilSnapshot(node: Label, step: Pick<FillStep, 'fault' | 'needsSnapshot' | 'outside'>): void {
+    const count = writesForSnapshot[this.#options.test?.reportsSnapshots ? 'reported' : 'unreported']
+    this.steps.push({ step: 'fill', count, snapshotOf: node, ...step })
+  }
+
   failover(outside: readonly Label[]): void {
     this.steps.push({ step: 'failover', outside })
   }
@@ -290,6 +319,10 @@ export class Script {
       this.write(leader, 12)
       this.writes(12, outside, 0.5)
     }
+    const { test } = this.#options
+    if (!test?.needsSentSnapshot) return leader
+    if (test.hasLateSnapshots) this.fill(writesForSnapshot.unreported, outside)
+    if (test.reportsSnapshots) this.fillUntilSnapshot(leader, { outside, needsSnapshot: true })
     return leader
   }
 
