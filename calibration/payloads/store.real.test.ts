@@ -3,6 +3,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { checkedPlan } from '../../controller/planning/inputs/read-plan.ts'
 import { planOf } from '../../controller/planning/planner/planner.ts'
+import { declaredBy } from '../../controller/planning/suite/plan.ts'
+import { runsFor } from '../../controller/planning/suite/runs.ts'
+import { suiteOf } from '../../controller/planning/suite/suite.ts'
 import { newlyRefused, withProbedPayloads } from '../../controller/run/payload-probe.ts'
 import { probers } from '../../controller/run/simulate/probers.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
@@ -42,6 +45,14 @@ test.for([
 
 test('a backlog that the follower refuses stalls the cluster', { tags: ['long'] }, async () => {
   expect((await outcomeOf(planWith({ bug: 'whole-backlog' }))).anomaly?.class).toBe('no progress')
+})
+
+test('the suite builds that backlog before its large values are used up', { tags: ['long'] }, async () => {
+  const seed = 'v6-20270109510278'
+  const suite = suiteOf({ system, seed, isSimulated: true, systemOptions: { bug: 'whole-backlog' } })
+  const firstRound = suite.tests.filter((each) => !declaredBy(each).needsSnapshots)
+  const run = runsFor(suite, firstRound, seed).find(({ tests }) => tests.some(({ name }) => name === 'short-backlog'))
+  expect((await outcomeOf({ ...run!.plan, endsSoonAfter: 'any-failure' })).anomaly?.class).toBe('no progress')
 })
 
 test('numbers hide such a bug, and need no probe', async () => {
