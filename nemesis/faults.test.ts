@@ -126,6 +126,12 @@ describe('the evidence', () => {
       [died('n1', 'disk: ENOSPC', { cause: 'disk' }), diskHealed('n1', 0, 1)],
       '1 disk operation of n1 failed, and it died',
     ],
+    [
+      'full',
+      'its node only overwrote data',
+      [{ ...at, type: 'disk-healed', node: 'n1', slowed: 0, failed: 0, fitted: 1 }],
+      'n1 wrote to its full disk, but needed no space',
+    ],
     ['full', 'another disk was used', [diskHealed('n3', 0, 1)], undefined],
     ['error', 'the disk was only slow', [diskHealed('n1', 3, 0)], undefined],
     ['flip', 'its node did not read the bit', [flipped('n1')], undefined],

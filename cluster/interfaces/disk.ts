@@ -6,8 +6,8 @@ export interface DiskControl {
   /** Every operation takes `latencyUs` longer. A runtime that can slow only the syncs does that if they are given. */
   slow(node: NodeId, latencyUs: number, syncs?: SlowSyncs): void
   /**
-   * `eio`: every call fails, or with `aim` only that one. `enospc`: the write of `aim`, by default the next one, keeps a
-   * prefix, and all later writes fail.
+   * `eio`: the calls in `failingCalls` fail, or with `aim` only that one. `enospc` counts only writes that need space. That of
+   * `aim`, by default the next one, keeps a prefix, and all later ones fail.
    */
   fail(node: NodeId, kind: 'eio' | 'enospc', aim?: DiskAim): void
   /** One call returns only after `heal`, and then succeeds. */
@@ -70,6 +70,22 @@ export interface DiskHit {
   readonly offset?: number
   readonly askedBytes?: number
   readonly keptBytes?: number
+}
+
+/** The calls that fail until the repair. On a full disk, a write fails only if it needs space. */
+export const failingCalls: Readonly<Record<'eio' | 'enospc', readonly NonNullable<DiskHit['call']>[]>> = {
+  eio: ['read', 'write', 'sync', 'rename'],
+  enospc: ['write'],
+}
+
+/** The calls that a fault has met. */
+export interface DiskCounts {
+  /** Were slow or stalled. */
+  slowed: number
+  /** Failed, or were short. */
+  failed: number
+  /** Would have filled the disk, but needed no space. Absent if there were none. */
+  fitted?: number
 }
 
 export function faultOf(impairment: DiskImpairment): DiskFault {

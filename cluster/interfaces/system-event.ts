@@ -3,7 +3,7 @@
 import type { LastError } from '../base/last-error.ts'
 import type { Versions } from '../base/upgrade.ts'
 import type { Link } from './controls.ts'
-import type { DiskFault, DiskHit } from './disk.ts'
+import type { DiskCounts, DiskFault, DiskHit } from './disk.ts'
 import type { HeldMessage } from './hold.ts'
 import type { MemberState, OddList } from './members.ts'
 import type { NodeId } from './operation.ts'
@@ -98,8 +98,8 @@ export type SystemEvent = { readonly timeUs: number } & (
   | { readonly type: 'disk-broken'; readonly node: NodeId; readonly how: DiskFault; readonly where?: string }
   /** A fault has struck a call or a file. The hits of a power cut come before the death that reports it. */
   | ({ readonly type: 'disk-hit'; readonly node: NodeId } & DiskHit)
-  /** A disk was repaired. Counts the operations that were slow or stalled, and those that failed or were short. */
-  | { readonly type: 'disk-healed'; readonly node: NodeId; readonly slowed: number; readonly failed: number }
+  /** A disk was repaired. */
+  | ({ readonly type: 'disk-healed'; readonly node: NodeId } & Readonly<DiskCounts>)
   | { readonly type: 'clock-set'; readonly node: NodeId; readonly offsetUs: number; readonly ratePpm: number }
   /** The node's wall clock was set back to true time and jumped by `jumpedUs`. */
   | { readonly type: 'clock-reset'; readonly node: NodeId; readonly jumpedUs: number }

@@ -2,7 +2,7 @@
 
 import { seededRandom } from '../../cluster/base/random.ts'
 import { defineFault } from '../../cluster/definitions/define-fault.ts'
-import type { DiskAim } from '../../cluster/interfaces/disk.ts'
+import type { DiskAim, DiskCounts } from '../../cluster/interfaces/disk.ts'
 import { knownPick, resolveAt } from '../../cluster/interfaces/fault.ts'
 import type { Place, Target } from '../../cluster/interfaces/fault-target.ts'
 import type { NodeId } from '../../cluster/interfaces/system.ts'
@@ -113,8 +113,11 @@ function slowText(target: Target): string {
 
 /** The proof that a node used its disk while that was broken. `events` are those of this node. */
 function proofOfUse(node: NodeId, events: readonly SystemEvent[], how: 'slowed' | 'failed'): string | undefined {
-  const count = events.reduce((sum, event) => (event.type === 'disk-healed' ? sum + event[how] : sum), 0)
-  if (count === 0) return undefined
+  const countOf = (kind: keyof DiskCounts): number =>
+    events.reduce((sum, event) => (event.type === 'disk-healed' ? sum + (event[kind] ?? 0) : sum), 0)
+  const count = countOf(how)
+  // A store that has allocated its space in advance is meant to go on.
+  if (count === 0) return countOf('fitted') > 0 ? `${node} wrote to its full disk, but needed no space` : undefined
   const operations = `${count} disk ${count === 1 ? 'operation' : 'operations'} of ${node}`
   if (how === 'slowed') return `${operations} ${count === 1 ? 'was' : 'were'} slow`
   return `${operations} failed${hasDiedOfDisk(events) ? ', and it died' : ''}`

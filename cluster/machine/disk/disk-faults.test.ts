@@ -33,3 +33,14 @@ test('a failing disk reports the first hit of each file, and few in all', () => 
   expect(hits).toHaveLength(12)
   expect(hits[1]).toEqual({ effect: 'eio', call: 'write', file: 'key-1', askedBytes: 10 })
 })
+
+test.for([
+  ['an overwrite', { allocatedBytes: 10, isExtending: false }, ['ok', 'ok'], { failed: 0, fitted: 2 }],
+  ['a write into a hole', { allocatedBytes: 0, isExtending: false }, ['enospc', 'enospc'], { failed: 2 }],
+  ['a write across the end of its file', { allocatedBytes: 7, isExtending: true }, [7, 7], { failed: 2 }],
+] as const)('a full disk keeps just the allocated part of %s', ([, space, results, counts]) => {
+  const faults = new DiskFaults()
+  faults.fail({ fails: 'enospc' })
+  expect([1, 2].map(() => faults.strike(write('slots'), space) ?? 'ok')).toEqual(results)
+  expect(faults.repair()).toEqual({ slowed: 0, ...counts })
+})

@@ -1,5 +1,13 @@
 /** Decides which calls a failing or stalling disk strikes, as `docs/disks.md` states it. The caller gives each its effect. */
-import { boundedHits, type DiskAim, type DiskHit, type DiskImpairment, keptBytes } from '../../interfaces/disk.ts'
+import {
+  boundedHits,
+  type DiskAim,
+  type DiskCounts,
+  type DiskHit,
+  type DiskImpairment,
+  failingCalls,
+  keptBytes,
+} from '../../interfaces/disk.ts'
 import { LogFiles } from './log-files.ts'
 
 export type Failure = Extract<DiskImpairment, { fails: unknown }>
@@ -7,13 +15,23 @@ export type Failure = Extract<DiskImpairment, { fails: unknown }>
 /** A call that is about to take effect. */
 export type DiskCall = Pick<DiskHit, 'file' | 'offset' | 'askedBytes'> & { readonly call: NonNullable<DiskHit['call']> }
 
+/** The place of a write in its file. */
+export interface WriteSpace {
+  /** How many of its first bytes fall into allocated space. */
+  readonly allocatedBytes: number
+  /** Whether it extends the file. */
+  readonly isExtending: boolean
+}
+
+const appending: WriteSpace = { allocatedBytes: 0, isExtending: true }
+
 /** The faults of one disk. They outlast the processes of its node. */
 export class DiskFaults {
   /** The calls that were hit since the last repair. */
-  counts = { slowed: 0, failed: 0 }
+  counts: DiskCounts = { slowed: 0, failed: 0 }
   readonly #onHit: (hit: DiskHit) => void
   #report: (hit: DiskHit) => void
-  /** The error of all calls, or for `enospc` of all writes. */
+  /** The error of the calls in `failingCalls`. */
   #error: Failure['fails'] | undefined
   /** The faults that wait for their call. `nth` counts down. */
   #failure: { readonly fails: Failure['fails']; readonly aim: Countdown } | undefined
@@ -36,7 +54,7 @@ export class DiskFaults {
   }
 
   /** Ends all faults, and lets the stalled calls return. Returns the counts. */
-  repair(): DiskFaults['counts'] {
+  repair(): DiskCounts {
     const { counts } = this
     this.counts = { slowed: 0, failed: 0 }
     this.#error = this.#failure = this.#stall = undefined
@@ -57,21 +75,21 @@ export class DiskFaults {
   /** Must be called when a call begins. Returns whether it must wait for the repair. */
   stalls(call: DiskCall): boolean {
     if (call.call === 'sync') this.#log.countSyncs(call.file)
-    if (this.#stall === undefined || !this.#isDue(this.#stall, call)) return false
+    if (this.#stall === undefined || !this.#isMeant(this.#stall, call) || --this.#stall.nth > 0) return false
     this.#stall = undefined
     this.counts.slowed++
     this.#report({ effect: 'stall', ...call })
     return true
   }
 
-  /** The error with which the disk fails each call of this kind now. */
+  /** The error with which the disk fails each call of this kind now. `enospc` applies only if it needs space. */
   errorOf(call: DiskCall['call']): Failure['fails'] | undefined {
-    return this.#error === 'enospc' && call !== 'write' ? undefined : this.#error
+    return this.#error && failingCalls[this.#error].includes(call) ? this.#error : undefined
   }
 
   /** Must be called before a call takes effect. Returns its error, or the number of bytes that a short write keeps. */
-  strike(call: DiskCall): Failure['fails'] | number | undefined {
-    const result = this.errorOf(call.call) ?? this.#strikeAimed(call)
+  strike(call: DiskCall, space = appending): Failure['fails'] | number | undefined {
+    const result = this.#resultOf(call, space)
     if (result === undefined) return undefined
     this.counts.failed++
     this.#report(
@@ -84,17 +102,26 @@ export class DiskFaults {
     return this.#log.has(file)
   }
 
-  #strikeAimed(call: DiskCall): Failure['fails'] | number | undefined {
-    if (this.#failure === undefined || !this.#isDue(this.#failure.aim, call)) return undefined
+  #resultOf(call: DiskCall, { allocatedBytes, isExtending }: WriteSpace): Failure['fails'] | number | undefined {
+    const isFitting = allocatedBytes > 0 && allocatedBytes === call.askedBytes
+    const error = this.errorOf(call.call)
+    if (error === 'enospc') return isFitting ? undefined : allocatedBytes || error
+    if (error !== undefined || this.#failure === undefined || !this.#isMeant(this.#failure.aim, call)) return error
     const { aim, fails } = this.#failure
+    if (fails === 'enospc' && isFitting) {
+      if (aim.nth === 1) this.counts.fitted = (this.counts.fitted ?? 0) + 1
+      return undefined
+    }
+    if (--aim.nth > 0) return undefined
     this.#failure = undefined
     if (fails === 'eio') return fails
     this.#error = fails
-    return keptBytes(call.askedBytes ?? 0, aim) || fails
+    // Linux fills a hole page by page, so it does not tear a record within one.
+    return Math.max(allocatedBytes, isExtending ? keptBytes(call.askedBytes ?? 0, aim) : 0) || fails
   }
 
-  #isDue(aim: Countdown, { call, file }: DiskCall): boolean {
-    return call === aim.call && !(aim.sparesLog && this.isLog(file)) && --aim.nth === 0
+  #isMeant(aim: Countdown, { call, file }: DiskCall): boolean {
+    return call === aim.call && !(aim.sparesLog && this.isLog(file))
   }
 }
 

@@ -13,7 +13,7 @@
  */
 import { basename, dirname, join } from 'node:path'
 import { statsOf } from '../node-files.ts'
-import { decode, writeOf } from '../tracer/calls.ts'
+import { decode, stringsIn, targetOf, writeOf } from '../tracer/calls.ts'
 
 export interface Range {
   readonly from: number
@@ -74,14 +74,15 @@ export class Appends {
     const name = call.slice(0, call.indexOf('('))
     if (name.startsWith('rename')) return this.#rename(call)
     if (name.startsWith('open')) return /\bO_(TRUNC|EXCL)\b/.test(call) ? (whole) => this.#open(whole) : ignore
-    if (name === 'truncate' || name.startsWith('unlink')) return () => this.#forgetNames(namesIn(call))
+    if (name === 'truncate' || name.startsWith('unlink')) return () => this.#forgetNames(stringsIn(call))
+    if (/^(sendfile|splice|copy_file_range)$/.test(name)) return () => this.forget(targetOf(call)?.path ?? '')
     const path = this.#pathIn(call)
     if (path === undefined) return ignore
     if (name === 'fsync' || name === 'fdatasync') return this.#sync(path, thread)
     if (name.includes('write') && !/\bRWF_/.test(call)) return this.#write(path, call)
     if (name === 'lseek') return (whole) => this.#seek(path, resultOf(whole) ?? 0)
     if (name === 'ftruncate') return (whole) => this.#resize(path, Number(/, (\d+).* = 0/.exec(whole)?.[1]))
-    return name.includes('read') ? ignore : () => this.forget(path)
+    return /read|dup|fcntl/.test(name) ? ignore : () => this.forget(path)
   }
 
   /** The file may have been changed or synced without a line. Without a path, that holds for all files. */
@@ -185,7 +186,7 @@ export class Appends {
 
   /** The arguments may be relative to an unknown directory, so only a file that stays in its folder is followed. */
   #rename(call: string): CallEnd {
-    const [from = '', to = ''] = namesIn(call)
+    const [from = '', to = ''] = stringsIn(call)
     this.#forgetNames([to])
     return (whole) => {
       if (resultOf(whole) === -1) return
@@ -242,8 +243,4 @@ function dropGuesses(file: Tracked): void {
 function resultOf(call: string): number | undefined {
   const [, result] = / = (-?\d+)/.exec(call) ?? []
   return result === undefined ? undefined : Number(result)
-}
-
-function namesIn(call: string): string[] {
-  return Array.from(call.matchAll(/"((?:\\x..)*)"/g), ([, hex = '']) => decode(hex))
 }

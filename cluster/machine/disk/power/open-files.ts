@@ -1,31 +1,27 @@
-/** After a gap in the trace, finds what a process has opened that syncs without a traced call. */
-import { constants, readdirSync, readFileSync, readlinkSync } from 'node:fs'
-import type { FileEvent } from './strace.ts'
+/** Asks `/proc` about syncs that the trace does not show. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { basename } from 'node:path'
+import { openFileOf, pathOfDescriptor } from '../tracer/proc-files.ts'
 
-export function unseenSyncs(pid: number): FileEvent[] {
-  return unlessGone(() => {
-    const hasAsynchronousIo = readFileSync(`/proc/${pid}/maps`, 'latin1').includes('/[aio]')
-    if (hasAsynchronousIo) return [{ type: 'untraceable', why: 'asynchronous I/O during a gap in the trace' }]
-    return readdirSync(`/proc/${pid}/fd`).flatMap((fd) => unlessGone(() => eventsOf(pid, fd)))
-  })
-}
-
-function eventsOf(pid: number, fd: string): FileEvent[] {
-  const path = readlinkSync(`/proc/${pid}/fd/${fd}`)
-  if (path.includes('[io_uring]')) return [{ type: 'untraceable', why: 'the program uses io_uring' }]
-  if (!path.startsWith('/')) return []
-  const [, flags = ''] = /^flags:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/fdinfo/${fd}`, 'latin1')) ?? []
-  // O_SYNC includes the bit of O_DSYNC.
-  return Number.parseInt(flags, 8) & constants.O_DSYNC ? [{ type: 'always-synced', path }] : []
-}
-
-/** Skips a descriptor that was closed while it was read: its syncs ended before tracing resumed. */
-function unlessGone(read: () => FileEvent[]): FileEvent[] {
+/** Returns why a process may sync any file without a traced call; `undefined` if it cannot. */
+export function whyUntraceable(pid: number): string | undefined {
   try {
-    return read()
+    if (readFileSync(`/proc/${pid}/maps`, 'latin1').includes('/[aio]'))
+      return 'asynchronous I/O during a gap in the trace'
+    const hasRing = readdirSync(`/proc/${pid}/fd`).some((fd) =>
+      pathOfDescriptor(pid, Number(fd)).includes('[io_uring]'),
+    )
+    return hasRing ? 'the program uses io_uring' : undefined
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException
-    if (code === 'ENOENT' || code === 'ESRCH') return []
-    return [{ type: 'untraceable', why: 'the open files of the node could not be read' }]
+    return code === 'ENOENT' || code === 'ESRCH' ? undefined : 'the open files of the node could not be read'
   }
+}
+
+/** Whether any process has this descriptor with `O_SYNC` or `O_DSYNC`, for a file with the same last component. */
+export function hasSynchronousDescriptor(fd: number, path: string): boolean {
+  const pids = readdirSync('/proc').map(Number).filter(Number.isInteger)
+  return pids.some(
+    (pid) => basename(pathOfDescriptor(pid, fd)) === basename(path) && openFileOf(pid, fd)?.isSynchronous,
+  )
 }

@@ -39,7 +39,7 @@ function newDisk(clock = realClock()) {
         ...tracer.toSpliced(1, 0, ...straceOptions),
         'python3',
         '-Buc',
-        `import ctypes, mmap, os, platform, struct\n${script}`,
+        `import ctypes, mmap, os, platform, struct, time\n${script}`,
       ]
       pid = startProcess(command, { log, directory, onLine, onErrorLine: trace.read, onExit }).pid ?? 0
     })
@@ -74,12 +74,22 @@ describe.skipIf(!hasPython || whyNoPower() !== undefined)(
       'rwf-dsync': 'os.pwritev(os.open(name, os.O_RDWR), [b"new"], 0, os.RWF_DSYNC)',
       'o-sync-renamed':
         'fd = os.open("t1", os.O_RDWR | os.O_CREAT | os.O_SYNC); os.rename("t1", name); os.write(fd, b"new")',
+      'o-dsync-copied': 'os.write(os.dup(os.open(name, os.O_RDWR | os.O_DSYNC)), b"new")',
+      'o-dsync-over-plain':
+        'fd = os.open(name, os.O_RDWR); os.dup2(os.open(name, os.O_RDWR | os.O_DSYNC), fd); os.write(fd, b"new")',
+      'o-dsync-sendfile': 'os.sendfile(os.open(name, os.O_RDWR | os.O_DSYNC), create("t0"), 0, 3)',
+      'o-dsync-beside-child':
+        'fd = os.open(name, os.O_RDWR | os.O_DSYNC); os.fork() or (os.close(fd), os.open(name, os.O_RDWR), os._exit(0)); os.wait(); time.sleep(0.2); os.write(fd, b"new")',
       renamed: 'fd = create("t2"); os.fsync(fd); os.rename("t2", name); create("t2")',
       'renamed-folder': 'os.mkdir("d"); os.fsync(create("d/f")); os.rename("d", "e"); os.rename("e/f", name)',
       linked: 'fd = create("t3"); os.unlink(name); os.link("t3", name); os.unlink("t3"); os.fsync(fd)',
     }
     const volatile = {
       overwritten: write(),
+      'after-o-dsync': `os.close(os.open(name, os.O_RDWR | os.O_DSYNC)); ${write()}`,
+      'beside-o-dsync': `os.open(name, os.O_RDWR | os.O_DSYNC); ${write()}`,
+      'copied-beside-o-dsync':
+        'os.open(name, os.O_RDWR | os.O_SYNC); os.write(os.dup(os.open(name, os.O_RDWR)), b"new")',
       mapped: 'mmap.mmap(os.open(name, os.O_RDWR), 3)[:] = b"new"',
       'sync-file-range': `${write()}; ctypes.CDLL(None).sync_file_range(fd, ctypes.c_int64(0), ctypes.c_int64(0), 7)`,
     }
@@ -116,8 +126,12 @@ assert call(submit, context, ctypes.c_long(1), ctypes.byref(ctypes.pointer(sync)
     })
 
     test('cannot miss a sync through io_uring, which the program does not get', async () => {
-      await newDisk().run(`libc = ctypes.CDLL(None, use_errno=True)
+      const { disk, run } = newDisk()
+      await run(`libc = ctypes.CDLL(None, use_errno=True)
 assert libc.syscall(425, 8, ctypes.create_string_buffer(120)) == -1 and ctypes.get_errno() == 38`)
+      expect(disk.ioUring).toBe('refused')
+      await run('os.fsync(os.open(".", os.O_RDONLY))')
+      expect(disk.ioUring).toBe('replaced')
     })
 
     test('spares all files if the last lines of a tracer are missing', async () => {

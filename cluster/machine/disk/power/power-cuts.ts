@@ -5,6 +5,7 @@
  * |--------------------|--------------------------------------------------------------------------|
  * | `strace.ts`        | starts the program under `strace`, and turns its lines into events       |
  * | `open-files.ts`    | finds out what the program has opened during a gap in the trace          |
+ * | `descriptors.ts`   | knows which writes are syncs, because of `O_SYNC` or `O_DSYNC`           |
  * | `appends.ts`       | knows how long each file was when it was synced, or when a sync failed   |
  * | `sync-ledger.ts`   | knows from the events when each file was last synced                     |
  * | `unsynced-data.ts` | keeps a later state of each file, and says why a disk could hold it      |
@@ -21,9 +22,11 @@ import type { Random } from '../../../base/random.ts'
 import type { DiskHit } from '../../../interfaces/disk.ts'
 import { damageFile, noLoss, type PowerLoss, type VulnerableFiles } from '../damage.ts'
 import { entriesIn, filesIn, identityOf, type NodeEntry, withFile } from '../node-files.ts'
+import { writableFilesOf } from '../tracer/proc-files.ts'
 import type { SyncWatcher, Trace } from '../tracer/traced-disk.ts'
-import { Appends } from './appends.ts'
-import { unseenSyncs } from './open-files.ts'
+import { Appends, type CallEnd } from './appends.ts'
+import { Descriptors } from './descriptors.ts'
+import { whyUntraceable } from './open-files.ts'
 import { calls, type FileEvent, TraceReader } from './strace.ts'
 import { defaultLimits } from './unsynced-data.ts'
 import { DiskWorker } from './worker.ts'
@@ -37,20 +40,22 @@ const lastLinesUs = 5_000_000
 /** A directory of this size is taken to hold data, which saves reading it. */
 const comparedBytes = 2 ** 20
 
+/** `refused`: the node has asked for io_uring. `replaced`: it has synced a file since, so it has a fallback. */
+export type IoUringUse = 'none' | 'refused' | 'replaced'
+
 export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   readonly calls = calls
+  ioUring: IoUringUse = 'none'
   readonly #directory: string
   readonly #clock: Clock
   readonly #random: Random
   /** Exists only in runs with power cuts. */
   #worker: DiskWorker | undefined
   #appends: Appends | undefined
+  readonly #descriptors = new Descriptors((path) => this.#record({ type: 'synced', path }))
   /** The real path of the directory, once there is a worker. */
   #top = ''
-  /**
-   * Whether the node has ever synced in a way that a filtered trace can hide. That holds for a call that names no file, for
-   * asynchronous I/O, and for `O_DSYNC`, as the filter compares the path in `open` as it is written.
-   */
+  /** Whether the node has ever synced in a way that a filtered trace hides: by a call that names no file, or asynchronously. */
   #mayHideSyncs = false
   /** Each resolves after the last line of a tracer. */
   readonly #openTraces = new Set<Promise<void>>()
@@ -109,15 +114,9 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   /** Must be called for each `strace` that follows processes of the node. */
   trace(only?: readonly NodeEntry[]): Trace {
     this.#startWorker()
-    const appends = this.#appends
     const reader = new TraceReader(
       (event) => this.#onTraced(event),
-      (call, thread) => {
-        // The order of the lines of two tracers is not known.
-        if (appends && this.#openTraces.size === 1) return appends.begin(call, thread)
-        appends?.forget()
-        return () => undefined
-      },
+      (call, thread) => this.#beginCall(call, thread),
     )
     let onEnd = (): void => undefined
     const ended = new Promise<void>((resolve) => {
@@ -130,7 +129,7 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
         reader.end({ isAlive: pids.length > 0 })
         this.#openTraces.delete(ended)
         if (only) this.#recordHidden(only)
-        for (const event of pids.flatMap(unseenSyncs)) this.#record(event)
+        for (const pid of pids) this.#lookAt(pid)
         if (this.#openTraces.size === 0) this.#settle()
         if (pids.length === 0) this.#appends?.processExited()
         onEnd()
@@ -138,9 +137,28 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
     }
   }
 
+  #beginCall(call: string, thread: string): CallEnd {
+    if (call.startsWith('io_uring_setup(')) this.ioUring = 'refused'
+    // The order of the lines of two tracers is not known.
+    const endAppend = this.#openTraces.size === 1 ? this.#appends?.begin(call, thread) : this.#appends?.forget()
+    const endUse = this.#descriptors.begin(call, thread)
+    return (whole) => {
+      endAppend?.(whole)
+      endUse(whole)
+    }
+  }
+
+  /** Finds what a process has opened unseen. */
+  #lookAt(pid: number): void {
+    const why = whyUntraceable(pid)
+    if (why !== undefined) return this.#record({ type: 'untraceable', why })
+    for (const file of writableFilesOf(pid)) this.#descriptors.found(file)
+  }
+
   #onTraced(event: FileEvent): void {
+    if (event.type === 'synced' && this.ioUring === 'refused') this.ioUring = 'replaced'
     const isOfAll = event.type === 'mapping-synced' || (event.type === 'synced' && event.path === undefined)
-    this.#mayHideSyncs ||= isOfAll || event.type === 'always-synced' || event.type === 'untraceable'
+    this.#mayHideSyncs ||= isOfAll || event.type === 'untraceable'
     if (isOfAll || event.type === 'untraceable') this.#record(event)
     else this.#worker?.record(event)
   }
@@ -153,7 +171,8 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
 
   /** A filtered trace has shown all syncs of the files that had their names from its beginning. Others may be synced. */
   #recordHidden(shown: readonly NodeEntry[]): void {
-    if (this.#mayHideSyncs) return this.#record({ type: 'synced' })
+    // The filter compares the path in `open` as it is written, so it can hide the flags of a descriptor.
+    if (this.#mayHideSyncs || this.#descriptors.hasSynchronous) return this.#record({ type: 'synced' })
     const identities = new Map(shown.map((file) => [file.name, identityOf(file)]))
     for (const file of entriesIn(this.#directory)) {
       if (identities.get(file.name) !== identityOf(file)) this.keep(file.name)
@@ -167,12 +186,12 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
 
   endGap(pids: readonly number[]): void {
     this.#startWorker()
-    const unseen = pids.flatMap(unseenSyncs)
+    // The gap ends afterwards, so it covers the descriptors that are closed during the look.
+    for (const pid of pids) this.#lookAt(pid)
     this.#record({
       type: 'gap',
       ...(pids.length === 0 && { whyUntraced: 'another fault had interrupted the trace' }),
     })
-    for (const event of unseen) this.#record(event)
   }
 
   /** The tester itself has written this file, so a power cut must keep it. `name` is relative to the directory. */

@@ -40,11 +40,6 @@ test.each<[string, string[], FileEvent[]]>([
     [renamed('a', 'b'), renamed('b', 'a')],
   ],
   [
-    'the file that O_SYNC opens is the one in the result',
-    ['openat2(AT_FDCWD<@{/d}>, "@{link}", {flags=O_WRONLY|O_SYNC, resolve=0}, 24) = 3<@{/e/a}>'],
-    [{ type: 'always-synced', path: '/e/a' }],
-  ],
-  [
     'io_uring hides the syncs of all files',
     ['io_uring_setup(8, {flags=0}) = 3<@{anon_inode:[io_uring]}>'],
     [{ type: 'untraceable', why: 'the program uses io_uring' }],

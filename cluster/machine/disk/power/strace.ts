@@ -1,15 +1,13 @@
 /** Starts a program under `strace`, and turns the lines of `strace` into events about the program's files. */
 import { execaSync } from '../../../base/lazy-packages.ts'
-import { decode } from '../tracer/calls.ts'
-import { callsOf, outputOptions, withoutIoUring } from '../tracer/options.ts'
+import { descriptorsIn, stringsIn } from '../tracer/calls.ts'
+import { callsOf, outputOptions, streams, withoutIoUring } from '../tracer/options.ts'
 import type { CallEnd } from './appends.ts'
 
 /** A `path` is absolute, as the kernel knows it. `from` and `to` are as the program gave them, so they may be relative. */
 export type FileEvent =
   /** Without a path, all files were synced. */
   | { readonly type: 'synced'; readonly path?: string }
-  /** The file was opened so that each write is synced. */
-  | { readonly type: 'always-synced'; readonly path: string }
   /** The file or folder that had the name `from` may have the name `to` now. */
   | { readonly type: 'renamed'; readonly from: string; readonly to: string }
   /** `msync` has synced some file. It names only an address in memory. */
@@ -22,13 +20,16 @@ export type FileEvent =
 /** `?`: the call does not exist on every kind of processor. `sync_file_range` is absent, as it promises no durability. */
 const syncing = [
   ...['fsync', 'fdatasync', 'syncfs', 'sync', 'msync', 'pwritev2', 'io_submit', 'io_uring_setup'],
-  ...['?rename', '?renameat', 'renameat2', '?link', 'linkat', '?open', 'openat', '?openat2', 'open_by_handle_at'],
+  ...['?rename', '?renameat', 'renameat2', '?link', 'linkat'],
 ]
 
-/** For `appends.ts`. */
-const resizing = [...callsOf.write, ...callsOf.truncate, ...callsOf.remove, 'fallocate', 'lseek']
+/** For `descriptors.ts`. */
+const opening = [...callsOf.open, '?openat2', 'open_by_handle_at', 'dup', '?dup2', 'dup3', 'fcntl']
 
-export const calls = [...new Set([...syncing, ...resizing])]
+/** For `appends.ts`. */
+const resizing = [...callsOf.write, ...streams, ...callsOf.truncate, ...callsOf.remove, 'fallocate', 'lseek']
+
+export const calls = [...new Set([...syncing, ...opening, ...resizing])]
 
 /** The words before a command. The program stops only at the traced calls. */
 export const tracer = [
@@ -119,13 +120,7 @@ function eventsOf(call: string): FileEvent[] {
   if (/^(rename|link)/.test(name)) return nameEvents(name, call)
   if (name === 'io_submit') return asynchronousEvents(call)
   // A program cannot rely on any other call before it has returned.
-  const result = / = \d.*/.exec(call)?.[0]
-  if (result === undefined) return []
-  if (name.startsWith('open')) {
-    if (!/\bO_D?SYNC\b/.test(call)) return []
-    const [path] = pathsIn(result)
-    return [path === undefined ? unreadable : { type: 'always-synced', path }]
-  }
+  if (!/ = \d/.test(call)) return []
   if (name === 'io_uring_setup') return [{ type: 'untraceable', why: 'the program uses io_uring' }]
   if (name === 'msync') return call.includes('MS_SYNC') ? [{ type: 'mapping-synced' }] : []
   if (name === 'pwritev2' && !/\bRWF_D?SYNC\b/.test(call)) return []
@@ -134,7 +129,7 @@ function eventsOf(call: string): FileEvent[] {
 }
 
 function nameEvents(name: string, call: string): FileEvent[] {
-  const [from, to] = decodeAll(call, /"((?:\\x..)*)"/g)
+  const [from, to] = stringsIn(call)
   // The last line may end within the arguments. The kernel has not run that call.
   if (from === undefined || to === undefined) return call.includes(' = ') ? [unreadable] : []
   if (/AT_SYMLINK_FOLLOW|AT_EMPTY_PATH/.test(call))
@@ -156,14 +151,8 @@ function asynchronousEvents(call: string): FileEvent[] {
     })
 }
 
-/** The paths of the descriptors: `3<\x2f\x61>`. */
 function pathsIn(text: string): string[] {
-  const paths = text.matchAll(/<((?:\\x..)+)(>\(deleted\))?/g)
-  return Array.from(paths, ([, hex = '', deleted]) => decode(hex) + (deleted ? ' (deleted)' : ''))
-}
-
-function decodeAll(text: string, pattern: RegExp): string[] {
-  return Array.from(text.matchAll(pattern), ([, hex = '']) => decode(hex))
+  return descriptorsIn(text).map(({ path, isDeleted }) => (isDeleted ? `${path} (deleted)` : path))
 }
 
 let trial: { readonly problem: string | undefined } | undefined

@@ -65,8 +65,6 @@ export class SyncLedger {
           timeMs,
           ...(event.whyUntraced !== undefined && { whyUntraced: event.whyUntraced }),
         })
-      case 'always-synced':
-        return this.#add(event.path, { timeMs: Infinity })
       case 'untraceable':
         return this.#add(event.path, { timeMs: Infinity, whyUntraced: event.why })
       case 'renamed':

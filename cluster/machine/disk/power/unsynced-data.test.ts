@@ -127,14 +127,19 @@ class RandomProgram {
     else if (kind === 'name') this.#changeName(from, to)
     else if (kind === 'close') for (const { fd } of this.#open.splice(this.#open.indexOf(file), 1)) fs.closeSync(fd)
     else if (kind === 'sync') {
-      this.#note(file.fd, true)
-      this.unread.push({ type: 'synced', path: fs.readlinkSync(`/proc/self/fd/${file.fd}`) })
+      this.#sync(file.fd)
     } else {
       const at = random.between(0, fs.fstatSync(file.fd).size)
       if (kind === 'truncate') fs.ftruncateSync(file.fd, at)
       else fs.writeSync(file.fd, Buffer.alloc(random.between(1, 8), (this.#byte++ % 255) + 1), 0, undefined, at)
-      this.#note(file.fd, file.isAlwaysSynced && kind === 'write')
+      if (file.isAlwaysSynced && kind === 'write') this.#sync(file.fd)
+      else this.#note(file.fd, false)
     }
+  }
+
+  #sync(fd: number): void {
+    this.#note(fd, true)
+    this.unread.push({ type: 'synced', path: fs.readlinkSync(`/proc/self/fd/${fd}`) })
   }
 
   kill(): void {
@@ -163,7 +168,6 @@ class RandomProgram {
     const fd = fs.openSync(path, fs.constants.O_RDWR | fs.constants.O_CREAT)
     if (isNew) this.#note(fd, true)
     const isAlwaysSynced = this.#random.chance(0.08)
-    if (isAlwaysSynced) this.unread.push({ type: 'always-synced', path })
     this.#open.push({ fd, isAlwaysSynced })
   }
 

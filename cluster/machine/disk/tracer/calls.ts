@@ -1,6 +1,6 @@
 /** Reads the calls of a node from the output of `strace`, as soon as they begin. */
-import { readlinkSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { fileAtAddress, workingDirectoryOf } from './proc-files.ts'
 
 export interface Call {
   readonly name: string
@@ -8,6 +8,14 @@ export interface Call {
   readonly thread: string
   /** The arguments, as `strace` has printed them. */
   readonly text: string
+}
+
+/** A call on a file, with its thread also if the node has only one. */
+export interface FileUse {
+  readonly call: Call
+  readonly thread: string
+  /** See `DiskHit`. */
+  readonly file: string
 }
 
 export interface CallEvents {
@@ -24,6 +32,9 @@ export interface CallEvents {
  */
 const heldForms = [
   /^(f(data)?sync|ftruncate|fallocate|sync_file_range)\(\d+<.*>/,
+  /^msync\(\w+, /,
+  /^sendfile\(.*>.*>/,
+  /^(splice|copy_file_range)\(.*>.*>.*, \d+, /,
   /^writev?\(.*, \d+/,
   /^pwrite\w+\(.*, \d+, -?\d+/,
   /^(truncate|unlink|unlinkat|rmdir)\(.*".*"/,
@@ -79,11 +90,20 @@ export class CallReader {
   }
 }
 
-/** The absolute paths of the files that a call opens, changes or syncs. `pid` is the process of a call without a thread. */
+/**
+ * The absolute paths of the files that a call opens, changes or syncs. `/` stands for anything else, such as a socket. `pid`
+ * is the process of a call without a thread.
+ */
 export function filesOf({ name, text, thread }: Call, pid: number | undefined): string[] {
-  if (!/^(rename|open|unlink|rmdir|truncate)/.test(name)) return [decode(/<((?:\\x..)+)/.exec(text)?.[1] ?? '')]
+  const caller = Number(thread || pid)
+  if (name === 'msync') return [fileAtAddress(caller, Number.parseInt(text, 16)) ?? '/']
+  if (!/^(rename|open|unlink|rmdir|truncate)/.test(name)) {
+    const path = targetOf(`${name}(${text}`)?.path
+    return [path?.startsWith('/') ? path : '/']
+  }
+  // A thread without a working directory has exited, so its call is not held back.
   return Array.from(text.matchAll(/(?:<((?:\\x..)+)>, )?"((?:\\x..)*)"/g), ([, folder, path = '']) =>
-    resolve(folder === undefined ? workingDirectory(thread || String(pid)) : decode(folder), decode(path)),
+    resolve(folder === undefined ? (workingDirectoryOf(caller) ?? '/') : decode(folder), decode(path)),
   )
 }
 
@@ -103,15 +123,33 @@ export function writeOf(call: string): Write | undefined {
   return { fd: Number(fd), bytes, ...(offset !== undefined && { offset: Number(offset) }) }
 }
 
+/** A descriptor as `strace` prints it: `3<\x2f\x61>`. */
+export interface Descriptor {
+  readonly fd: number
+  readonly path: string
+  /** Whether the file has lost this name. */
+  readonly isDeleted: boolean
+}
+
+export function descriptorsIn(text: string): Descriptor[] {
+  return Array.from(text.matchAll(/(\d+)<((?:\\x..)+)(>\(deleted\))?/g), ([, fd, hex = '', deleted]) => ({
+    fd: Number(fd),
+    path: decode(hex),
+    isDeleted: deleted !== undefined,
+  }))
+}
+
+/** The descriptor to which a call writes. */
+export function targetOf(call: string): Descriptor | undefined {
+  return descriptorsIn(call)[/^(splice|copy_file_range)\(/.test(call) ? 1 : 0]
+}
+
+/** The strings among the arguments of a call, such as the names in a rename. */
+export function stringsIn(call: string): string[] {
+  return Array.from(call.matchAll(/"((?:\\x..)*)"/g), ([, hex = '']) => decode(hex))
+}
+
 /** Decodes `\x2f\x61`. */
 export function decode(hex: string): string {
   return Buffer.from(hex.replaceAll('\\x', ''), 'hex').toString()
-}
-
-function workingDirectory(thread: string): string {
-  try {
-    return readlinkSync(`/proc/${thread}/cwd`)
-  } catch {
-    return '/' // The thread has exited, so its call is not held back.
-  }
 }

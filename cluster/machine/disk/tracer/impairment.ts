@@ -7,13 +7,25 @@
  * 1. `search` counts the calls, and waits until the node works on a file that may be struck.
  * 2. `trap` holds back the next call of its kind, and lets it fail if the fault says so. A new file leads back to `search`.
  * 3. `done` leaves the disk alone, or keeps it full.
+ *
+ * `full-disk.ts` and `failing-disk.ts` choose the calls of the faults that last.
  */
-import { boundedHits, type DiskAim, type DiskHit, type DiskImpairment } from '../../../interfaces/disk.ts'
+import {
+  boundedHits,
+  type DiskAim,
+  type DiskCounts,
+  type DiskHit,
+  type DiskImpairment,
+} from '../../../interfaces/disk.ts'
 import type { LogFiles } from '../log-files.ts'
-import { filesIn } from '../node-files.ts'
-import type { Call } from './calls.ts'
-import { callsOf, type Injection, kindOf, maxHoldUs } from './options.ts'
+import { filesIn, type NodeEntry } from '../node-files.ts'
+import type { FileUse } from './calls.ts'
+import { FailingDisk } from './failing-disk.ts'
+import { FullDisk } from './full-disk.ts'
+import { callsOf, type Injection, kindOf, maxHoldUs, otherChanges, socketCalls, streams } from './options.ts'
+import { mapsFileIn } from './proc-files.ts'
 import { shorten } from './short-write.ts'
+import { type HeldWrite, heldWriteOf } from './space.ts'
 
 export interface ImpairmentOptions {
   readonly directory: string
@@ -21,24 +33,14 @@ export interface ImpairmentOptions {
   readonly log: LogFiles
   /** Whether the run has power cuts, which learn less from a filtered trace. */
   readonly isWatched: boolean
-  /** A call was slowed or stalled, or has failed or was short. */
-  count(effect: 'slowed' | 'failed'): void
+  count(effect: keyof DiskCounts): void
   report(hit: DiskHit): void
-}
-
-/** A call on a file, with its thread also if the node has only one. */
-export interface FileUse {
-  readonly call: Call
-  readonly thread: string
-  /** See `DiskHit`. */
-  readonly file: string
 }
 
 /** `replace`: the fault needs another `strace`. `stall`: the present one must stay, as it holds the call back. */
 export type Reaction = 'replace' | 'stall' | undefined
 
-const needingSpace = [...callsOf.write, 'fallocate', ...callsOf.rename]
-const changing = [...needingSpace, ...callsOf.sync, 'sync_file_range']
+const changing = [...callsOf.write, ...streams, ...callsOf.rename, ...callsOf.sync, ...otherChanges]
 /** Longer than any run. */
 const untilDetached = 'delay_enter=4000000000'
 /** In this time, the node is frozen before it writes to the file that it has opened. */
@@ -54,8 +56,10 @@ export class Impairment {
   #stage: 'search' | 'trap' | 'done' = 'done'
   /** How many calls must pass before the one that is struck. */
   #skips = 0
-  /** The writes that the trap holds back to fill the disk. */
-  #filling: FileUse[] = []
+  readonly #full: FullDisk | undefined
+  readonly #failing: FailingDisk | undefined
+  /** The writes that the trap of a full disk holds back. `filling` exists for those that need space. */
+  readonly #held: { readonly file: string; readonly filling?: HeldWrite | undefined }[] = []
 
   constructor(fault: DiskImpairment, options: ImpairmentOptions) {
     this.#fault = fault
@@ -63,6 +67,8 @@ export class Impairment {
     this.#report = boundedHits(options.report)
     const nextWrite = 'fails' in fault && fault.fails === 'enospc' ? ({ call: 'write', nth: 1 } as const) : undefined
     this.#aim = 'stalls' in fault ? fault.stalls : 'fails' in fault ? (fault.aim ?? nextWrite) : undefined
+    if (nextWrite) this.#full = new FullDisk(options.directory)
+    if ('fails' in fault && this.#aim === undefined) this.#failing = new FailingDisk(options.directory)
     if (this.#aim === undefined) return
     this.#skips = this.#aim.nth - 1
     this.#stage = this.#skips > 0 || (this.#aim.sparesLog && this.#aim.call !== 'rename') ? 'search' : 'trap'
@@ -71,26 +77,47 @@ export class Impairment {
     if (newest) options.log.countSyncs(newest.name, headStart)
   }
 
-  get injection(): Injection | undefined {
+  /** Must be called once for each `strace`, with the processes of the node. */
+  injection(pids: readonly number[]): Injection | undefined {
     const [fault, aim] = [this.#fault, this.#aim]
+    const { directory, isWatched, log } = this.#options
     if ('slowUs' in fault) {
-      const isFiltered = !this.#options.isWatched
-      // Without the filter, `write` would also delay all messages.
-      const calls = changing.filter((call) => isFiltered || !call.startsWith('write'))
+      // The filter hides `msync`.
+      const isFiltered = !isWatched && !mapsFileIn(directory, pids)
+      const calls = changing.filter((call) => isFiltered || !socketCalls.includes(call))
       return { calls, delay: `delay_enter=${fault.slowUs}`, isFiltered }
     }
-    const error = 'fails' in fault ? fault.fails : undefined
-    if (aim === undefined) return { calls: [...changing, ...callsOf.read, ...callsOf.open], error, isFiltered: true }
-    if (this.#stage === 'done') return error === 'enospc' ? { calls: needingSpace, error, isFiltered: true } : undefined
-    if (this.#stage === 'search')
-      return { calls: callsOf.open, delay: afterOpen, isFiltered: false, seen: [...callsOf.sync, ...callsOf[aim.call]] }
-    return {
-      calls: callsOf[aim.call],
-      ...(error === 'eio' ? { error, delay: `delay_exit=${maxHoldUs}` } : { delay: untilDetached }),
-      // The filter compares the names in a rename as they are written.
-      isFiltered: aim.call !== 'rename',
-      ...(aim.sparesLog && { spared: this.#options.log }),
+    if (aim === undefined) return this.#failing?.injection(pids)
+    if (this.#stage === 'done') return this.#full?.injection(pids)
+    if (this.#stage === 'search') {
+      const seen = [...callsOf.sync, ...callsOf[aim.call], ...(this.#full ? streams : [])]
+      return { calls: callsOf.open, delay: afterOpen, isFiltered: false, seen }
     }
+    const trap = this.#full?.trap()
+    const isError = 'fails' in fault && fault.fails === 'eio'
+    const needsMsync = aim.call === 'sync' && !aim.sparesLog && mapsFileIn(directory, pids)
+    return {
+      calls: trap?.calls ?? callsOf[aim.call],
+      ...(isError ? { error: 'eio', delay: `delay_exit=${maxHoldUs}` } : { delay: untilDetached }),
+      // The filter compares the names in a rename as they are written.
+      isFiltered: aim.call !== 'rename' && !needsMsync,
+      spares: (file: NodeEntry) => Boolean((aim.sparesLog && log.has(file.name)) || trap?.spares?.(file)),
+    }
+  }
+
+  /** Whether calls fail until the repair, so that none may pass between one `strace` and the next. */
+  get isLasting(): boolean {
+    return this.#full !== undefined || this.#failing !== undefined
+  }
+
+  /** Whether the filter must learn the names of new files. */
+  get followsNames(): boolean {
+    return this.isAiming || this.#full !== undefined
+  }
+
+  /** Must be called regularly if the fault is lasting. Returns whether the node has done something that needs another `strace`. */
+  review(pids: readonly number[]): boolean {
+    return this.#failing?.endTurn(pids) ?? (this.#stage !== 'search' && this.#full?.findGrowth() === true)
   }
 
   /** Whether the fault still waits for its call. */
@@ -103,14 +130,17 @@ export class Impairment {
     if (this.#stage === 'trap') this.#stage = 'search'
   }
 
-  /** Returns the function for the calls that begin under the present `injection`. */
-  observer(): (use: FileUse) => Reaction {
+  /** Returns the function for the calls that begin under this `injection`. */
+  observer(injection: Injection | undefined): (use: FileUse) => Reaction {
     const stage = this.#stage
-    const calls = this.injection?.calls ?? []
+    const calls = injection?.calls ?? []
     return (use) => {
       if (stage === 'search') return this.#search(use)
-      if (!calls.some((name) => name.replace('?', '') === use.call.name)) return undefined
-      return this.#strike(use, stage === 'trap')
+      const isInjected = calls.some((name) => name.replace('?', '') === use.call.name)
+      if (this.#full && stage === 'trap') return isInjected ? this.#examine(use, this.#full) : undefined
+      this.#failing?.see(use)
+      const reaction = isInjected ? this.#strike(use, stage === 'trap') : undefined
+      return this.#full?.learn(use) ? 'replace' : reaction
     }
   }
 
@@ -119,8 +149,8 @@ export class Impairment {
    * call after them. Several writes at once stay whole, as the limit that shortens one could fail another with a wrong error.
    */
   release(): () => void {
-    const [use, ...others] = this.#filling.splice(0)
-    const lift = use && this.#aim && others.length === 0 ? shorten(use.call, use.thread, this.#aim) : undefined
+    const [use, ...others] = this.#held.splice(0)
+    const lift = use?.filling && this.#aim && others.length === 0 ? shorten(use.filling, this.#aim) : undefined
     return () => {
       const write = lift?.()
       if (use === undefined || write === undefined) return
@@ -130,7 +160,7 @@ export class Impairment {
   }
 
   #search({ call, file }: FileUse): Reaction {
-    const kind = kindOf(call.name)
+    const kind = streams.includes(call.name) ? 'write' : kindOf(call.name)
     if (this.#stage !== 'search' || file.startsWith('/')) return undefined
     if (this.#aim?.sparesLog && this.#options.log.has(file)) return undefined
     const isAimed = kind === this.#aim?.call
@@ -140,19 +170,24 @@ export class Impairment {
     return 'replace'
   }
 
+  #examine(use: FileUse, full: FullDisk): Reaction {
+    const write = heldWriteOf(use.call, use.thread)
+    const need = full.examine(use, write)
+    this.#held.push({ file: use.file, filling: need === 'fills' ? write : undefined })
+    if (need === 'fills') this.#stage = 'done'
+    if (need === 'fits') this.#options.count('fitted')
+    return 'replace'
+  }
+
   #strike(use: FileUse, isTrapped: boolean): Reaction {
     const fault = this.#fault
-    // An injection without a filter also meets files outside the node's directory.
-    if (use.file.startsWith('/') && !isTrapped) return undefined
+    // An injection without a filter also meets files outside the node's directory. The node may exit if one of them fails.
+    if (use.file.startsWith('/') && 'slowUs' in fault) return undefined
     this.#stage = 'done'
-    if (isTrapped && 'fails' in fault && fault.fails === 'enospc') {
-      this.#filling.push(use)
-      return 'replace'
-    }
     this.#options.count('fails' in fault ? 'failed' : 'slowed')
     if ('slowUs' in fault) return undefined
     const effect = 'fails' in fault ? fault.fails : 'stall'
-    this.#report({ effect, file: use.file, call: kindOf(use.call.name) ?? 'write' })
+    if (isTrapped || use.file !== '/') this.#report({ effect, file: use.file, call: kindOf(use.call.name) ?? 'write' })
     if (effect === 'stall') return 'stall'
     return isTrapped ? 'replace' : undefined
   }

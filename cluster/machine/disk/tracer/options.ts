@@ -9,7 +9,7 @@
 import type { CrashPoint } from '../../../interfaces/controls.ts'
 import type { DiskHit } from '../../../interfaces/disk.ts'
 import type { FileCall } from '../../../interfaces/disk-steps.ts'
-import type { LogFiles } from '../log-files.ts'
+import type { NodeEntry } from '../node-files.ts'
 
 /** What a fault of the disk needs of `strace`. */
 export interface Injection {
@@ -20,8 +20,8 @@ export interface Injection {
   /** Calls that are only printed. */
   readonly seen?: readonly string[]
   readonly isFiltered: boolean
-  /** The files that the filter leaves out. */
-  readonly spared?: LogFiles
+  /** Whether the filter leaves out this file. */
+  spares?(file: NodeEntry): boolean
 }
 
 export interface TracerJob {
@@ -37,16 +37,23 @@ export interface TracerJob {
 const renames = ['?rename', '?renameat', 'renameat2']
 const syncs = ['fsync', 'fdatasync']
 /** These never write to a socket. */
-const fileWrites = ['pwrite64', 'pwritev', 'pwritev2']
+export const fileWrites = ['pwrite64', 'pwritev', 'pwritev2']
 const writes = ['write', 'writev', ...fileWrites]
 const opens = ['?open', 'openat']
+
+/** These copy from one descriptor to another, so the filter also matches if they send a file to a socket. */
+export const streams = ['sendfile', 'splice']
+/** Without the filter, a change of these calls would also hit messages. */
+export const socketCalls = ['read', 'readv', 'write', 'writev', ...streams]
+/** These need the disk as a write does, but no fault aims at them. */
+export const otherChanges = ['fallocate', 'sync_file_range']
 
 export const callsOf = {
   open: opens,
   read: ['read', 'readv', 'pread64', 'preadv', 'preadv2'],
-  write: writes,
+  write: [...writes, 'copy_file_range'],
   truncate: ['truncate', 'ftruncate'],
-  sync: syncs,
+  sync: [...syncs, 'msync'],
   rename: renames,
   remove: ['?unlink', 'unlinkat', '?rmdir'],
 } satisfies Record<CallKind, readonly string[]>

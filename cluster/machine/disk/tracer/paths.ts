@@ -1,8 +1,9 @@
 /** The paths to which `strace -P` limits a fault. */
 import { type FSWatcher, realpathSync, watch } from 'node:fs'
-import { join } from 'node:path'
-import type { LogFiles } from '../log-files.ts'
+import { join, relative } from 'node:path'
 import { entriesIn, isPrivateFile, type NodeEntry, statsOf } from '../node-files.ts'
+import { type Injection, kindOf } from './options.ts'
+import { workingDirectoryOf } from './proc-files.ts'
 
 /** Bounds the command line for a program that gives each file a new name. */
 const maxNewNames = 200
@@ -24,13 +25,30 @@ export class KnownPaths {
    * The options of `strace`, and the existing files that they name. Links are left out, as it would also break the files to
    * which they lead.
    */
-  filter(spared: LogFiles | undefined): { readonly options: string[]; readonly files: NodeEntry[] } {
+  filter(
+    injection: Injection | undefined,
+    pids: readonly number[],
+  ): { readonly options: string[]; readonly files: NodeEntry[] } {
     const files = entriesIn(this.#directory).filter(
-      ({ name, stats }) => stats.isDirectory() || (isPrivateFile(stats) && !spared?.has(name)),
+      (file) => file.stats.isDirectory() || (isPrivateFile(file.stats) && !injection?.spares?.(file)),
     )
     const top = realpathSync(this.#directory)
     const gone = [...this.#seen].map((name) => join(top, name)).filter((path) => statsOf(path) === undefined)
-    return { options: ['.', ...files.map(({ name }) => name), ...gone].flatMap((path) => ['-P', path]), files }
+    const names = files.map(({ name }) => name)
+    const hasRenames = injection?.calls.some((name) => kindOf(name) === 'rename')
+    const spellings = hasRenames ? this.#spellings([...names.map((name) => join(top, name)), ...gone], pids) : []
+    return { options: [...new Set(['.', ...names, ...gone, ...spellings])].flatMap((path) => ['-P', path]), files }
+  }
+
+  /** The usual ways to write these real paths. The filter compares the names in a rename as they are written. */
+  #spellings(paths: readonly string[], pids: readonly number[]): string[] {
+    const top = realpathSync(this.#directory)
+    const folders = [...new Set(pids.flatMap((pid) => workingDirectoryOf(pid) ?? []))]
+    return paths.flatMap((path) => {
+      const fromFolders = folders.map((folder) => relative(folder, path)).filter((each) => each !== '')
+      const throughLinks = top === this.#directory ? [] : [join(this.#directory, relative(top, path))]
+      return [...fromFolders, ...fromFolders.map((each) => `./${each}`), ...throughLinks]
+    })
   }
 
   /** Calls `onNew` once, soon after a file has appeared that `filter` did not name. */

@@ -8,7 +8,13 @@
  */
 import { realpathSync } from 'node:fs'
 import type { CrashPoint } from '../../../interfaces/controls.ts'
-import { type DiskFault, type DiskHit, type DiskImpairment, faultOf } from '../../../interfaces/disk.ts'
+import {
+  type DiskCounts,
+  type DiskFault,
+  type DiskHit,
+  type DiskImpairment,
+  faultOf,
+} from '../../../interfaces/disk.ts'
 import { type FileCall, fileBelow, type StepObserver } from '../../../interfaces/disk-steps.ts'
 import type { NodeId } from '../../../interfaces/system.ts'
 import { signalTo } from '../../processes/process-tree.ts'
@@ -29,7 +35,7 @@ export { whyNoTracing } from './attachment.ts'
 export type DiskEvent =
   | { readonly type: 'disk-broken'; readonly how: DiskFault }
   | ({ readonly type: 'disk-hit' } & DiskHit)
-  | { readonly type: 'disk-healed'; readonly slowed: number; readonly failed: number }
+  | ({ readonly type: 'disk-healed' } & Readonly<DiskCounts>)
   /** strace does not work. */
   | { readonly type: 'harness'; readonly what: string }
 
@@ -93,6 +99,8 @@ const holdMs = 100
 const maxFailures = 3
 /** How often the tester looks whether a stalled thread was killed. */
 const stallPollMs = 20
+/** How often a fault looks for what its `strace` cannot see. */
+const reviewMs = 200
 
 export class TracedDisk implements BreakableDisk {
   readonly #options: TracedDiskOptions
@@ -108,7 +116,7 @@ export class TracedDisk implements BreakableDisk {
   #unreported: DiskFault | undefined
   /** The hits that the frozen node has not noticed yet. A scenario that waits for one would go on too early. */
   readonly #hits: DiskHit[] = []
-  #counts = { slowed: 0, failed: 0 }
+  #counts: DiskCounts = { slowed: 0, failed: 0 }
   /** Whether a call of the node has failed or stalled since the node was started. */
   #hasFailed = false
   #attachment: Attachment | undefined
@@ -122,6 +130,7 @@ export class TracedDisk implements BreakableDisk {
   #freeze: Freeze | undefined
   /** Exists while a call is stalled. */
   #stallTimer: NodeJS.Timeout | undefined
+  #reviewTimer: NodeJS.Timeout | undefined
   #failures = 0
   /** Whether the node may have made calls that the watcher has not seen or been told about. */
   #hasGap = false
@@ -161,8 +170,8 @@ export class TracedDisk implements BreakableDisk {
       isWatched: watcher !== undefined,
       count: (effect) => {
         this.#reportBroken()
-        this.#counts[effect]++
-        if (!('slowUs' in fault)) this.#hasFailed = true
+        this.#counts[effect] = (this.#counts[effect] ?? 0) + 1
+        if (!('slowUs' in fault) && effect !== 'fitted') this.#hasFailed = true
       },
       report: (hit) => {
         this.#hits.push(hit)
@@ -241,18 +250,14 @@ export class TracedDisk implements BreakableDisk {
       this.#options.emit({ type: 'disk-healed', ...counts })
     }
     for (const done of this.#onDetached.splice(0)) done()
-    const point = this.#isReady ? this.#point : undefined
-    const hasSteps = this.#observer !== undefined
-    const job = { injection: this.#impairment?.injection, point, hasSteps, watched: this.#options.watcher?.calls }
-    const mayAttach = this.#isAlive && !this.#held && !this.#attachment && this.#failures < maxFailures
-    if (mayAttach && (job.injection || job.point || job.watched)) this.#attach(job)
+    if (this.#isAlive && !this.#held && !this.#attachment && this.#failures < maxFailures) this.#attach()
     if (!this.#attachment) this.#thaw()
   }
 
   async #replace(attachment: Attachment, caller: number | undefined): Promise<void> {
     const { pids, watcher } = this.#options
     this.#isReplacing = true
-    if (this.#isAlive && (watcher || this.#isAiming)) this.#freeze ??= new Freeze(pids)
+    if (this.#isAlive && (watcher || this.#isAiming || this.#impairment?.isLasting)) this.#freeze ??= new Freeze(pids)
     const freeze = this.#isAlive ? this.#freeze : undefined
     const isStill = (await freeze?.begin(attachment.pid ?? 0, caller)) ?? false
     const afterCalls = isStill ? this.#impairment?.release() : undefined
@@ -269,17 +274,21 @@ export class TracedDisk implements BreakableDisk {
     this.#reportHits()
   }
 
-  #attach(job: TracerJob): void {
+  /** Does nothing if no `strace` is needed. */
+  #attach(): void {
     const { directory, watcher } = this.#options
     const pids = (): readonly number[] => this.#freeze?.pids() ?? this.#options.pids()
-    const first = pids()
-    if (first.length === 0) return
-    const { point } = job
     const impairment = this.#impairment
-    const filter = isFiltered(job) ? this.#paths.filter(job.injection?.spared) : undefined
+    const point = this.#isReady ? this.#point : undefined
+    const first = impairment || point || watcher ? pids() : []
+    if (first.length === 0) return
+    const injection = impairment?.injection(first)
+    if (!injection && !point && !watcher) return
+    const job: TracerJob = { injection, point, hasSteps: this.#observer !== undefined, watched: watcher?.calls }
+    const filter = isFiltered(job) ? this.#paths.filter(injection, first) : undefined
     this.#trace = watcher?.trace(filter?.files)
     this.#isAiming = impairment?.isAiming ?? false
-    if (filter && (point === 'before-write' || this.#isAiming)) {
+    if (filter && (point === 'before-write' || impairment?.followsNames)) {
       this.#paths.watch(() => {
         impairment?.searchAgain()
         this.#update()
@@ -294,7 +303,7 @@ export class TracedDisk implements BreakableDisk {
       ((point && heldCalls[point]) ?? []).some((name) => name.replace('?', '') === call.name) &&
       (filter !== undefined || !fileOf(call).startsWith('/'))
     const stepAt = (call: Call) => (job.hasSteps ? stepOf(call, tops, first[0]) : undefined)
-    const observe = impairment?.observer()
+    const observe = impairment?.observer(injection)
     const attachment: Attachment = new Attachment(first, {
       options: [...straceOptions(job), ...(filter?.options ?? [])],
       directory,
@@ -323,11 +332,20 @@ export class TracedDisk implements BreakableDisk {
         this.#thaw()
         this.#reportBroken()
         for (const proceed of this.#onTraced.splice(0)) proceed()
+        if (impairment?.isLasting) this.#reviewRegularly(impairment, traced)
       },
       missed: () => this.#update(),
     })
     this.#attachment = attachment
     void attachment.ended.then((problem) => this.#isReplacing || this.#onEnded(problem))
+  }
+
+  #reviewRegularly(impairment: Impairment, pids: readonly number[]): void {
+    this.#reviewTimer = setTimeout(() => {
+      if (this.#isReplacing) return
+      if (impairment.review(pids)) this.#update()
+      else this.#reviewRegularly(impairment, pids)
+    }, reviewMs)
   }
 
   #onEnded(problem: string | undefined): void {
@@ -338,6 +356,7 @@ export class TracedDisk implements BreakableDisk {
     this.#isReplacing = false
     this.#trace?.end(this.#freeze?.pids())
     this.#paths.stopWatching()
+    clearTimeout(this.#reviewTimer)
     if (problem !== undefined) {
       this.#hasGap ||= !hasStayedFrozen
       if (this.#held) this.#held.hasReturned = true

@@ -113,11 +113,11 @@ export function write(self: Process, fd: number, asked: Uint8Array, given: Posit
     return asked.length
   }
   const { disk, files, id } = self.machine
-  const at = flags & O_APPEND ? entry.size : isGiven(position) ? Number(position) : file.position
+  const at = offsetOf(file, entry, position)
   if (asked.length === 0 && at > entry.size) return 0
   passStep(self, 'write', file.path)
   const call = { call: 'write', file: entry.path, offset: at, askedBytes: asked.length } as const
-  const bytes = asked.length === 0 ? asked : asked.subarray(0, disk.check(call))
+  const bytes = asked.length === 0 ? asked : asked.subarray(0, disk.check(call, entry.spaceAt(at, asked.length)))
   if (!(flags & O_EXCL)) files.shared.write(id, file.path, flags & O_APPEND ? 'append' : 'overwrite')
   disk.write(touched(self, entry), bytes, at)
   const tape = StackTaker.active?.disk
@@ -129,6 +129,17 @@ export function write(self: Process, fd: number, asked: Uint8Array, given: Posit
     tape?.called(self, { path: file.path, entry }, { type: 'sync', began: tape.now(self) })
   }
   return bytes.length
+}
+
+/** Whether a write at this position would begin in allocated space, and so not fail on a full disk. */
+export function beginsInAllocatedSpace(file: OpenFile, position: Position): boolean {
+  const { entry } = file
+  return entry instanceof File && entry.spaceAt(offsetOf(file, entry, position), 1).allocatedBytes > 0
+}
+
+function offsetOf(file: OpenFile, { size }: File, position: Position): number {
+  if (file.flags & O_APPEND) return size
+  return typeof position === 'number' && isGiven(position) ? position : file.position
 }
 
 /** Writes as the functions for whole files do, which try the rest after a short write. */

@@ -20,6 +20,8 @@ interface Call {
   readonly syscall?: string
   /** The real function answers for paths that the simulation has not changed. */
   readonly readsRealFiles?: boolean
+  /** The index of the argument that says where a write begins. */
+  readonly positionAt?: number
   run(self: Process, ...given: never[]): unknown
 }
 
@@ -40,6 +42,7 @@ const fs = (): typeof Fs => builtin('node:fs')
 const on = (kind: DiskCall, run: Call['run'], syscall?: string): Call => ({ kind, run, ...(syscall && { syscall }) })
 const lookUp = (run: Call['run']): Call => ({ kind: 'name', run, readsRealFiles: true })
 const ifExists = on('name', (self, file: Path | number) => void calls.entryOf(self, file))
+const writeAt = (positionAt: number, run: Call['run']): Call => ({ ...on('write', run, 'write'), positionAt })
 const sync = on('sync', calls.sync)
 
 const stat = lookUp((self, path: Path, isBig: boolean, _request: unknown, mustExist = true) =>
@@ -84,23 +87,14 @@ const table: Readonly<Record<string, Call>> = {
       calls.withFile(self, file, { flags }, (fd) => calls.readRest(self, fd).toString()),
     'open',
   ),
-  writeBuffer: on(
-    'write',
-    (self, fd: number, from: ArrayBufferView, offset: number, length: number, at: number) =>
-      calls.write(self, fd, bytesOf(from, offset, length), at),
-    'write',
+  writeBuffer: writeAt(4, (self, fd: number, from: ArrayBufferView, offset: number, length: number, at: number) =>
+    calls.write(self, fd, bytesOf(from, offset, length), at),
   ),
-  writeBuffers: on(
-    'write',
-    (self, fd: number, views: ArrayBufferView[], at: number) =>
-      calls.write(self, fd, Buffer.concat(views.map((view) => bytesOf(view))), at),
-    'write',
+  writeBuffers: writeAt(2, (self, fd: number, views: ArrayBufferView[], at: number) =>
+    calls.write(self, fd, Buffer.concat(views.map((view) => bytesOf(view))), at),
   ),
-  writeString: on(
-    'write',
-    (self, fd: number, text: string, at: number, encoding: BufferEncoding) =>
-      calls.write(self, fd, Buffer.from(text, Buffer.isEncoding(encoding) ? encoding : 'utf8'), at),
-    'write',
+  writeString: writeAt(2, (self, fd: number, text: string, at: number, encoding: BufferEncoding) =>
+    calls.write(self, fd, Buffer.from(text, Buffer.isEncoding(encoding) ? encoding : 'utf8'), at),
   ),
   writeFileUtf8: on(
     'write',
@@ -267,7 +261,7 @@ function begin(
     if (self.isDead && !wasDead) throw exited
   }
   const file = (typeof open?.entry === 'object' && open.entry.path) || path
-  const failed = isOnDisk ? failedCall(disk, call.kind, given[1]) : undefined
+  const failed = isOnDisk ? failedCall(disk, call, { open, given }) : undefined
   const isSpared = failed !== undefined && isBlocking && self.budget?.spares(self, failed)
   const retryUs = (failed && !isSpared && self.budget?.failureUs(self, failed)) || 0
   const taped = isOnDisk ? StackTaker.active?.disk.begin(self, { path, entry: open?.entry }, call) : undefined
@@ -306,8 +300,15 @@ function begin(
 }
 
 /** Returns `undefined` unless a fault of the disk would fail this call now. */
-function failedCall(disk: Disk, kind: DiskCall, data: unknown): FailedCall | undefined {
+function failedCall(
+  disk: Disk,
+  { kind, positionAt }: Call,
+  { open, given }: { readonly open: calls.OpenFile | undefined; readonly given: readonly unknown[] },
+): FailedCall | undefined {
   const error = kind === 'name' ? undefined : disk.faults.errorOf(kind)
+  const position = positionAt === undefined ? null : (given[positionAt] as number | null)
+  if (error === 'enospc' && open && calls.beginsInAllocatedSpace(open, position)) return undefined
+  const [, data] = given
   const bytes =
     kind !== 'write' ? 0 : typeof data === 'string' ? data.length : ArrayBuffer.isView(data) ? data.byteLength : 0
   return error && { what: `a ${kind} on its ${error === 'enospc' ? 'full' : 'failing'} disk`, bytes }

@@ -3,6 +3,7 @@
  * same state, and no program changes the user's disk. All machines share it, as the nodes of a real run do.
  */
 import { basename, dirname, join } from 'node:path'
+import type { WriteSpace } from '../../../machine/disk/disk-faults.ts'
 import { SharedFiles } from './shared-files.ts'
 
 /** Read-only access to the real file system. It follows symbolic links. */
@@ -41,10 +42,14 @@ class Inode {
   permissions = 0o755
 }
 
+const pageBytes = 4096
+
 export class File extends Inode {
   size = 0
   /** All bytes after `size` are 0. */
   #bytes: Buffer = Buffer.alloc(0)
+  /** The ranges of whole pages that the file has skipped when it grew, in order. They have no space on the disk yet. */
+  #holes: readonly { readonly from: number; readonly to: number }[] = []
 
   /** Valid until the next change. */
   get content(): Buffer {
@@ -54,6 +59,13 @@ export class File extends Inode {
   write(bytes: Uint8Array, at: number): void {
     this.resize(Math.max(this.size, at + bytes.length))
     this.#bytes.set(bytes, at)
+    if (bytes.length > 0) this.#removeHoles(at - (at % pageBytes), pageEnd(at + bytes.length))
+  }
+
+  /** Where a write of so many bytes at this position would fall. */
+  spaceAt(at: number, length: number): WriteSpace {
+    const end = Math.min(this.size, this.#holes.find(({ to }) => to > at)?.from ?? Infinity)
+    return { allocatedBytes: Math.max(0, Math.min(length, end - at)), isExtending: at + length > this.size }
   }
 
   resize(size: number): void {
@@ -62,7 +74,20 @@ export class File extends Inode {
       larger.set(this.content)
       this.#bytes = larger
     } else if (size < this.size) this.#bytes.fill(0, size, this.size)
+    const [from, to] = [pageEnd(this.size), pageEnd(size)]
+    if (to > from) this.#holes = [...this.#holes, { from, to }]
+    else this.#removeHoles(to, Infinity)
     this.size = size
+  }
+
+  #removeHoles(start: number, end: number): void {
+    if (this.#holes.length === 0) return
+    this.#holes = this.#holes
+      .flatMap(({ from, to }) => [
+        { from, to: Math.min(to, start) },
+        { from: Math.max(from, end), to },
+      ])
+      .filter(({ from, to }) => from < to)
   }
 }
 
@@ -225,6 +250,10 @@ export class FileTree {
     entries.set(name, entry)
     return entry
   }
+}
+
+function pageEnd(position: number): number {
+  return Math.ceil(position / pageBytes) * pageBytes
 }
 
 function namesIn(path: string): string[] {
