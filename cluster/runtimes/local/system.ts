@@ -6,7 +6,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../base/clock.ts'
 import { setDeadline } from '../../base/clock.ts'
 import { makeDirectory } from '../../base/make-directory.ts'
-import { UsageError } from '../../base/usage.ts'
 import { type Controls, clientLinks, type Link, peerLinks } from '../../interfaces/controls.ts'
 import { CrashAtStart, isCrashAtStart } from '../../interfaces/crashes.ts'
 import { type EventWithoutTime, SystemEvents } from '../../interfaces/events.ts'
@@ -132,9 +131,7 @@ class ProcessSystem implements System {
       .then(
         () => done(),
         (error: unknown) => {
-          const explained = explainStart(error instanceof Error ? error : new Error(String(error)))
-          // A program may crash on the requests of a workload that it was not written for.
-          done(error instanceof CrashAtStart && !(explained instanceof UsageError) ? error : explained)
+          done(explainStart(error instanceof Error ? error : new Error(String(error))))
         },
       )
   }

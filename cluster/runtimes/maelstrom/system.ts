@@ -2,10 +2,12 @@
 
 import { DefinitionError } from '../../base/definition-error.ts'
 import { type Options, usualSizes } from '../../base/settings.ts'
+import { UsageError } from '../../base/usage.ts'
 import { definitionWarnings } from '../../definitions/check-definition.ts'
 import { words } from '../../definitions/command-words.ts'
 import type { MaelstromDefinition } from '../../definitions/definition.ts'
 import { checkCommands } from '../../definitions/project/check-commands.ts'
+import { CrashAtStart } from '../../interfaces/crashes.ts'
 import type { RealRuntime, RealSetup, Reasons, SimulatedRuntime, SimulatedSetup } from '../../interfaces/runtime.ts'
 import type { SystemKind } from '../../interfaces/system-kind.ts'
 import { codeOf } from '../code/commands.ts'
@@ -164,7 +166,11 @@ function maelstromRuntime(definition: MaelstromDefinition, specs: SystemKind['op
         ...setup,
         links: setup.nodes.length > 1 ? 'peers' : 'clients',
         startTimeoutMs,
-        explainStart: (error) => options.requests.explain(error),
+        explainStart(error) {
+          const explained = options.requests.explain(error)
+          // A program may crash on the requests of a workload that it was not written for.
+          return error instanceof CrashAtStart && !(explained instanceof UsageError) ? error : explained
+        },
         createRunner: (site) => maelstromRunner(options, site),
       })
     },
