@@ -81,6 +81,10 @@ export const power = defineFault({
 
 const keptAnyway = 'kept, whether synced or not,'
 
+/** What a power cut leaves untested, unless it is one of `disk-step:names`. */
+export const keptNamesText =
+  'No power cut undid the creation or rename of a file, so a missing sync of a directory would pass.'
+
 /** Why power cuts with `hasNoData` had no effect, and what changes that. */
 export const noDataReason =
   'the nodes wrote nothing in their directories while they served, so the power cuts tested no more than `kill`'

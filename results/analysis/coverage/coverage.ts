@@ -77,6 +77,8 @@ export interface Coverage {
   readonly ruleCount?: number
   /** The number of distinct disk steps, and those at which no node died. Absent if no run saw one. */
   readonly diskSteps?: { readonly seen: number; readonly missed: readonly string[] }
+  /** Power cuts took effect, but none could undo the creation, rename or removal of a file. */
+  readonly hasKeptNames?: true
 }
 
 const unreadable =
@@ -130,10 +132,14 @@ export function paceOf(tally: Tally, seconds: number): Pace {
   }
 }
 
-export function diskCoverage({ diskSteps }: Tally): Pick<Coverage, 'diskSteps'> {
-  if (diskSteps === undefined) return {}
-  const { hit, seen } = diskSteps
-  return { diskSteps: { seen: seen.length, missed: seen.filter((step) => !hit.includes(step)) } }
+export function diskCoverage(tally: Tally): Pick<Coverage, 'diskSteps' | 'hasKeptNames'> {
+  const hasEffect = (name: string, picks?: readonly string[]): boolean =>
+    countOf({ kind: 'fault', name, ...(picks && { picks }) }, tally).effects > 0
+  const isCut = hasEffect('power') || hasEffect('disk-step', ['power'])
+  const names = isCut && !hasEffect('disk-step', ['names']) ? ({ hasKeptNames: true } as const) : {}
+  if (tally.diskSteps === undefined) return names
+  const { hit, seen } = tally.diskSteps
+  return { ...names, diskSteps: { seen: seen.length, missed: seen.filter((step) => !hit.includes(step)) } }
 }
 
 /** What the user has named, and never took effect. */

@@ -2,7 +2,7 @@
 
 import { messageRules } from '../../../cluster/interfaces/audit-settings.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
-import { noDataAdvice, noDataReason } from '../../../nemesis/faults/node-faults.ts'
+import { keptNamesText, noDataAdvice, noDataReason } from '../../../nemesis/faults/node-faults.ts'
 import { linkFaults, nameIn, traitsOf } from '../../../nemesis/registry.ts'
 import { type CoveragePointName, isOfRaft } from '../../analysis/coverage/count.ts'
 import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
@@ -49,6 +49,7 @@ const finders: readonly Finder[] = [
   (summary) => missedFaults(summary, (row) => !isBasic(row) && !row.isLeftOut),
   withPeers((summary) => missedCoveragePoint(summary, 'snapshot-installed', 'snapshot transfer to a follower')),
   withPeers((summary) => rulesUnchecked(summary, (share) => share >= 0.5)),
+  keptNames,
   unplayedScenarios,
   uncalledFunctions,
   withPeers(lackingFields),
@@ -190,6 +191,18 @@ function noRealRuns(summary: CampaignSummary): Gap | undefined {
   return {
     text: 'No run used real processes, sockets and disks.',
     fix: summary.onlySimulated ?? runLine({ ...summary, mode: 'real' }, '--for 10m'),
+  }
+}
+
+/** The disk of the built-in store has its own model of names. */
+function keptNames({ coverage, system = '' }: CampaignSummary): Gap | undefined {
+  if (!coverage?.hasKeptNames || !isDefinitionFile(system)) return undefined
+  return {
+    text: keptNamesText,
+    fix:
+      coverage.sim === undefined
+        ? 'Only the simulation of Node.js programs can test that. Check that the store syncs the directory after each such change'
+        : 'If the store syncs its directories, add `promises: { syncsDirectories: true }`, and use `--faults disk-step:names`',
   }
 }
 

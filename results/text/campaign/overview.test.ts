@@ -1,7 +1,8 @@
 import { mkdirSync, rmdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
+import { type CoverageRow, diskCoverage } from '../../analysis/coverage/coverage.ts'
+import { emptyTally } from '../../analysis/coverage/tally.ts'
 import { freshRoot } from '../../catalog/runs.fixture.ts'
 import { migratedSummary } from '../../store/migrations/campaign.ts'
 import { campaignMarkdown } from './campaign-markdown.ts'
@@ -284,4 +285,15 @@ test('beside the blind spots, no gap repeats their reason', () => {
   const ofAudit = (facts: Partial<CampaignFacts>) =>
     gapsBesideBlindSpots(summaryOf(facts, { checkedRules: ['two-votes'] })).filter(({ text }) => text.includes('audit'))
   expect([ofAudit({}).length, ofAudit({ blindSpots }).length]).toEqual([1, 0])
+})
+
+test.for([
+  [{ 'power:all': 1 }, true],
+  [{ 'disk-step:power': 1 }, true],
+  [{ 'power:all': 1, 'disk-step:names': 1 }, false],
+  [{ 'power:all': 0, 'kill:all': 1 }, false],
+] as const)('after the faults %j, a missing sync of a directory is a gap: %s', ([effects, isGap]) => {
+  const faults = Object.fromEntries(Object.entries(effects).map(([name, each]) => [name, { tries: 1, effects: each }]))
+  const { gaps } = overviewOf(summaryOf({}, diskCoverage({ ...emptyTally, faults })))
+  expect(gaps.some(({ text }) => text.includes('a missing sync of a directory would pass'))).toBe(isGap)
 })
