@@ -82,7 +82,7 @@ export class Appends {
     if (name.includes('write') && !/\bRWF_/.test(call)) return this.#write(path, call)
     if (name === 'lseek') return (whole) => this.#seek(path, resultOf(whole) ?? 0)
     if (name === 'ftruncate') return (whole) => this.#resize(path, Number(/, (\d+).* = 0/.exec(whole)?.[1]))
-    return /read|dup|fcntl/.test(name) ? ignore : () => this.forget(path)
+    return /read|dup|fcntl|mmap/.test(name) ? ignore : () => this.forget(path)
   }
 
   /** The file may have been changed or synced without a line. Without a path, that holds for all files. */

@@ -107,7 +107,7 @@ describe.skipIf(!hasPython || whyNoPower() !== undefined)(
     })
 
     test.each([
-      ['msync', 'memory = mmap.mmap(fd, 3); memory.flush()', 'all writes before an msync (it names no file)'],
+      ['msync', 'memory = mmap.mmap(fd, 3); memory.flush()', 'log (up to the last msync of any file)'],
       [
         'asynchronous I/O',
         `setup, submit = (206, 209) if platform.machine() == "x86_64" else (0, 2)
@@ -123,6 +123,16 @@ assert call(submit, context, ctypes.c_long(1), ctypes.byref(ctypes.pointer(sync)
       await run(`name = "log"; ${write()}\n${code}`)
       expect(await disk.losePower()).toEqual({ lostBytes: 0, spared })
       expect(read('log')).toBe('new')
+    })
+
+    test('counts an msync only for mapped files, also after their rename', { tags: ['slow'] }, async () => {
+      const { begin, disk, read, run } = newDisk()
+      await begin(['log', 'tmp'])
+      await run(`name = "log"; ${write()}
+name = "tmp"; ${write()}
+memory = mmap.mmap(fd, 3); os.rename("tmp", "index"); memory.flush()`)
+      await disk.losePower()
+      expect([read('log'), read('index')]).toEqual(['old', 'new'])
     })
 
     test('cannot miss a sync through io_uring, which the program does not get', async () => {

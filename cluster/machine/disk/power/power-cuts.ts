@@ -22,7 +22,7 @@ import type { Random } from '../../../base/random.ts'
 import type { DiskHit } from '../../../interfaces/disk.ts'
 import { damageFile, noLoss, type PowerLoss, type VulnerableFiles } from '../damage.ts'
 import { entriesIn, filesIn, identityOf, type NodeEntry, withFile } from '../node-files.ts'
-import { writableFilesOf } from '../tracer/proc-files.ts'
+import { sharedMappingsOf, writableFilesOf } from '../tracer/proc-files.ts'
 import type { SyncWatcher, Trace } from '../tracer/traced-disk.ts'
 import { Appends, type CallEnd } from './appends.ts'
 import { Descriptors } from './descriptors.ts'
@@ -153,6 +153,7 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
     const why = whyUntraceable(pid)
     if (why !== undefined) return this.#record({ type: 'untraceable', why })
     for (const file of writableFilesOf(pid)) this.#descriptors.found(file)
+    for (const { path } of sharedMappingsOf(pid)) this.#worker?.record({ type: 'mapped', path })
   }
 
   #onTraced(event: FileEvent): void {

@@ -10,7 +10,9 @@ export type FileEvent =
   | { readonly type: 'synced'; readonly path?: string }
   /** The file or folder that had the name `from` may have the name `to` now. */
   | { readonly type: 'renamed'; readonly from: string; readonly to: string }
-  /** `msync` has synced some file. It names only an address in memory. */
+  /** The file is mapped into memory, so `msync` can sync it. */
+  | { readonly type: 'mapped'; readonly path: string }
+  /** `msync` has synced some mapped file. It names only an address in memory. */
   | { readonly type: 'mapping-synced' }
   /** The node has run without a complete trace until now. `whyUntraced` exists if that lasted until its death. */
   | { readonly type: 'gap'; readonly whyUntraced?: string }
@@ -19,7 +21,7 @@ export type FileEvent =
 
 /** `?`: the call does not exist on every kind of processor. `sync_file_range` is absent, as it promises no durability. */
 const syncing = [
-  ...['fsync', 'fdatasync', 'syncfs', 'sync', 'msync', 'pwritev2', 'io_submit', 'io_uring_setup'],
+  ...['fsync', 'fdatasync', 'syncfs', 'sync', 'mmap', 'msync', 'pwritev2', 'io_submit', 'io_uring_setup'],
   ...['?rename', '?renameat', 'renameat2', '?link', 'linkat'],
 ]
 
@@ -119,6 +121,7 @@ function eventsOf(call: string): FileEvent[] {
   // These may have had their effect even if they never returned.
   if (/^(rename|link)/.test(name)) return nameEvents(name, call)
   if (name === 'io_submit') return asynchronousEvents(call)
+  if (name === 'mmap') return call.includes('MAP_SHARED') ? pathsIn(call).map((path) => ({ type: 'mapped', path })) : []
   // A program cannot rely on any other call before it has returned.
   if (!/ = \d/.test(call)) return []
   if (name === 'io_uring_setup') return [{ type: 'untraceable', why: 'the program uses io_uring' }]

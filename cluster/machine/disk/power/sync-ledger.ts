@@ -35,7 +35,9 @@ export class SyncLedger {
   /** For the last component of each target of a rename, those of its sources. */
   readonly #formerNames = new Map<string, Set<string>>()
   #renames = 0
-  #hasMappingSyncs = false
+  /** The last components of the files that were mapped into memory, and the last `msync`, which counts for all of them. */
+  readonly #mappedNames = new Set<string>()
+  #mappingSync: LastSync | undefined
   #hasGaps = false
 
   /** `directory` is the real path of the node's directory. All files count as synced at `startMs`. */
@@ -44,21 +46,18 @@ export class SyncLedger {
     this.#all = { timeMs: startMs }
   }
 
-  /** Whether a call of `msync` has counted as a sync of all files. */
-  get hasMappingSyncs(): boolean {
-    return this.#hasMappingSyncs
-  }
-
   /** `timeMs` must not be earlier than the return of the call. */
   record(event: FileEvent, timeMs: number): void {
-    if (this.#byPath.size + this.#byName.size + this.#renames > maxNames)
+    if (this.#byPath.size + this.#byName.size + this.#mappedNames.size + this.#renames > maxNames)
       return this.#add(undefined, { timeMs: Infinity, whyUntraced: 'the program used too many file names' })
     switch (event.type) {
       case 'synced':
         return this.#add(event.path, { timeMs })
+      case 'mapped':
+        return void this.#mappedNames.add(nameOf(event.path))
       case 'mapping-synced':
-        this.#hasMappingSyncs = true
-        return this.#add(undefined, { timeMs })
+        this.#mappingSync = { timeMs }
+        return
       case 'gap':
         this.#hasGaps = true
         return this.#add(undefined, {
@@ -77,11 +76,24 @@ export class SyncLedger {
   /** `path` is the present path of a file, relative to the directory. */
   lastSync(path: string): LastSync {
     const name = nameOf(path)
+    const ofAll = later(this.#all, this.isSyncedByMapping(path) ? this.#mappingSync : undefined)
     if (!path.split('/').some((part) => this.#formerNames.has(nameOf(part))))
-      return [this.#byPath.get(withoutDeleted(path)), this.#elsewhere.get(name)].reduce<LastSync>(later, this.#all)
-    const names = new Set([name])
+      return [this.#byPath.get(withoutDeleted(path)), this.#elsewhere.get(name)].reduce<LastSync>(later, ofAll)
+    return this.#namesOf(path)
+      .map((each) => this.#byName.get(each))
+      .reduce<LastSync>(later, ofAll)
+  }
+
+  /** Whether a call of `msync` counts as a sync of this file. */
+  isSyncedByMapping(path: string): boolean {
+    return this.#mappingSync !== undefined && this.#namesOf(path).some((name) => this.#mappedNames.has(name))
+  }
+
+  /** The last components of all names that the file may have had. */
+  #namesOf(path: string): string[] {
+    const names = new Set([nameOf(path)])
     for (const each of names) for (const former of this.#formerNames.get(each) ?? []) names.add(former)
-    return [...names].map((each) => this.#byName.get(each)).reduce<LastSync>(later, this.#all)
+    return [...names]
   }
 
   #add(path: string | undefined, sync: LastSync): void {

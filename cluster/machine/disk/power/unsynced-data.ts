@@ -120,6 +120,7 @@ export class UnsyncedData {
       const { name, stats } = file
       const { whyUntraced } = this.#ledger.lastSync(name)
       if (whyUntraced !== undefined) spared.push({ name, why: whyUntraced })
+      else if (this.#ledger.isSyncedByMapping(name)) spared.push({ name, why: 'up to the last msync of any file' })
       const baseline = this.#baselines.get(identityOf(file))
       if (baseline === undefined) continue
       const { syncedSize = Infinity, lost: ranges = [] } = appended.get(name) ?? {}
@@ -135,7 +136,6 @@ export class UnsyncedData {
       if (lost === undefined) spared.push({ name, why: 'faultline cannot write to it' })
       else if (baseline.isTooLarge) spared.push({ name, why: 'too large to copy, so only appended data can be lost' })
     }
-    if (this.#ledger.hasMappingSyncs) spared.push({ name: 'all writes before an msync', why: 'it names no file' })
     // Start again: the data that survived the cut counts as synced, and the dead node has no open files.
     this.#ledger = new SyncLedger(this.#directory, performance.now())
     this.#baselines.clear()

@@ -16,6 +16,13 @@ export interface OpenFile {
   readonly isSynchronous: boolean
 }
 
+export interface Mapping {
+  readonly from: number
+  readonly to: number
+  readonly isWritable: boolean
+  readonly path: string
+}
+
 /** Empty if the descriptor is closed. */
 export function pathOfDescriptor(pid: number, fd: number): string {
   return unlessGone(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? ''
@@ -48,11 +55,11 @@ export function writableFilesOf(pid: number): OpenFile[] {
 /** Whether one of the processes can change a file below the directory through its memory. */
 export function mapsFileIn(directory: string, pids: readonly number[]): boolean {
   const prefix = `${unlessGone(() => realpathSync(directory))}/`
-  return pids.flatMap(writableMappingsOf).some(({ path }) => path.startsWith(prefix))
+  return pids.flatMap(sharedMappingsOf).some(({ isWritable, path }) => isWritable && path.startsWith(prefix))
 }
 
 export function fileAtAddress(pid: number, address: number): string | undefined {
-  return writableMappingsOf(pid).find(({ from, to }) => from <= address && address < to)?.path
+  return sharedMappingsOf(pid).find(({ from, to }) => from <= address && address < to)?.path
 }
 
 /** Returns `undefined` if the process is gone. */
@@ -60,11 +67,12 @@ export function workingDirectoryOf(pid: number): string | undefined {
   return unlessGone(() => readlinkSync(`/proc/${pid}/cwd`))
 }
 
-function writableMappingsOf(pid: number): { readonly from: number; readonly to: number; readonly path: string }[] {
+export function sharedMappingsOf(pid: number): Mapping[] {
   const maps = unlessGone(() => readFileSync(`/proc/${pid}/maps`, 'utf8')) ?? ''
-  return Array.from(maps.matchAll(/^(\w+)-(\w+) .w.s [^/\n]+(\/.*)/gm), ([, from, to, path = '']) => ({
+  return Array.from(maps.matchAll(/^(\w+)-(\w+) .(.).s [^/\n]+(\/.*)/gm), ([, from, to, access, path = '']) => ({
     from: Number(`0x${from}`),
     to: Number(`0x${to}`),
+    isWritable: access === 'w',
     path,
   }))
 }
