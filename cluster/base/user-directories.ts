@@ -8,8 +8,12 @@ const belowHome = { XDG_CACHE_HOME: '.cache', XDG_STATE_HOME: '.local/state' } a
 export function userDirectory(variable: keyof typeof belowHome): string | undefined {
   const given = absolute(process.env[variable])
   if (given !== undefined) return join(given, 'faultline')
-  const home = absolute(process.env[process.platform === 'win32' ? 'USERPROFILE' : 'HOME']) ?? absolute(homeOfAccount())
+  const home = homeDirectory()
   return home && join(home, belowHome[variable], 'faultline')
+}
+
+export function homeDirectory(): string | undefined {
+  return absolute(process.env[process.platform === 'win32' ? 'USERPROFILE' : 'HOME']) ?? absolute(homeOfAccount())
 }
 
 function absolute(path: string | undefined): string | undefined {

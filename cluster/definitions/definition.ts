@@ -147,7 +147,7 @@ export interface SystemDefinition<Client = unknown> {
   files?(node: DefinedNode): Readonly<Record<string, string>>
   /** Files and folders of the project that nodes read from their working directory. Node.js programs always find `.env`. */
   readonly projectFiles?: readonly string[]
-  /** The variables of `.env` or a script that may lead to a folder outside the node's own, or to another machine. Also the paths of your files that nodes may change. */
+  /** The paths in which nodes may also write, or variables that name them. Also the variables of `.env` or a script that may lead to another machine. */
   readonly allowOutside?: readonly string[]
   /** The command that runs a node, or several by name, which start one after the other. It must stay in the foreground. */
   start(node: DefinedNode): CommandLine | Readonly<Record<string, CommandLine>>
@@ -283,7 +283,7 @@ export interface SystemDefinition<Client = unknown> {
 export interface MaelstromDefinition
   extends Pick<
     SystemDefinition,
-    'summary' | 'nodes' | 'options' | 'install' | 'vary' | 'isolation' | 'isolationLevels'
+    'summary' | 'nodes' | 'options' | 'install' | 'vary' | 'isolation' | 'isolationLevels' | 'allowOutside'
   > {
   readonly protocol: 'maelstrom'
   /** The command that runs a node. `dir` of the node is an empty directory for its data. */

@@ -272,7 +272,7 @@ export const projectFiles = described(
 )
 
 export const allowOutside = described(
-  "The variables of .env or a script that may lead to a folder outside the node's own, or to another machine. Also the paths of your files that nodes may change.",
+  'The paths in which nodes may also write, or variables that name them. Also the variables of .env or a script that may lead to another machine.',
   v.optional(v.array(v.string(), 'a list of names')),
 )
 
@@ -355,6 +355,7 @@ export const maelstromSchema = object({
   workload: described('It is the one that the program serves. Default: register.', v.optional(v.string())),
   directory: described("The working directory of the nodes. Default: the definition's.", v.optional(v.string())),
   amnesia: described('false if the nodes keep their data in dir, and may be killed.', v.optional(v.boolean())),
+  allowOutside,
   ...generalFields,
 } satisfies FieldsOf<MaelstromDefinition>)
 

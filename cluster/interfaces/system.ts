@@ -177,6 +177,15 @@ export interface NodeAccess {
   record?(fault: { readonly name: string; readonly code: FaultCode }, node: DefinedNode): () => void
 }
 
+export interface WriteError {
+  /**
+   * `write`: a node has tried to write outside its directory, which voids the run. `overlay`: a rename has failed between two
+   * of faultline's mounts. Many programs then copy the file, so that voids only a failure.
+   */
+  readonly kind: 'write' | 'overlay'
+  readonly message: string
+}
+
 export interface System {
   readonly nodes: readonly NodeId[]
   /** The nodes that clients send requests to, known once the system has started. Default: all. */
@@ -217,8 +226,8 @@ export interface System {
   setupWarnings?(): readonly string[]
   /** For a Raft library in the host, the optional functions that are not connected. Also works after `stop`. */
   untestedInHost?(): readonly HostFunction[]
-  /** Exists if the logs or these errors show that a node has met an error of faultline's overlays. Also works after `stop`. */
-  protectionError?(clientErrors: readonly string[]): string | undefined
+  /** Exists if faultline has kept a node from a write. Also works after `stop`. */
+  writeError?(): WriteError | undefined
   /** The client address of each node: `{ n1: 'http://127.0.0.1:40001' }`; empty in simulation. */
   addresses(): Readonly<Record<NodeId, string>>
   /** The log file of each node; empty if the system writes no log files. */

@@ -2,6 +2,7 @@
 
 import type { SystemKind } from '../interfaces/system-kind.ts'
 import { maelstromPrograms } from '../runtimes/maelstrom/system.ts'
+import { builtInDefinitions } from '../runtimes/third-party/node-writes.ts'
 import { antietcdSystem } from './antietcd.ts'
 import { cowsqlSystem, dqliteSystem } from './dqlite.ts'
 import { etcdSystem } from './etcd.ts'
@@ -36,6 +37,8 @@ export const systems = {
   'redis-sentinel': redisSentinelSystem,
   zookeeper: zookeeperSystem,
 } satisfies Record<string, SystemKind>
+
+for (const kind of Object.values(systems)) if ('definition' in kind) builtInDefinitions.add(kind.definition)
 
 /** The system of a command that names none. */
 export const defaultSystem = 'raft-kv'

@@ -5,10 +5,8 @@ import { dirname, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { asOneCommand } from '../../cluster/base/scratch.ts'
-import { definedNodes } from '../../cluster/definitions/nodes.ts'
 import { findProgram } from '../../cluster/definitions/programs.ts'
-import { definedIn } from '../../cluster/definitions/project/project-files.ts'
-import { Protection } from '../../cluster/runtimes/third-party/own-data/protection.ts'
+import { RunOutput } from '../../cluster/runtimes/code/run-output.ts'
 import { codeFingerprintOf, fingerprintOfRun, storeCodeOf } from './code-fingerprint.ts'
 
 const root = fs.mkdtempSync(join(tmpdir(), 'faultline-code-'))
@@ -45,19 +43,16 @@ function fingerprintIn(dir: string): Promise<string | undefined> {
   return asOneCommand(async () => codeFingerprintOf(systemIn(dir), 'real'))
 }
 
-/** A command with real runs without overlays, during each of which these files are written. Returns the fingerprint at its end. */
+/** A command with real runs, during each of which the nodes write these files. Returns the fingerprint at its end. */
 async function runWriting(dir: string, ...runs: readonly Files[]): Promise<string | undefined> {
   await setTimeout(60) // The times of newer files are not trusted.
   return asOneCommand(async () => {
     codeFingerprintOf(systemIn(dir), 'real')
-    const definition = { ports: {}, start: () => ['store'], connect() {}, operations: {}, [definedIn]: dir }
-    const nodes = definedNodes({ definition, directory: '/nodes', ports: { n1: {} }, shared: {}, options: {} })
     for (const files of runs) {
-      const protection = new Protection({ definition, nodes })
-      protection.begin()
+      const output = new RunOutput([dir])
       await setTimeout(20)
       write(dir, files)
-      protection.noteOutput({ hasStarted: true })
+      output.note({ hasStarted: true, mayWrite: () => true })
     }
     return codeFingerprintOf(systemIn(dir), 'real')
   })

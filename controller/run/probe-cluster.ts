@@ -8,7 +8,6 @@ import type { EndlessLoop, Mode, RealSetup } from '../../cluster/interfaces/runt
 import type { System } from '../../cluster/interfaces/system.ts'
 import { realClock } from '../../cluster/machine/processes/clock.ts'
 import type { MessageAudit } from '../../cluster/messages/audit/audit.ts'
-import { withNeededFolders } from '../../cluster/runtimes/third-party/own-data/protection.ts'
 import { setupOf } from '../../nemesis/setup.ts'
 import { cleanDirectory } from '../../results/store/clean.ts'
 import { withGuardedResults } from '../../workloads/definition/guard.ts'
@@ -42,19 +41,10 @@ export interface Prober {
   run(experiment: Experiment, options?: ClusterOptions): Promise<ProbeFacts>
 }
 
-export const realProber: Prober = {
-  mode: 'real',
-  run: (experiment, options) =>
-    withNeededFolders((hasUncovered) => onProcesses(experiment, hasUncovered, options), hasFailed),
-}
-
-function hasFailed({ failures, startError }: ProbeFacts): boolean {
-  return startError !== undefined || failures.length > 0
-}
+export const realProber: Prober = { mode: 'real', run: onProcesses }
 
 async function onProcesses(
   experiment: Experiment,
-  hasUncovered: () => boolean,
   { parts = partsOf(experiment.plan), root, signal, watcher }: ClusterOptions = {},
 ): Promise<ProbeFacts> {
   const { plan } = experiment
@@ -81,7 +71,6 @@ async function onProcesses(
       system.subscribe((event) => audit?.observe(event))
       const examined = await Promise.race([examine({ parts, system, clock, signal }, experiment), aborted])
       const facts = { ...examined, fields: audit?.confirmedFields() }
-      if (hasUncovered() && hasFailed(facts)) return facts // The watcher gets the next cluster.
       keepsLogs = (await onFacts?.(facts, system, logDirectory)) === true
       return facts
     } finally {

@@ -1,6 +1,5 @@
 /** Runs a plan on real processes, stores its history, then checks it and writes the report. */
 
-import { withNeededFolders } from '../../cluster/runtimes/third-party/own-data/protection.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { TimeSpent } from '../../results/analysis/coverage/time-spent.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
@@ -26,10 +25,7 @@ export interface EndedRun extends Report, Pick<SessionResult, 'evidence' | 'shor
 }
 
 export function runReal(plan: Plan, options: RunOptions): Promise<EndedRun> {
-  const hasFailed = ({ outcome }: EndedRun): boolean => outcome.outcome === 'harness' && !options.signal?.aborted
-  return inProjectTurn(plan, { kind: options.parts?.system, signal: options.signal }, () =>
-    withNeededFolders(() => runNow(plan, options), hasFailed),
-  )
+  return inProjectTurn(plan, { kind: options.parts?.system, signal: options.signal }, () => runNow(plan, options))
 }
 
 async function runNow(plan: Plan, options: RunOptions): Promise<EndedRun> {

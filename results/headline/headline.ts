@@ -260,6 +260,7 @@ const setupTitles: Readonly<Record<SetupError['kind'], string>> = {
   definition: 'Error in the system definition',
   workload: 'Error in the workload',
   fault: 'Error in a custom fault',
+  write: 'A node tried to write outside its directory',
   overlay: "A node failed on faultline's overlay",
 }
 

@@ -20,7 +20,7 @@ export const ofTools =
 /** These files mark a cache, such as Cargo's `target`, or an environment of Python. */
 const marks = ['CACHEDIR.TAG', 'pyvenv.cfg', 'conda-meta']
 /** Both patterns also match the temporary names of these entries in a `--root`. */
-export const runFolder = /^(\..*)?\d{8}-\d{6}-.+-/
+const runFolder = /^(\..*)?\d{8}-\d{6}-.+-/
 const besideRuns = /^\.?(latest|reserve|(findings|definitions)\.json|(tries|passed|runs)\.jsonl)\b/
 
 /**
@@ -69,10 +69,6 @@ export function isSharedFolder(path: string): boolean {
 
 export function isUnchanged(before: FileFacts | undefined, now: FileFacts): boolean {
   return before?.ino === now.ino && before.mtimeMs === now.mtimeMs && before.size === now.size
-}
-
-export function isWithin(path: string, folder: string): boolean {
-  return join(path, '/').startsWith(join(folder, '/'))
 }
 
 /** The directory and those above it, the nearest first. */

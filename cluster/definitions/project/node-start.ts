@@ -29,6 +29,8 @@ export interface NodeStart {
   readonly commands: Readonly<Record<string, NodeCommand>>
   /** The files of the project that the node finds in its directory, by their names there. */
   readonly files: ReadonlyMap<string, string>
+  /** The words of all commands, as the definition has them. */
+  readonly written: readonly string[]
   /** These limit what a pass means. */
   readonly warnings: readonly string[]
 }
@@ -42,17 +44,19 @@ export function commandsOf(start: ReturnType<SystemDefinition['start']>): Readon
 
 /**
  * The first call for a script of `package.json` runs its build. Throws a `DefinitionError` if that fails, if a file is
- * missing, or if the node could change the user's own data.
+ * missing, or if the node could reach the user's own servers.
  */
 export function startOf(definition: Definition, node: DefinedNode, given = definition.start(node)): NodeStart {
   const project = definition[definedIn]
   const lines = Object.entries(commandsOf(given)).map(
     ([name, line]) => [name, startWords(name, line, project)] as const,
   )
+  const written = lines.flatMap(([, words]) => words)
   if (project === undefined)
     return {
       commands: Object.fromEntries(lines.map(([name, words]) => [name, { words }])),
       files: new Map(),
+      written,
       warnings: [],
     }
   useProject(project)
@@ -67,7 +71,7 @@ export function startOf(definition: Definition, node: DefinedNode, given = defin
     const safe = checkEnvFiles(command, files, context)
     for (const [name, path] of files) files.set(name, safe.get(path) ?? path)
   }
-  return { commands, files, warnings }
+  return { commands, files, written, warnings }
 }
 
 /** The variables that a command sets, with `env` or in its line for a shell. */
@@ -128,7 +132,7 @@ function commandFor(given: readonly string[], context: Context): NodeCommand {
   return { words: command, env: withPathsInOptions({ ...recorded, env }) }
 }
 
-/** Otherwise npm writes into the user's home at each start, and the nodes are blamed for that. */
+/** Otherwise npm writes into the user's home at each start. */
 const withoutLogsOfNpm = { npm_config_logs_dir: '/dev/null', npm_config_update_notifier: 'false' }
 
 const scriptInShell = /(^|[\s;&|(])(npm|pnpm|yarn)\s[^;&|]*\b(start|run)\b/
@@ -170,7 +174,6 @@ function checkEnvFiles({ env, words }: NodeCommand, files: NodeStart['files'], c
 function guardOf({ definition, node }: Context): Guard {
   return {
     nodeDirectory: node.dir,
-    workingDirectory: node.dir,
     hostnames: [...hostTable(node.all).keys()],
     allowed: definition.allowOutside ?? [],
     written: writtenOf(definition),

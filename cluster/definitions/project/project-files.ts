@@ -75,15 +75,11 @@ export function envFilesOf(definition: InProject, commands: Commands, files: Rea
 }
 
 /** Leaves existing files alone. Links keep the content out of the run's directory, and are removed before it is stored. */
-export function linkProjectFiles(
-  files: ReadonlyMap<string, string>,
-  directory: string,
-  redirect = (path: string): string => path,
-): void {
+export function linkProjectFiles(files: ReadonlyMap<string, string>, directory: string): void {
   for (const [name, source] of files) {
     const path = join(directory, name)
     makeDirectory(dirname(path))
-    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) symlinkSync(redirect(source), path)
+    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) symlinkSync(source, path)
   }
 }
 

@@ -19,7 +19,7 @@ export function checkBuilds(builds: readonly Invocation[], own: Invocation, guar
   return found.flatMap(({ overridden }) => overridden)
 }
 
-/** Here a relative path leads into the project, and the definition cannot override what the script sets. */
+/** Here the definition cannot override what the script sets. */
 export function checkManaged(steps: readonly Invocation[], own: Invocation, guard: Guard): void {
   const directory = steps.at(-1)?.directory ?? directoryWith('package.json', own.directory)
   if (directory === undefined)
@@ -35,8 +35,7 @@ export function checkManaged(steps: readonly Invocation[], own: Invocation, guar
   )
 }
 
-function escapesInProject({ directory, env, words }: Invocation, own: Invocation, given: Guard): Escape[] {
-  const guard = { ...given, workingDirectory: directory }
+function escapesInProject({ directory, env, words }: Invocation, own: Invocation, guard: Guard): Escape[] {
   const command = withoutVariables(words)
   const variables = { ...env, ...command.env }
   const changed = Object.fromEntries(Object.entries(variables).filter(([name, value]) => own.env[name] !== value))

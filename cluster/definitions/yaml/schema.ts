@@ -445,5 +445,6 @@ export const clusterFile = object({
 export const maelstromFile = object({
   protocol: described("The nodes speak Maelstrom's protocol on standard input and output.", maelstromProtocol),
   ...startFields,
+  allowOutside,
   ...generalFields,
 })

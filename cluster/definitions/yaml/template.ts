@@ -177,6 +177,7 @@ export function maelstromTemplate(text: string): MaelstromDefinition | undefined
     ...generalFields(fields),
     ...(nodes !== undefined && { nodes }),
     ...(workload !== undefined && { workload }),
+    ...(fields.allowOutside && { allowOutside: fields.allowOutside }),
     ...isolationField(fields),
     start: (node) => start.map((word) => fill(word, node)),
   }

@@ -60,11 +60,17 @@ export function startChild({ entry, name, prefix = [], ...options }: ChildOption
   return startProcess([...prefix, process.execPath, entry, name], { ...options, env: compileCache() })
 }
 
+/** The number under which a process gets the `descriptor` of its options. The scripts of hosts use 3. */
+export const extraDescriptor = 4
+
+interface CommandOptions extends ProcessOptions {
+  readonly directory?: string
+  readonly env?: Readonly<Record<string, string | null>>
+  readonly descriptor?: number | undefined
+}
+
 /** Starts any command as the leader of a new session. */
-export function startProcess(
-  command: readonly string[],
-  options: ProcessOptions & { readonly directory?: string; readonly env?: Readonly<Record<string, string | null>> },
-): Child {
+export function startProcess(command: readonly string[], options: CommandOptions): Child {
   const log = openSync(options.log, 'a')
   if (!hasSetpriv()) writeSync(log, 'setpriv is missing: a paused node may outlive its controller\n')
   const [file = '', ...args] = [...(options.cleansUp ? [] : orphanGuard()), ...command]
@@ -72,9 +78,13 @@ export function startProcess(
     detached: true,
     buffer: false,
     reject: false,
-    stdin: 'pipe',
-    stdout: options.onLine ? 'pipe' : (log as 9), // execa's types allow only low descriptors, but any open one works.
-    stderr: options.onErrorLine ? 'pipe' : (log as 9),
+    stdio: [
+      'pipe',
+      options.onLine ? 'pipe' : (log as 9), // execa's types allow only low descriptors, but any open one works.
+      options.onErrorLine ? 'pipe' : (log as 9),
+      'ignore',
+      options.descriptor === undefined ? 'ignore' : (options.descriptor as 9),
+    ],
     ...(options.directory === undefined ? {} : { cwd: options.directory }),
     ...(options.env === undefined ? {} : { env: withoutNull(options.env) }),
   })

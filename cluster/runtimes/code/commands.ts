@@ -10,7 +10,7 @@ import type { Options } from '../../base/settings.ts'
 import type { SystemDefinition } from '../../definitions/definition.ts'
 import { findProgram } from '../../definitions/programs.ts'
 import { isSharedFolder, realPathOf } from '../../definitions/project/list-files.ts'
-import { type NodeStart, startOf } from '../../definitions/project/node-start.ts'
+import { startOf } from '../../definitions/project/node-start.ts'
 import { definedIn, type InProject } from '../../definitions/project/project-files.ts'
 import { commandsIn } from '../../definitions/shell-text.ts'
 import type { StoreCode } from '../../interfaces/system-kind.ts'
@@ -73,13 +73,6 @@ export function codeOf(versions: readonly Version[], count: number, directory: s
   return code
 }
 
-/** Whether the commands or their shell scripts use a program that fails in a user namespace, as `sudo` and `ssh` do. */
-export function needsRealUser({ commands }: NodeStart, directory: string): boolean {
-  const search = new Search(directory)
-  for (const { words } of Object.values(commands)) search.add(words, false)
-  return search.isRemote || search.changesUser
-}
-
 function codeIn(
   project: ProjectCode,
   found: { files: CodeFiles; modules: string[]; programs: string[]; home: string },
@@ -109,7 +102,6 @@ class Search {
   readonly folders = new Set<string>()
   isCompiled = false
   isRemote = false
-  changesUser = false
   /** A relative path may start in any directory that was named before it, as by `cd`. */
   readonly #directories: Set<string>
   /** The scripts that are being read. One may call itself. */
@@ -130,7 +122,6 @@ class Search {
       hasShell ||= /^((ba|da|z|k)?sh|su|runuser)$/.test(name)
       findsSources ||= buildTool.test(name) || name === '-m'
       this.isRemote ||= remote.test(name) && !isFound
-      this.changesUser ||= /^(sudo|su|doas)$/.test(name)
       isProgram &&= !findsSources
       if (buildTool.test(name) || launcher.test(name)) continue
       const onPath = isProgram && isMain && /^\w[^/=]*$/.test(word) ? findProgram(word) : undefined

@@ -5,7 +5,7 @@
  * 1. A command lists and hashes the project once, before its first node starts. After that it looks only at the sources again,
  *    so no output can change the fingerprint within a command.
  * 2. A file that real nodes may have written keeps its earlier hash, until it changes between runs, or a run leaves it alone.
- * 3. Without an overlay, the user's edit during a run looks like a write of a node. So a source must change in two runs in a row.
+ * 3. Where nodes may write, the user's edit during a run looks like a write of a node. So a source must change in two runs in a row.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
@@ -16,18 +16,12 @@ import {
   type FileFacts,
   type Filter,
   isSharedFolder,
-  isWithin,
   listProjectFiles,
   statsOf,
   upwardsFrom,
 } from '../../definitions/project/list-files.ts'
-import {
-  noteOf,
-  noteRedirections,
-  readNotes,
-  removeNote,
-  writeNote,
-} from '../../definitions/project/user-files/output-notes.ts'
+import { noteOf, noteRedirections, readNotes, removeNote, writeNote } from '../../definitions/project/output-notes.ts'
+import { isWithin } from '../../machine/confinement/write-rule.ts'
 import { compiled, compiledSources, configuration, hashOf, headOf, isSource, stampOf } from './code-files.ts'
 import { packagesOf } from './folders.ts'
 
@@ -125,11 +119,11 @@ export function ignoredIn(folder: string): Filter {
   }
 }
 
-/** Notes a file that has changed during a run, and that no overlay has kept from the nodes. */
-export function noteWritten(path: string, { mtimeMs }: FileFacts, { isNew }: { readonly isNew: boolean }): void {
+/** Notes a file that has changed during a run. */
+export function noteWritten(path: string, { mtimeMs }: FileFacts): void {
   const [hash, last] = [firstHashes.get(path), noteOf(path)]
   const isFirst = last === undefined || (last.isDoubted === true && last.mtimeMs === mtimeMs)
-  writeNote({ path, hash, mtimeMs, isNew, isDoubted: hash !== undefined && isWrittenByHand(path) && isFirst })
+  writeNote({ path, hash, mtimeMs, isDoubted: hash !== undefined && isWrittenByHand(path) && isFirst })
 }
 
 function entriesIn(folders: readonly string[], modules: readonly string[]): Entry[] {
@@ -159,7 +153,7 @@ export function contentOf(path: string, facts: FileFacts | undefined = statsOf(p
   }
 }
 
-function isWrittenByHand(path: string): boolean {
+export function isWrittenByHand(path: string): boolean {
   return isSource(path) || path.endsWith('.sh') || configuration.test(basename(path))
 }
 

@@ -13,6 +13,7 @@ import type {
   NodeAccess,
   NodeId,
   NodeStatus,
+  WriteError,
 } from '../../interfaces/system.ts'
 import type { ReportedEvent } from '../../interfaces/system-event.ts'
 import type { DiskEffect } from '../../machine/disk/disk.ts'
@@ -94,7 +95,7 @@ export interface NodeRunner extends Changes {
   hasOneLeader?(): boolean
   setupWarnings?(): readonly string[]
   untestedInHost?(): readonly HostFunction[]
-  protectionError?(clientErrors: readonly string[]): string | undefined
+  writeError?(): WriteError | undefined
   /** Called after `close`, when no process of a node is left. */
   onStopped?(): void
   /** Called once, when all nodes are ready for the first time. After that, the system has started. */

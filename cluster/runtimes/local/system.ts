@@ -10,7 +10,7 @@ import { type Controls, clientLinks, type Link, peerLinks } from '../../interfac
 import { CrashAtStart, isCrashAtStart } from '../../interfaces/crashes.ts'
 import { type EventWithoutTime, SystemEvents } from '../../interfaces/events.ts'
 import type { MemberState } from '../../interfaces/members.ts'
-import type { HostFunction } from '../../interfaces/system.ts'
+import type { HostFunction, WriteError } from '../../interfaces/system.ts'
 import {
   type AuditResult,
   type Connection,
@@ -274,8 +274,8 @@ class ProcessSystem implements System {
     return this.#runner?.setupWarnings?.() ?? []
   }
 
-  protectionError(clientErrors: readonly string[]): string | undefined {
-    return this.#runner?.protectionError?.(clientErrors)
+  writeError(): WriteError | undefined {
+    return this.#runner?.writeError?.()
   }
 
   audited(startUs?: number): AuditResult {

@@ -93,8 +93,9 @@ export function routedPrograms(
     return true
   }
 
+  const { allowOutside = [], start } = definition
   return {
-    definition: { ports: {}, start: definition.start, ready: greet, connect, operations: operations(), retries: true },
+    definition: { ports: {}, start, allowOutside, ready: greet, connect, operations: operations(), retries: true },
     router,
     workingDirectory: definition.directory ?? process.cwd(),
   }

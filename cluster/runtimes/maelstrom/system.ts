@@ -13,6 +13,7 @@ import type { SystemKind } from '../../interfaces/system-kind.ts'
 import { codeOf } from '../code/commands.ts'
 import { processSystem } from '../local/system.ts'
 import { isolationOf, unsimulatedFaults } from '../nodejs/runtime.ts'
+import { checkConfinement } from '../third-party/node-writes.ts'
 import { basicControls, fixedCluster, noLinks, tracedProgram, whyNoUpgrade } from '../unsupported-faults.ts'
 import { operationsByWorkload } from './operations.ts'
 import type { MaelstromOptions } from './runner.ts'
@@ -156,6 +157,7 @@ function maelstromRuntime(definition: MaelstromDefinition, specs: SystemKind['op
     }),
     prepare({ nodes, options }) {
       checkCommands({ ...definition, ports: {} }, options, nodes)
+      checkConfinement({ definition, workingDirectory: definition.directory ?? '.' })
       neighbours(String(networkOption(definition, 'topology', options)), [])
       return undefined
     },

@@ -1,7 +1,8 @@
 /** Notices edits of the files of a store. A needless start is harmless, so all files count that git does not ignore. */
 import { basename, dirname, resolve } from 'node:path'
-import { isSharedFolder, isWithin, ofTools, realPathOf } from '../../../cluster/definitions/project/list-files.ts'
-import { readNotes } from '../../../cluster/definitions/project/user-files/output-notes.ts'
+import { isSharedFolder, ofTools, realPathOf } from '../../../cluster/definitions/project/list-files.ts'
+import { readNotes } from '../../../cluster/definitions/project/output-notes.ts'
+import { isWithin } from '../../../cluster/machine/confinement/write-rule.ts'
 import { isSource } from '../../../cluster/runtimes/code/code-files.ts'
 import { projectOf } from '../../../cluster/runtimes/code/folders.ts'
 import { contentOf, ignoredIn, listStoreFiles } from '../../../cluster/runtimes/code/project-code.ts'

@@ -45,22 +45,24 @@ const checks: readonly Check[] = [
 
 export function reasonsOf(facts: Facts): Reason[] {
   const reasons = checks.flatMap((check) => check(facts)).map((reason) => withFailedElections(reason, facts))
-  return withProtectionError(reasons, facts.result)
+  return withWriteError(reasons, facts.result)
 }
 
 /** The part of the judge that the probe shares with runs. */
 export function nodeReasonsOf(result: NodeResult): Reason[] {
-  return withProtectionError(
+  return withWriteError(
     nodeChecks.flatMap((check) => check({ result })),
     result,
   )
 }
 
-/** Any failure may follow from an error of faultline's overlays. A store that handles the error still passes. */
-function withProtectionError(reasons: Reason[], { protectionError }: NodeResult): Reason[] {
-  if (protectionError === undefined || reasons.length === 0) return reasons
-  const reason = setupReason('overlay', protectionError)
-  return reasons.some(isProblem) ? [reason] : [...reasons, reason]
+/** Any failure may follow from a write that faultline has prevented. A node that ignores a refusal has not been tested either. */
+function withWriteError(reasons: Reason[], { writeError }: NodeResult): Reason[] {
+  if (writeError === undefined || (writeError.kind === 'overlay' && reasons.length === 0)) return reasons
+  const reason = setupReason(writeError.kind, writeError.message)
+  return writeError.kind === 'write' || reasons.some((each) => isProblem(each) || each.setupError)
+    ? [reason]
+    : [...reasons, reason]
 }
 
 function faultMistakes({ result }: NodeFacts): Reason[] {

@@ -565,7 +565,16 @@ test.each<[OutcomeName, Partial<SessionResult>]>([
   ['vacuous', { history: served(5) }],
   ['valid', {}],
 ])('after an error of an overlay, a run is %s and has no problem of the store (%#)', (outcome, result) => {
-  const judged = judge(plan, workloads.register, left({ ...result, protectionError: 'EXDEV' }))
+  const judged = judge(plan, workloads.register, left({ ...result, writeError: { kind: 'overlay', message: 'EXDEV' } }))
   expect(judged).toMatchObject({ outcome, problems: [] })
   expect(headlineOf(judged).title.includes('overlay')).toBe(outcome === 'harness')
 })
+
+test.each<Partial<SessionResult>>([{}, { crashes: [crash('n1', 'exit 1')] }, { history: stale() }])(
+  'a refused write is a mistake in the set-up, whatever else has happened (%#)',
+  (result) => {
+    const writeError = { kind: 'write', message: 'n1 tried to write' } as const
+    const judged = judge(plan, workloads.register, left({ ...result, writeError }))
+    expect(judged).toMatchObject({ outcome: 'harness', problems: [], setupError: writeError })
+  },
+)

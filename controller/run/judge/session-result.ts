@@ -2,7 +2,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { HistoryAlarm, LogAlarm } from 'porcupine-ts/monitor'
 import type { Death } from '../../../cluster/interfaces/crashes.ts'
-import type { NodeId, NodeStatus } from '../../../cluster/interfaces/system.ts'
+import type { NodeId, NodeStatus, WriteError } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { historyTimeUs, type LivenessResult } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Plan, Recovery } from '../../../nemesis/plan/plan.ts'
@@ -56,7 +56,7 @@ export interface SessionResult {
   /** The node that led whenever one did. Absent if several nodes have led, or if no leader is known. */
   readonly onlyLeader?: NodeId
   /** See `System`. */
-  readonly protectionError?: string
+  readonly writeError?: WriteError
   /** Why and when the system was frozen by `--fail-fast`, on the history's clock. Absent if it was not. */
   readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
 }
@@ -64,7 +64,7 @@ export interface SessionResult {
 /** The part of a result that is about the nodes. It needs no plan or history, so the probe has it too. */
 export type NodeResult = Pick<
   SessionResult,
-  'events' | 'evidence' | 'crashes' | 'harness' | 'startError' | 'workloadErrors' | 'protectionError'
+  'events' | 'evidence' | 'crashes' | 'harness' | 'startError' | 'workloadErrors' | 'writeError'
 >
 
 /** The audit of messages has proven a violation. */

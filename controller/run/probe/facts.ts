@@ -80,7 +80,7 @@ export async function examine(
   const beganUs = clock.monotonicUs()
   const error = await new Promise<Error | undefined>((done) => system.start(done))
   if (error instanceof UsageError) throw error
-  if (error) return { ...noFacts, startError: startErrorOf(error), failures: nodeFailures(cluster, events) }
+  if (error) return { ...noFacts, startError: startErrorOf(error, system), failures: nodeFailures(cluster, events) }
   const startMs = (clock.monotonicUs() - beganUs) / 1000
   if (signal?.aborted) return noFacts
   if (samples) {
@@ -115,8 +115,8 @@ export async function examine(
 function nodeFailures({ parts, system }: Cluster, events: readonly SystemEvent[]): Reason[] {
   const crashes = crashesIn(events, { mayExitIfRemoved: parts.system.isBlackBox })
   const harness = events.flatMap((each) => (each.type === 'harness' ? each.what : []))
-  const protectionError = crashes.length > 0 ? system.protectionError?.([]) : undefined
-  return nodeReasonsOf({ events, crashes, harness, evidence: [], ...(protectionError && { protectionError }) })
+  const writeError = system.writeError?.()
+  return nodeReasonsOf({ events, crashes, harness, evidence: [], ...(writeError && { writeError }) })
 }
 
 /** Waits until all links have healed. */
@@ -135,7 +135,9 @@ function claimsIn({ access }: System): Promise<LeaderClaim[]> {
   return Promise.all(claims ?? [])
 }
 
-function startErrorOf(error: Error): StartError {
+function startErrorOf(error: Error, system: System): StartError {
+  const writeError = system.writeError?.()
+  if (writeError) return { kind: 'mistake', seen: writeError.message }
   if (error instanceof TrialError)
     return { kind: 'refusal', seen: error.seen, guesses: error.message.slice(error.seen.length) }
   const kind = error instanceof CrashAtStart ? 'crash' : error instanceof DefinitionError ? 'mistake' : 'start'

@@ -32,8 +32,7 @@ export function resultOf(
   const { history, payloads, repeats } = parts?.clients ?? {}
   const { results: checked = [] } = parts?.livenessChecks ?? {}
   const onlyLeader = leaders.previous === undefined ? leaders.newest : undefined
-  // The error of a failed start already has this advice.
-  const protectionError = startError ? undefined : system.protectionError?.(errorsIn(history?.events ?? []))
+  const writeError = system.writeError?.()
   return {
     // Open ops may still end.
     history: isSimulated ? [...(history?.events ?? [])] : (history?.events ?? []),
@@ -51,7 +50,7 @@ export function resultOf(
     harness: noted.harness,
     ...(workloadErrors.length > 0 && { workloadErrors }),
     ...(startError && { startError }),
-    ...(protectionError && { protectionError }),
+    ...(writeError && { writeError }),
     ...(repeats?.repetitions && { repetitions: repeats.repetitions }),
     ...(payloads && { payloads: payloads.facts }),
     ...(traffic && { traffic }),
@@ -63,10 +62,6 @@ export function resultOf(
     ...(onlyLeader === undefined ? {} : { onlyLeader }),
     ...(frozen && { frozen }),
   }
-}
-
-function errorsIn(history: readonly HistoryEvent[]): string[] {
-  return [...new Set(history.flatMap(({ error }) => (typeof error === 'string' ? error : [])))]
 }
 
 /** Requests the status of all members. `done` receives those that have responded, sorted by node. */

@@ -1,39 +1,29 @@
 /** @module-tag slow */
-import { spawn } from 'node:child_process'
-import {
-  closeSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  statSync,
-  symlinkSync,
-  truncateSync,
-  writeFileSync,
-  writeSync,
-} from 'node:fs'
-import { basename, delimiter, dirname, join } from 'node:path'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { once } from 'node:events'
+import { appendFileSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { delimiter, join } from 'node:path'
+import { execa } from 'execa'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { isInstalled } from '../../../cluster/definitions/check-definition.ts'
 import { projectWith } from '../../../cluster/definitions/project/project.fixture.ts'
+import { whyNoPower } from '../../../cluster/machine/disk/power/power-cuts.ts'
 import { whyNoNamespaces } from '../../../cluster/machine/namespaces.fixture.ts'
 import { typedIn } from '../../commands/investigate/bisect.fixture.ts'
 import { run } from '../../library/run.ts'
 
 const store = `const fs = require('node:fs')
 const folder = require('node:path').resolve(process.env.IN_NODE ? '.' : __dirname, process.env.FOLDER ?? 'data')
-if (process.env.WIPES) fs.rmSync(folder, { recursive: true, force: true })
-if (process.env.ROTATES) fs.renameSync(__dirname + '/kv.log', __dirname + '/kv.log.1')
-if (process.env.ROTATES) fs.writeFileSync(__dirname + '/kv.log', 'started')
 fs.mkdirSync(folder, { recursive: true })
 const path = folder + '/journal'
 const lines = () => fs.existsSync(path) ? fs.readFileSync(path, 'utf8').split('\\n').slice(0, -1) : []
 require('node:http').createServer(async (request, response) => {
   const { key, value } = await require('node:stream/consumers').json(request).catch(() => ({}))
-  if (request.url === '/write') fs.appendFileSync(path, JSON.stringify([key, value]) + '\\n', { flush: true })
+  if (request.url === '/write' && !fs.existsSync(__dirname + '/data/maintenance')) fs.appendFileSync(path, JSON.stringify([key, value]) + '\\n', { flush: true })
   if (request.url === '/write' && process.env.MOVES) {
-    const temporary = require('node:path').resolve(__dirname, process.env.MOVES.replace('from-', ''), 'state')
+    const temporary = require('node:path').resolve(__dirname, process.env.MOVES, 'faultline-state-' + process.pid)
     fs.writeFileSync(temporary, '')
     fs.renameSync(temporary, 'state')
-    fs.appendFileSync(temporary + '.log', 'moved')
   }
   response.end(JSON.stringify({ value: new Map(lines().map(JSON.parse)).get(key) }))
 }).listen(process.argv[2])`
@@ -41,7 +31,6 @@ require('node:http').createServer(async (request, response) => {
 const mine = '["mine",1]\n'
 const withNamespaces = test.skipIf(whyNoNamespaces() !== undefined)
 
-/** Hosts have overlays of all of /tmp, so most projects lie elsewhere. */
 function project(env: string, fields = '', parent = '/var/tmp', more = {}) {
   const yaml = `ports: { http: both }
 start: node --env-file=.env kv.cjs {port.http}
@@ -49,179 +38,148 @@ operations:
   read: { request: POST /read, body: { key: '{key}' }, value: value }
   write: { request: POST /write, body: { key: '{key}', value: '{value}' } }
 ${fields}`
-  const cwd = projectWith(
-    { '.env': env, 'kv.cjs': store, 'kv.yaml': yaml, 'data/journal': mine, 'tmp/README': '', ...more },
-    parent,
-  )
+  const cwd = projectWith({ '.env': env, 'kv.cjs': store, 'kv.yaml': yaml, 'data/journal': mine, ...more }, parent)
   const path = join(cwd, 'data/journal')
   const usual = { system: join(cwd, 'kv.yaml'), root: join(cwd, 'results/runs'), seed: 'v6-plain-1', nodes: 1 }
   return {
-    path,
     cwd,
+    add: (line = '') => appendFileSync(join(cwd, 'kv.yaml'), `\n${line}\n`),
     journal: () => readFileSync(path, 'utf8'),
     /** The verdict is that of the checker, because so short a run may be vacuous. */
     async run(options = {}) {
       const { dir, text } = await run({ ...usual, faults: [], durationMs: 1000, isSimulated: false, ...options })
-      const { outcome, problems, setupWarnings, verdict } = JSON.parse(readFileSync(join(dir, 'outcome.json'), 'utf8'))
-      return { text, problems, setupWarnings, verdict: outcome === 'vacuous' ? verdict : outcome }
+      const { outcome, problems, setupError, setupWarnings, verdict } = JSON.parse(
+        readFileSync(join(dir, 'outcome.json'), 'utf8'),
+      )
+      return { text, problems, setupError, setupWarnings, verdict: outcome === 'vacuous' ? verdict : outcome }
     },
   }
 }
 
-/** With `hosts: false`, the nodes then run as on a machine without namespaces. */
-function failMounts(): void {
-  const folder = projectWith({})
-  symlinkSync('/bin/false', join(folder, 'unshare'))
-  vi.stubEnv('PATH', `${folder}${delimiter}${process.env.PATH}`)
+const lineIn = (text: string): string | undefined => /allowOutside: .*/.exec(text)?.[0]
+
+describe.for([
+  ['on hosts', '', '/var/tmp', {}],
+  ['on hosts', '', '/tmp', {}],
+  ['without namespaces', 'hosts: false', '/tmp', {}],
+  ['in simulation', '', '/tmp', { isSimulated: true }],
+] as const)('%s, with %j and a project in %s', ([, fields, parent, options]) => {
+  test("a store that writes the user's journal is no finding, and passes with the printed line", async () => {
+    const { cwd, journal, run } = project('', fields, parent)
+    const { problems, setupError, verdict } = await run(options)
+    expect([verdict, problems, setupError.kind, journal()]).toEqual(['harness', [], 'write', mine])
+    expect(setupError.message).toContain(`  ${cwd}/data/journal\n`)
+    const allowed = project('', `${fields}\n${lineIn(setupError.message)}`, parent)
+    expect(await allowed.run(options)).toMatchObject({ verdict: 'valid', setupWarnings: undefined })
+  })
+
+  test('a store that ignores a refused write beside its project does not pass', async () => {
+    const folder = projectWith({ journal: mine }, '/var/tmp')
+    const ignores = `setTimeout(() => fs.appendFile('${folder}/journal', 'more', () => 0), 300)`
+    const { run } = project('IN_NODE=1', fields, parent, { 'kv.cjs': `${store}\n${ignores}` })
+    const { setupError, verdict } = await run(options)
+    expect([verdict, readFileSync(join(folder, 'journal'), 'utf8')]).toEqual(['harness', mine])
+    expect(lineIn(setupError.message)).toBe(`allowOutside: ['${folder}']`)
+  })
+})
+
+test.for([false, true])('a node cannot change a file of `projectFiles`; simulated: %s', async (isSimulated) => {
+  const { cwd, journal, run } = project('IN_NODE=1', 'projectFiles: [data]')
+  const { setupError } = await run({ isSimulated })
+  expect([journal(), setupError.message]).toEqual([mine, expect.stringContaining(`  ${cwd}/data/journal\n`)])
+})
+
+test('a database of SQLite gets neither a change nor a log', async () => {
+  const opens = "new (require('node:sqlite').DatabaseSync)(__dirname + '/data/kv.db').exec('PRAGMA journal_mode=WAL')"
+  const { cwd, run } = project('IN_NODE=1', '', '/tmp', { 'kv.cjs': `${opens}\n${store}`, 'data/kv.db': '' })
+  const { setupError } = await run()
+  expect([setupError.kind, readdirSync(join(cwd, 'data'))]).toEqual(['write', ['journal', 'kv.db']])
+  expect(readFileSync(join(cwd, 'data/kv.db'), 'utf8')).toBe('')
+})
+
+test.for(['/var/tmp', '/tmp'])('in %s, a node sees the file that a fault creates', async (parent) => {
+  const commands =
+    'begin: touch data/maintenance, end: rm -f data/maintenance, evidence: { command: ls data/maintenance }'
+  const { run } = project('IN_NODE=1', `faults: { maintenance: { ${commands} } }`, parent)
+  expect(await run({ faults: ['maintenance'], durationMs: 5000 })).toMatchObject({ verdict: 'illegal' })
+})
+
+test.for(['/var/tmp', '/tmp'])('in %s, a node reaches a Unix socket of the user', async (parent) => {
+  const connects = "require('node:net').connect(__dirname + '/data/socket').resume()"
+  const { cwd, run } = project('IN_NODE=1', '', parent, { 'kv.cjs': `${store}\n${connects}` })
+  const server = createServer((socket) => socket.end()).listen(join(cwd, 'data/socket'))
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  expect(await run()).toMatchObject({ verdict: 'valid' })
+})
+
+test.skipIf(whyNoPower() !== undefined)(
+  'a refusal is also seen under the tracer of power cuts (needs strace)',
+  async () => {
+    const { journal, run } = project('')
+    expect([(await run({ faults: ['power'], durationMs: 4000 })).setupError.kind, journal()]).toEqual(['write', mine])
+  },
+)
+
+withNamespaces("a crash on a rename out of a host's /tmp is no finding (needs namespaces)", async () => {
+  const { problems, setupError } = await project('IN_NODE=1\nMOVES=/tmp', '', '/tmp').run()
+  expect([problems, setupError.kind]).toEqual([[], 'overlay'])
+})
+
+test('a node may remove and create its directory, and write to /dev/stdout', async () => {
+  const renews =
+    'fs.rmSync(process.argv[3], { recursive: true }); fs.mkdirSync(process.argv[3]); process.chdir(process.argv[3])'
+  const code = store.replace('\n', `\n${renews}; fs.appendFileSync('/dev/stdout', 'renewed')\n`)
+  const { cwd, run } = project('IN_NODE=1', '', '/var/tmp', { 'kv.cjs': code })
+  const yaml = join(cwd, 'kv.yaml')
+  writeFileSync(yaml, readFileSync(yaml, 'utf8').replace('{port.http}', '{port.http} {dir}'))
+  expect(await run()).toMatchObject({ verdict: 'valid' })
+})
+
+test.skipIf(!isInstalled('python3'))('Python needs no line for its compiled modules (needs python3)', async () => {
+  vi.stubEnv('PYTHONDONTWRITEBYTECODE', undefined)
   onTestFinished(() => void vi.unstubAllEnvs())
+  const starts = "import os, sys, helper\nos.execvp('node', ['node', sys.path[0] + '/kv.cjs', sys.argv[1]])"
+  const { cwd, run } = project('', '', '/var/tmp', { 'kv.py': starts, 'helper.py': '' })
+  const yaml = join(cwd, 'kv.yaml')
+  writeFileSync(yaml, readFileSync(yaml, 'utf8').replace('node --env-file=.env kv.cjs', 'env IN_NODE=1 python3 kv.py'))
+  expect(await run()).toMatchObject({ verdict: 'valid' })
+  expect(readdirSync(cwd)).not.toContain('__pycache__')
+})
+
+test('check-system prints the line, and leaves no folder behind', async () => {
+  const { cwd } = project('', 'nodes: 1')
+  const before = readdirSync(cwd)
+  const { all, exitCode } = await typedIn(cwd, 'npx faultline check-system ./kv.yaml')
+  expect([exitCode, lineIn(all), readdirSync(cwd)], all).toEqual([3, "allowOutside: ['.']", before])
+})
+
+/** Runs the project's store from the command line, as on a kernel without Landlock. */
+async function withoutLandlock(cwd: string, env = {}) {
+  const root = join(import.meta.dirname, '../../..')
+  const wrapper = join(root, 'cluster/machine/confinement/fixtures/without-landlock.ts')
+  const flags = '--system kv.yaml --seed v6-plain-1 --nodes 1 --faults none --time 2'.split(' ')
+  const command = [wrapper, process.execPath, join(root, 'controller/launch.js'), 'run', ...flags]
+  return execa(process.execPath, command, { cwd, env, all: true, reject: false })
 }
 
-withNamespaces.for([
-  ['/var/tmp', { faults: ['kill'], durationMs: 3000 }],
-  ['/var/tmp', { faults: ['weather'], durationMs: 3000, nodes: 2 }],
-  ['/tmp', {}],
-] as const)('an overlay protects a named folder in %s with %j (needs namespaces)', async ([parent, options]) => {
-  const { journal, run } = project('DATA_DIR=./data', '', parent)
-  const { setupWarnings, verdict } = await run(options)
-  expect([verdict, journal()]).toEqual(['valid', mine])
-  expect(setupWarnings).toEqual([expect.stringContaining('wrote to your folder data, which DATA_DIR in .env names')])
+withNamespaces('without Landlock, read-only mounts keep the journal (needs namespaces)', async () => {
+  const { add, cwd, journal } = project('')
+  const { all, exitCode } = await withoutLandlock(cwd)
+  expect([exitCode, journal()], all).toEqual([3, mine])
+  add(lineIn(all))
+  expect((await withoutLandlock(cwd)).all).toContain('PASSED')
 })
 
-withNamespaces.for([
-  ['LOG_DIR=data', '', 'data'],
-  ['CACHE_DIR=data', 'hosts: false', 'data'],
-  ['', '', 'data'],
-  ['', 'hosts: false', '.'],
-] as const)('with %j and %j, a journal in %s stays as it is (needs namespaces)', async ([env, fields, folder]) => {
-  const { cwd, run } = project(`${env}\nFOLDER=${folder === '.' ? '' : folder}`, fields, '/var/tmp', { journal: mine })
-  const { setupWarnings, verdict } = await run()
-  expect([verdict, readFileSync(join(cwd, folder, 'journal'), 'utf8')]).toEqual(['valid', mine])
-  const [, copy = ''] = /Their changes went to (\S+)/.exec(setupWarnings) ?? []
-  expect(readFileSync(folder === '.' ? copy : join(copy, 'journal'), 'utf8')).toContain('faultline-trial')
-})
-
-withNamespaces.for([
-  ['/var/tmp', 'DATA_DIR=./data\nWIPES=1'],
-  ['/var/tmp', 'IN_NODE=1\nROTATES=1'],
-])('in %s with %j, a node may replace or remove a covered path (needs namespaces)', async ([parent, env = '']) => {
-  const { cwd, journal, run } = project(env, '', parent, { 'kv.log': 'mine' })
-  const { verdict } = await run()
-  expect([verdict, journal(), readFileSync(join(cwd, 'kv.log'), 'utf8')]).toEqual(['valid', mine, 'mine'])
-})
-
-withNamespaces.for(['', 'hosts: false'])(
-  'with %j, a folder elsewhere that only the code knows stays as it is (needs namespaces)',
-  async (fields) => {
-    const folder = projectWith({ journal: mine }, '/var/tmp')
-    const more = { 'kv.cjs': store.replace("?? 'data'", `?? '${folder}'`) }
-    const { setupWarnings, verdict } = await project('', fields, '/var/tmp', more).run()
-    expect([verdict, readFileSync(join(folder, 'journal'), 'utf8')]).toEqual(['valid', mine])
-    expect(setupWarnings).toEqual([expect.stringContaining(`wrote to your ${folder}/journal`)])
-  },
-)
-
-withNamespaces.for(
-  ['/var/tmp', '/tmp'].flatMap((parent) => [[parent, 'README'] as const, [parent, 'left-over'] as const]),
-)('in %s, a temporary folder with a %s stays real beside protected data (needs namespaces)', async ([parent, name]) => {
-  const env = 'DATA_DIR=./data\nTMP_DIR=./tmp\nMOVES=from-tmp'
-  const { cwd, journal, run } = project(env, '', parent, { [`tmp/${name}`]: '' })
-  const { verdict } = await run()
-  expect([verdict, journal()]).toEqual(['valid', mine])
-  expect(readFileSync(join(cwd, 'tmp/state.log'), 'utf8')).toContain('moved')
-})
-
-withNamespaces.for(['/var/tmp', '/tmp'])(
-  'in %s, a crash on an overlay is no finding, and its advice resolves it (needs namespaces)',
-  async (parent) => {
-    const env = 'DATA_DIR=./data\nMOVES=from-data'
-    const { problems, text, verdict } = await project(env, '', parent).run()
-    expect([verdict, problems]).toEqual(['harness', []])
-    const [line] = /allowOutside:\s+\[\w+\]/.exec(text) ?? []
-    expect(await project(env, line?.replace(/\s+/, ' '), parent).run()).toMatchObject({ verdict: 'valid' })
-  },
-)
-
-withNamespaces('the probe of payloads lets a node rename a temporary file too (needs namespaces)', async () => {
-  const { cwd, run } = project('TMP_DIR=./tmp\nMOVES=from-tmp\nIN_NODE=1')
-  await run({ workloadOptions: { payloads: 'letters' } })
-  const { acceptedPayloads } = JSON.parse(readFileSync(join(cwd, 'results/runs/latest/plan.json'), 'utf8'))
-  expect(acceptedPayloads.kinds).toEqual(['letters'])
-})
-
-withNamespaces('so does check-system, which leaves no folder behind (needs namespaces)', async () => {
-  const fields = 'nodes: 1\nvary: { exclude: { kill: short, restart: short } }'
-  const { cwd } = project('TMP_DIR=./tmp\nMOVES=from-tmp\nIN_NODE=1', fields, '/var/tmp', { 'tmp/left-over': '' })
-  const before = readdirSync(cwd)
-  const { all, exitCode } = await typedIn(
-    cwd,
-    `XDG_CACHE_HOME='${projectWith({})}' npx faultline check-system ./kv.yaml`,
-  )
-  expect([exitCode, readdirSync(cwd)], all).toEqual([0, before])
-  expect(all).toMatch(/The nodes wrote to your folder tmp, which TMP_DIR in \.env names/)
-})
-
-test('a node may remove and create its cache, also the one of the run before', async () => {
-  const { run } = project('CACHE_DIR=./tmp\nFOLDER=tmp\nWIPES=1')
-  for (const _turn of [1, 2]) expect(await run()).toMatchObject({ verdict: 'valid', setupWarnings: undefined })
-})
-
-test.for([
-  ['DATA_DIR=./data', 'your folder data, which DATA_DIR in .env names'],
-  ['', 'your data'],
-])('without namespaces and with %j, the nodes change a copy', async ([env = '', named]) => {
-  failMounts()
-  const { journal, run } = project(env, 'hosts: false')
-  const { setupWarnings, verdict } = await run()
-  expect([verdict, journal(), setupWarnings]).toEqual(['valid', mine, [expect.stringContaining(`wrote to ${named}.`)]])
-})
-
-test('without namespaces, the copy has a folder elsewhere that an exported variable names', async () => {
-  failMounts()
-  const folder = projectWith({ journal: mine }, '/var/tmp')
-  vi.stubEnv('FOLDER', folder)
-  const { verdict } = await project('', 'hosts: false').run()
-  expect([verdict, readFileSync(join(folder, 'journal'), 'utf8')]).toEqual(['valid', mine])
-})
-
-test.for([true, false])('a link leads out of a named folder, and mounts fail: %s', async (failsMounts) => {
-  if (failsMounts) failMounts()
-  const [folder, journal] = [projectWith({}, '/var/tmp'), join(projectWith({ journal: mine }), 'journal')]
-  symlinkSync(journal, join(folder, 'journal'))
-  vi.stubEnv('FOLDER', folder)
-  onTestFinished(() => void vi.unstubAllEnvs())
-  const { verdict } = await project('', 'hosts: false').run()
-  expect([verdict, readFileSync(journal, 'utf8')]).toEqual(['valid', mine])
-})
-
-test('without namespaces, a file beside the project stays as it is if a node replaces it', async () => {
-  failMounts()
-  const state = join(projectWith({ state: mine }, '/var/tmp'), 'state')
-  const beside = `__dirname + '/../${basename(dirname(state))}'`
-  const replaces = `fs.rmSync(${beside}, { recursive: true }); fs.mkdirSync(${beside}); fs.writeFileSync(${beside} + '/state', '')`
-  const { verdict } = await project('', 'hosts: false', '/var/tmp', { 'kv.cjs': `${store}\n${replaces}` }).run()
-  expect([verdict, readFileSync(state, 'utf8')]).toEqual(['valid', mine])
-})
-
-test("the copy of the nodes' changes has no secret, and is private", async () => {
-  const logs = "fs.appendFileSync(__dirname + '/kv.log', process.env.API_TOKEN)"
-  const more = { 'kv.cjs': `${store}\n${logs}`, 'kv.log': 'mine ' }
-  const { setupWarnings } = await project('API_TOKEN=MadeUpEgret\nIN_NODE=1', 'hosts: false', '/var/tmp', more).run()
-  const [, copy = ''] = /Their changes went to (\S+)/.exec(setupWarnings) ?? []
-  expect([readFileSync(copy, 'utf8'), statSync(copy).mode & 0o077]).toEqual([expect.stringMatching(/^mine \*+$/), 0])
-})
-
-test('without namespaces, no node starts if a named folder is too large to copy', async () => {
-  failMounts()
-  const { path, run } = project('LOG_DIR=./data', 'hosts: false')
-  truncateSync(path, 1 << 30)
-  await expect(run()).rejects.toThrow(/data\/journal, so they were not started.*allowOutside: \[LOG_DIR]/s)
-})
-
-test('without namespaces, nodes start beside named sources and settings', async () => {
-  failMounts()
-  const more = { 'test/case.json': '', 'etc/peers.json': '' }
-  const { run } = project('NODE_ENV=test\nCONFIG_DIR=etc\nIN_NODE=1', 'hosts: false', '/var/tmp', more)
-  expect(await run()).toMatchObject({ verdict: 'valid' })
+test('with neither, no node starts without the printed line', async () => {
+  const { add, cwd } = project('IN_NODE=1')
+  const folder = projectWith({})
+  symlinkSync('/bin/false', join(folder, 'unshare'))
+  const env = { PATH: `${folder}${delimiter}${process.env.PATH}` }
+  const { all, exitCode } = await withoutLandlock(cwd, env)
+  expect([exitCode, lineIn(all)], all).toEqual([254, "allowOutside: ['/']"])
+  add(lineIn(all))
+  expect((await withoutLandlock(cwd, env)).all).toContain('PASSED')
 })
 
 test('the nodes may change an allowed folder, and the next run names its old value', async () => {
@@ -235,40 +193,18 @@ test('the nodes may change an allowed folder, and the next run names its old val
 })
 
 test("harmless nodes run beside the user's own server", async () => {
-  const { path, run } = project('DATA_DIR=./data\nIN_NODE=1', 'hosts: false')
-  const file = openSync(path, 'a')
-  const writer = setInterval(() => writeSync(file, mine), 50)
-  onTestFinished(() => {
-    clearInterval(writer)
-    closeSync(file)
-  })
+  const { cwd, run } = project('DATA_DIR=./data\nIN_NODE=1', 'hosts: false')
+  const writer = setInterval(appendFileSync, 50, join(cwd, 'data/journal'), mine)
+  onTestFinished(() => clearInterval(writer))
   const { setupWarnings, verdict } = await run()
   expect([verdict, setupWarnings]).toEqual(['valid', undefined])
-})
-
-test('the redirected output of another command is not blamed on the nodes', async () => {
-  const { cwd, run } = project('IN_NODE=1', 'hosts: false', '/var/tmp', { 'other.log': 'before\n' })
-  // Nodes that need the real user get neither an overlay nor a copy.
-  const [folder, definition] = [projectWith({}), join(cwd, 'kv.yaml')]
-  writeFileSync(join(folder, 'sudo'), '#!/bin/sh\nexec "$@"\n', { mode: 0o755 })
-  vi.stubEnv('PATH', `${folder}${delimiter}${process.env.PATH}`)
-  onTestFinished(() => void vi.unstubAllEnvs())
-  writeFileSync(definition, readFileSync(definition, 'utf8').replace('start: ', 'start: sudo '))
-  const output = openSync(join(cwd, 'other.log'), 'a')
-  const other = spawn(process.execPath, ['-e', 'setInterval(console.log, 50, 1)'], {
-    stdio: ['ignore', output, 'ignore'],
-  })
-  onTestFinished(() => void other.kill())
-  closeSync(output)
-  expect(await run()).toMatchObject({ verdict: 'valid', setupWarnings: undefined })
 })
 
 test('a failure during which a node rewrites its source runs again, and becomes a finding', {
   timeout: 400_000,
 }, async () => {
-  failMounts()
   // The check writes fewer values. A run loses all of its later ones, so each seed shows the bug.
-  const lossy = store.replace("=== '/write')", "=== '/write' && countWrite() < 25)")
+  const lossy = store.replace("=== '/write' &&", "=== '/write' && countWrite() < 25 &&")
   // A rewrite at the start would race with the kill that ends the trial of the clock, and could be known as output too early.
   const counting = `let writes = 0
 function countWrite() {
@@ -286,10 +222,4 @@ function countWrite() {
   writeFileSync(yaml, readFileSync(yaml, 'utf8').replace('node --env-file=.env kv.cjs', 'sh run.sh'))
   const { all, exitCode } = await typedIn(cwd, 'npx faultline test ./kv.yaml --jobs 1')
   expect([exitCode, all.includes('runs again, because the store changed')], all).toEqual([1, true])
-})
-
-test('the simulation changes nothing, and names the file', async () => {
-  const { journal, run } = project('DATA_DIR=./data')
-  const { setupWarnings } = await run({ isSimulated: true })
-  expect([journal(), setupWarnings]).toEqual([mine, [expect.stringContaining('wrote to your data/journal')]])
 })

@@ -123,14 +123,16 @@ withNpm.for([
   }
 })
 
-test("a store whose .env names the user's data starts only with the advised line", { tags: ['slow'] }, async () => {
+test("a store whose .env names the user's data passes if `start` gives that variable {dir}", {
+  tags: ['slow'],
+}, async () => {
   const overriding = `Object.assign(process.env, require('node:util').parseEnv(require('node:fs').readFileSync('.env', 'utf8')))\n`
   const yaml = `${definition.replace('nodes: 2', 'nodes: 1').replace('npm start --', 'node src.js')}hosts: false\n`
   const cwd = projectWith({ 'src.js': overriding + durable, 'store.yaml': yaml, 'mine/log': '' })
   writeFileSync(join(cwd, '.env'), `DATA_DIR=${cwd}/mine\n`)
   const refused = await launch(['run', ...flags], { cwd })
-  expect(refused.exitCode).toBe(254)
-  writeFileSync(join(cwd, 'store.yaml'), yaml.replace(/start: .*/, /start: env .*/.exec(refused.stderr)?.[0] ?? ''))
+  expect([refused.exitCode, refused.stdout]).toEqual([3, expect.stringContaining(`${cwd}/mine/log`)])
+  writeFileSync(join(cwd, 'store.yaml'), yaml.replace('start: ', 'start: env DATA_DIR={dir} '))
   expect((await launch(['run', ...flags], { cwd })).stdout).toContain('PASSED')
   expect(readFileSync(join(cwd, 'mine/log'), 'utf8')).toBe('')
 })

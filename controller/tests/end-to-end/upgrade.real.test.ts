@@ -15,6 +15,7 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  writeFileSync,
 } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { execa } from 'execa'
@@ -34,7 +35,7 @@ interface Case {
   readonly without?: string
   readonly command: string
   readonly exitCode: number
-  /** The files that the nodes leave in the project. */
+  /** The files that the nodes leave in the project. The current code first prints the line that allows them. */
   readonly adds?: readonly string[]
   /** The releases that give this exit code. The others lack a feature of the case, or have a bug that it shows. */
   readonly releases: readonly Release[]
@@ -95,7 +96,7 @@ const cases: readonly Case[] = [
 /** With these draws, `verify` of 0.8.0 gives payloads to a plan near the saved reproducer. */
 const draws = '6'
 
-const withoutOverlays = 'the current code without overlays'
+const withoutNamespaces = 'the current code without namespaces'
 
 const root = join(import.meta.dirname, '../../..')
 // Users' projects are not in /tmp, which faultline treats differently.
@@ -118,7 +119,7 @@ for (const given of cases) {
     const current = process.env.FAULTLINE_CURRENT
     const launcher = current ? await launcherOf(current, context) : join(root, 'controller/launch.js')
     const launchers = new Map([['the current code', launcher]])
-    if (given.adds && !current) launchers.set(withoutOverlays, launcher)
+    if (given.adds && !current) launchers.set(withoutNamespaces, launcher)
     await expectCase(given, launchers, context)
   })
 
@@ -132,7 +133,7 @@ for (const given of cases) {
 
 async function expectCase(given: Case, launchers: ReadonlyMap<string, string>, context: TestContext): Promise<void> {
   for (const [version, launcher] of launchers) {
-    if (version === withoutOverlays) {
+    if (version === withoutNamespaces) {
       symlinkSync('/bin/false', join(folder, 'unshare'))
       context.onTestFinished(() => rmSync(join(folder, 'unshare')))
     }
@@ -140,6 +141,14 @@ async function expectCase(given: Case, launchers: ReadonlyMap<string, string>, c
     context.onTestFinished(() => killAll(cwd))
     cpSync(join(import.meta.dirname, '../fixtures/projects', given.project), cwd, { recursive: true })
     if (given.without !== undefined) rmSync(join(cwd, given.without))
+    if (given.adds && version.startsWith('the current code') && !process.env.FAULTLINE_CURRENT) {
+      const { exitCode, stdout } = await launch(given.command.split(' '), { cwd, draws, launcher })
+      const [line = ''] = /allowOutside: .*/.exec(stdout) ?? []
+      context.expect([exitCode, line], stdout).toEqual([3, "allowOutside: ['.']"])
+      const file = join(cwd, /--system (\S+)/.exec(given.command)?.[1] ?? '')
+      const comma = file.endsWith('.yaml') ? '' : ','
+      writeFileSync(file, readFileSync(file, 'utf8').replace('nodes: 1', `${line}${comma}\nnodes: 1`))
+    }
     const before = contentsOf(cwd)
     // A second call meets the logs and tokens of the first.
     for (const call of version.startsWith('the current code') && given.adds ? [1, 2] : [1]) {

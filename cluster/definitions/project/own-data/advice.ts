@@ -1,5 +1,4 @@
-/** The error for settings that lead outside a node, with the lines of the definition that override or allow them. */
-import { basename } from 'node:path'
+/** The error for settings that lead to a server of the user, with the lines of the definition that override or allow them. */
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { isObject } from '../../../base/schema.ts'
 import { hostnameAdvice, mayNameNode } from '../../host-names.ts'
@@ -30,17 +29,14 @@ export function refuseEscapes(all: readonly Escape[], { allowed, hostnames, writ
 }
 
 function textOf(destination: Destination): string {
-  if ('path' in destination) return `the ${destination.kind} ${destination.path}`
   return destination.kind === 'machine' ? `the machine ${destination.host}` : `a database on ${destination.host}`
 }
 
 function overrideOf(escapes: readonly Escape[], { fields, format }: Guard['written']): string[] {
-  const variables = escapes.map((each) => `${each.name}=${ownValue(each)}`)
-  const purpose = escapes.every(({ destination }) => 'path' in destination)
-    ? 'To give each node its own data'
-    : 'To keep the nodes away from it, with no address or another one'
+  const variables = escapes.map(({ name }) => `${name}=`)
+  const purpose = 'To keep the nodes away from it, with no address or another one'
   if (format === 'TypeScript') {
-    const words = ['env', ...variables].map((each) => `\`${each.replace('{dir}', `\${node.dir}`)}\``)
+    const words = ['env', ...variables].map((each) => `\`${each}\``)
     return [`${purpose}, begin the command of \`start: (node) => […]\` with:`, `  ${words.join(', ')},`]
   }
   const owners = { '': fields, members: fields.members, upgrade: fields.upgrade }
@@ -53,12 +49,4 @@ function overrideOf(escapes: readonly Escape[], { fields, format }: Guard['writt
     return owner === '' ? line : `${line}    # in ${owner}`
   })
   return [`${purpose}, write:`, ...lines]
-}
-
-/** A value that stays within the node. An address has none, so it is left empty. */
-function ownValue({ destination, value }: Escape): string {
-  if (!('path' in destination)) return ''
-  const [scheme = ''] = /^\w+:(\/\/)?/.exec(value) ?? []
-  const name = basename(destination.path).replace(/[^\w.-]/g, '_')
-  return `${scheme}{dir}${destination.kind === 'folder' ? '' : `/${name}`}`
 }

@@ -5,14 +5,7 @@ import { isInstalled } from '../../check-definition.ts'
 import { projectWith, startsIn } from '../project.fixture.ts'
 import { destinationOf } from './destinations.ts'
 
-const files = {
-  'a.js': '',
-  'a.py': '',
-  'mine/log': 'x',
-  'mine/kv.json': '{}',
-  'mine/ca.pem': '',
-  'mine/peers.json': '[]',
-}
+const files = { 'a.js': '', 'a.py': '', 'mine/log': 'x' }
 
 /** `@@` stands for the project. */
 function project(env: string, more: Record<string, string> = {}): string {
@@ -33,31 +26,14 @@ function refusalOf(directory: string, fields: string): string {
 const start = 'start: node a.js {port.http}'
 
 describe.each([
-  ['DATA_DIR=@@/mine', 'the folder'],
-  ['export STORE="@@/mine"', 'the folder'],
-  ['ROOT=@@/not-yet', 'the folder'],
-  ['DATA_DIR=/no-such-top/store', 'the folder'],
-  ['DATA_DIR=../shared', 'the folder'],
-  ['DATA_DIR=~/store', 'the folder'],
-  [`DATA_DIR=\${HOME}/store`, 'the folder'],
-  ['KV_FILE=@@/mine/kv.json', 'the file'],
-  ['LOG_PATH=@@/mine/log', 'the file'],
-  ['DATABASE_URL=file:@@/mine/dev.db', 'the file'],
   ['DATABASE_URL=postgres://me:made-up-pw@db.example.com:5432/prod', 'the machine db.example.com'],
   ['DATABASE_URL=postgres://localhost/dev', 'a database on localhost'],
   ['REDIS_HOST=cache.example.com', 'the machine cache.example.com'],
-  ['KEY_VALUE_DIR=@@/mine', 'the folder'],
-  ['PEER_DIR=@@/mine', 'the folder'],
-  ['DATA_DIR=/dev/shm/kv', 'the folder'],
-  ['STORE_FILE=@@/mine/kv.yaml', 'the file'],
-  ['CLUSTER_STATE_FILE=@@/mine/kv.json', 'the file'],
-  ['DB=jdbc:sqlite:@@/mine/a.db', 'the file'],
   ['PGHOST=db.example.com', 'the machine db.example.com'],
   ['REDIS_HOST=127.0.0.1', 'a database on 127.0.0.1'],
   ['DSN=me:made-up-pw@tcp(db.example.com:3306)/x', 'the machine db.example.com'],
   ['DSN="host=db.example.com user=a"', 'the machine db.example.com'],
   ['MONGO=mongodb://n1:27017,db.example.com:27017/x', 'the machine db.example.com'],
-  ['STORE_PATH=/var/lib/not-yet/kv', 'the folder'],
   ['DB_HOST_PRIMARY=db.example.com', 'the machine db.example.com'],
   ['PEER_LIST=limit:10,raft-7:8001', 'the machine raft-7'],
   ['PRIMARY=192.0.2.7', 'the machine 192.0.2.7'],
@@ -85,13 +61,8 @@ describe.each([
 })
 
 test.each([
-  'TLS_CERT=@@/mine/ca.pem',
-  'CA=@@/mine/ca.pem',
-  'DB_SSL_CA=@@/mine/ca.pem',
-  'CERT_DIR=@@/mine',
-  'CONFIG_PATH=@@/mine/kv.json',
-  'PEERS_FILE=@@/mine/peers.json',
-  'HOOK=@@/a.js',
+  'DATA_DIR=@@/mine',
+  'DATABASE_URL=file:@@/mine/dev.db',
   'DATA_DIR=./data',
   'DATA_DIR=data/n1',
   'DB_FILE=store.db',
@@ -112,18 +83,15 @@ test.each([
   'SERVER_ADMIN=admin@example.com',
   'CLUSTER_NAME=raft.dev',
   'STATE_ROUTE=/state',
-  'STORE_CONFIG=@@/mine/kv.json',
-  'TLS_KEY_PATH=@@/mine/log',
   'JWT_SECRET=/made+up/base64==',
 ])('%s in .env is harmless', (line) => {
   expect(refusalOf(project(line), start)).toBe('')
 })
 
-/** The names of the settings that would stop a node that runs in the project's directory. */
-function stoppedInProject(lines: string): string[] {
-  const surroundings = { nodeDirectory: '/nodes/n1', workingDirectory: project(''), hostnames: [] }
+/** The names of the settings that would stop a node. */
+function stoppedIn(lines: string): string[] {
   return Array.from(lines.matchAll(/(\w+)=(?:'(.*?)'|(\S*))/g)).flatMap(([, name = '', quoted, plain = '']) =>
-    destinationOf({ name, value: quoted ?? plain }, surroundings) ? name : [],
+    destinationOf({ name, value: quoted ?? plain }, []) ? name : [],
   )
 }
 
@@ -141,23 +109,22 @@ test.each([
   "APP_LINK=myapp://login PEER_URL=http://{host}:{port} BACKUP_CRON='*/5 * * * *' LOG_FORMAT=':method :url'",
   'LOGIN_PATH=/home RUN_PATH=/run NODE_ID=kv.eu CLUSTER_DOMAIN=cluster.local TRUST_PROXY=192.0.2.7 NO_PROXY=192.0.2.7',
 ])('a resemblance is no evidence: %s', (lines) => {
-  expect(stoppedInProject(lines)).toEqual([])
+  expect(stoppedIn(lines)).toEqual([])
 })
 
 test.each([
-  'DATA=mine DB_PATH=mine STORE_ROOT=mine WAL=mine/log DATA_DIR=not-yet STORE=.',
-  'DB_PATH=mine/kv WAL_PATH=wal LOG_FILE=logs/app.log DB=mine/kv.db DATABASE_URL=file:dev.db RAFT_DIR=/var/not-yet',
   'DATABASE_URL=postgresql+psycopg2://u:p@db/app BROKER_URL=mqtt://broker SQL=mysql2://u:p@db/app',
   'DB_HOST_RELEASE=192.0.2.7 DB_HOST_BUILD=db.example.com DB_ADDRESS=prod DB_HOSTNAME=prod DB_HOST_1=prod',
-])("in the project's directory, each of these is evidence: %s", (lines) => {
-  expect(stoppedInProject(lines)).toEqual(lines.match(/\w+(?==)/g))
+])('each of these is evidence: %s', (lines) => {
+  expect(stoppedIn(lines)).toEqual(lines.match(/\w+(?==)/g))
 })
 
-test('a resemblance stays in .env beside a variable that is overridden', () => {
-  const directory = project('STORE_API_PATH=/api/kv\nDATA_DIR=@@/mine')
-  expect(refusalOf(directory, start)).toContain("allowOutside: ['DATA_DIR']")
-  const [started] = startsIn(directory, 'start: env DATA_DIR={dir} node a.js')
-  expect(readFileSync(started?.files.get('.env') ?? '', 'utf8').trim()).toBe('PORT=1\nSTORE_API_PATH=/api/kv')
+test('.env loses the line of a folder that the definition moves into {dir}, and keeps the others', () => {
+  const directory = project('STORE_API_PATH=/api/kv\nLOG_DIR=logs\nDATA_DIR=@@/mine')
+  const [started] = startsIn(directory, 'start: env DATA_DIR={dir} LOG_DIR={dir} node a.js')
+  expect(readFileSync(started?.files.get('.env') ?? '', 'utf8').trim()).toBe(
+    'PORT=1\nSTORE_API_PATH=/api/kv\nLOG_DIR=logs',
+  )
 })
 
 test('the names of a compose file get the advice to name the nodes, which is enough', () => {
@@ -169,38 +136,39 @@ test('the names of a compose file get the advice to name the nodes, which is eno
 test.each([
   ['start: python3 a.py', {}, true],
   ['start: etcd', {}, false],
-  ["start: sh -c 'DATA_DIR={dir} exec node a.js'", {}, false],
-  ['start: node --env-file=conf/prod.env a.js\nallowOutside: [DATA_DIR]', { 'conf/prod.env': 'OTHER_DIR=/srv' }, true],
-  [`${start}\nallowOutside: [DATA_DIR]`, { '.env.local': 'OTHER_DIR=/srv' }, true],
-  [`${start}\nallowOutside: [DATA_DIR]`, { '.env.example': 'OTHER_DIR=/srv' }, false],
+  ["start: sh -c 'DB_HOST=localhost exec node a.js'", {}, false],
+  ['start: node --env-file=conf/prod.env a.js\nallowOutside: [DB_HOST]', { 'conf/prod.env': 'OTHER_HOST=db' }, true],
+  [`${start}\nallowOutside: [DB_HOST]`, { '.env.local': 'OTHER_HOST=db' }, true],
+  [`${start}\nallowOutside: [DB_HOST]`, { '.env.example': 'OTHER_HOST=db' }, false],
 ])('with %j and the files %j, a start is stopped: %s', (fields, more, isStopped) => {
-  expect(refusalOf(project('DATA_DIR=@@/mine', more), fields).includes('your own data')).toBe(isStopped)
+  expect(refusalOf(project('DB_HOST=db', more), fields).includes('your own data')).toBe(isStopped)
 })
 
 test("the tester's own environment overrides .env, and is checked in its place", ({ onTestFinished }) => {
   onTestFinished(() => void vi.unstubAllEnvs())
-  const directory = project('DATA_DIR=@@/mine')
-  vi.stubEnv('DATA_DIR', 'data')
+  const directory = project('DB_HOST=db')
+  vi.stubEnv('DB_HOST', 'localhost')
   expect(refusalOf(directory, start)).toBe('')
-  vi.stubEnv('DATA_DIR', '/srv/store')
-  expect(refusalOf(directory, start)).toContain('DATA_DIR in your environment')
+  vi.stubEnv('DB_HOST', 'other')
+  expect(refusalOf(directory, start)).toContain('DB_HOST in your environment')
 })
 
-test.skipIf(!isInstalled('npm')).for([
-  ['DATA_DIR=$PWD/mine node a.js', '', 'DATA_DIR in the script'],
-  ['set -a; . ./.env; node a.js', 'DATA_DIR=@@/mine', 'DATA_DIR in'],
-  ['node a.js --data "$(pwd)/mine"', '', '--data in the script'],
-  ['node a.js --log mine/log --ca mine/ca.pem', '', '--log in the script'],
-  ['node a.js mine/peers.json mine/kv.json', '', 'kv.json in the script'],
-  ['export DATA_DIR=$PWD/mine && echo >migrated && node a.js', '', 'DATA_DIR in the script'],
-  ['DATA_DIR=$PWD/mine node a.js | cat', '', 'DATA_DIR in the script'],
-  ['node a.js --data ./mine 2>&1', '', '--data in the script'],
-  ['export DATA_DIR=$PWD/mine; node a.js $DATA_DIR', '', 'DATA_DIR in the script'],
-  ['DATA_DIR=$PWD/mine node a.js; echo stopped', '', 'DATA_DIR in the script'],
-  ['echo >migrated || exit 1; node a.js', 'DATA_DIR=@@/mine', 'DATA_DIR in'],
-  ['mkdir migrated && cd migrated && node ../a.js', 'DATA_DIR=@@/mine', 'DATA_DIR in'],
-  ['echo >migrated && node a.js', 'DATA_DIR=@@/mine', 'DATA_DIR in'],
-  ['node a.js | cat', 'DATA_DIR=./mine', 'DATA_DIR in'],
+const withNpm = test.skipIf(!isInstalled('npm'))
+
+withNpm.for([
+  ['DB_HOST=prod-db node a.js', '', 'DB_HOST in the script'],
+  ['set -a; . ./.env; node a.js', 'DB_HOST=prod-db', 'DB_HOST in'],
+  ['node a.js --db-host "$(echo prod-db)"', '', '--db-host in the script'],
+  ['node a.js postgres://prod-db/kv', '', 'kv in the script'],
+  ['export DB_HOST=prod-db && echo >migrated && node a.js', '', 'DB_HOST in the script'],
+  ['DB_HOST=prod-db node a.js | cat', '', 'DB_HOST in the script'],
+  ['node a.js --db-host prod-db 2>&1', '', '--db-host in the script'],
+  ['export DB_HOST=prod-db:5432; node a.js $DB_HOST', '', 'DB_HOST in the script'],
+  ['DB_HOST=prod-db node a.js; echo stopped', '', 'DB_HOST in the script'],
+  ['echo >migrated || exit 1; node a.js', 'DB_HOST=prod-db', 'DB_HOST in'],
+  ['mkdir migrated && cd migrated && node ../a.js', 'DB_HOST=prod-db', 'DB_HOST in'],
+  ['echo >migrated && node a.js', 'DB_HOST=prod-db', 'DB_HOST in'],
+  ['node a.js | cat', 'DB_HOST=prod-db', 'DB_HOST in'],
 ])(
   'the script %j with %j is stopped, until its advice is followed (needs npm)',
   { tags: ['slow'] },
@@ -213,19 +181,18 @@ test.skipIf(!isInstalled('npm')).for([
     const [override] = /start: env .*/.exec(refusal) ?? []
     if (refusal.includes('Remove that setting')) return expect(override).toBeUndefined()
     const { env, words } = startsIn(directory, override ?? '')[0]?.commands[''] ?? {}
-    expect([env?.DATA_DIR, words?.[1]]).toEqual([undefined, 'DATA_DIR=/nodes/n1'])
+    expect([env?.DB_HOST, words?.[1]]).toEqual([undefined, 'DB_HOST='])
   },
 )
 
-test
-  .skipIf(!isInstalled('npm'))
-  .for([
-    { start: '. ./env.sh && sh migrate.sh && node a.js' },
-    { prestart: '. ./env.sh; sh migrate.sh', start: 'node a.js' },
-  ])("a build of %j never gets the user's folder (needs npm)", { tags: ['slow'] }, (scripts) => {
+withNpm.for([
+  { start: 'DATA_DIR=$PWD/mine node a.js' },
+  { start: '. ./env.sh && sh migrate.sh && node a.js' },
+  { prestart: '. ./env.sh; sh migrate.sh', start: 'node a.js' },
+])('{dir} in `start` wins over the folder that %j sets (needs npm)', { tags: ['slow'] }, (scripts) => {
   const more = { 'env.sh': 'export DATA_DIR=$PWD/mine', 'migrate.sh': 'rm -f "$DATA_DIR/log"' }
   const directory = project('', { ...more, 'package.json': JSON.stringify({ scripts }) })
-  const [override = ''] = /start: env .*/.exec(refusalOf(directory, 'start: npm start')) ?? expect.fail('no refusal')
-  refusalOf(directory, override)
+  const { env, words } = startsIn(directory, 'start: env DATA_DIR={dir} npm start')[0]?.commands[''] ?? {}
+  expect([env?.DATA_DIR, words]).toEqual([undefined, expect.arrayContaining(['DATA_DIR=/nodes/n1'])])
   expect(readFileSync(join(directory, 'mine/log'), 'utf8')).toBe('x')
 })

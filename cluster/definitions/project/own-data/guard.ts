@@ -1,17 +1,21 @@
 /**
- * Stops a test whose nodes would write to the user's own data. The settings of a project are made for its ordinary start, so
- * `.env` or a script may name the developer's folder or a server in production. What the definition says is never doubted.
+ * Stops a test whose nodes would reach the user's own servers. The settings of a project are made for its ordinary start, so
+ * `.env` or a script may name a database in production. What the definition says is never doubted.
  */
 import { readFileSync } from 'node:fs'
-import { basename } from 'node:path'
+import { basename, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import { scratchFile } from '../../../base/scratch.ts'
 import { maskSecretVariables } from '../../../base/secrets.ts'
 import type { Written } from '../../../interfaces/system-kind.ts'
+import { isWithin } from '../../../machine/confinement/write-rule.ts'
 import type { Variables } from '../scripts/recorder.ts'
-import { type Destination, destinationOf, type Setting, type Surroundings } from './destinations.ts'
+import { type Destination, destinationOf, type Setting } from './destinations.ts'
 
-export interface Guard extends Surroundings {
+export interface Guard {
+  readonly nodeDirectory: string
+  /** The host names of the nodes. */
+  readonly hostnames: readonly string[]
   /** The field `allowOutside`. */
   readonly allowed: readonly string[]
   /** Advice quotes the commands as the user has written them. */
@@ -27,21 +31,23 @@ export interface Escape extends Setting {
 }
 
 /** The variables of the package managers describe the package. */
-export const ofManager =
+const ofManager =
   /^(p?npm_|PNPM_|YARN_|COREPACK_|BERRY_|NODE_RUN_|(NODE|INIT_CWD|PROJECT_CWD|HOME|EDITOR|NODE_OPTIONS)$)/
 
 /**
  * Reads a file of variables, and masks its secrets from now on. `env` has the variables of the node's command. Some programs
- * let the file win over those. So if they override an escape, `path` is that of a copy without its line.
+ * let the file win over those. So if they override an escape or a folder, `path` is that of a copy without its line.
  */
 export function readEnvFile(path: string, env: Variables, guard: Guard): { path: string; escapes: Escape[] } {
-  const inFile = settingsInFile(path, env).flatMap((setting) => escapeOf(setting, path, guard))
+  const settings = settingsInFile(path, env)
+  const inFile = settings.flatMap((setting) => escapeOf(setting, path, guard))
   const escapes = inFile.flatMap((each) => {
     const value = process.env[each.name]
     if (typeof env[each.name] === 'string') return []
     return value === undefined ? each : escapeOf({ name: each.name, value }, 'your environment', guard)
   })
-  const overridden = inFile.filter((each) => !escapes.includes(each))
+  const moved = settings.filter((each) => isMovedIntoNode(each, env, guard))
+  const overridden = [...inFile.filter((each) => !escapes.includes(each)), ...moved]
   if (overridden.length === 0 || escapes.length > 0) return { path, escapes }
   const names = overridden.map(({ name }) => name.replaceAll('.', '\\.')).join('|')
   const lines = new RegExp(String.raw`^[ \t]*(export[ \t]+)?(${names})[ \t]*=.*$`, 'gm')
@@ -70,14 +76,14 @@ export function escapesInVariables(
   own: Variables,
   guard: Guard,
 ): { escapes: Escape[]; overridden: string[] } {
-  const all = Object.entries(env).flatMap(([name, value]) =>
-    value === null || value === own[name] || ofManager.test(name)
-      ? []
-      : escapeOf({ name, value }, 'the script', { ...guard, allowed: [] }),
+  const set = Object.entries(env).flatMap(([name, value]) =>
+    value === null || value === own[name] || ofManager.test(name) ? [] : { name, value },
   )
+  const all = set.flatMap((each) => escapeOf(each, 'the script', { ...guard, allowed: [] }))
+  const moved = set.filter((each) => isMovedIntoNode(each, own, guard))
   return {
     escapes: all.filter(({ name }) => !(name in own) && !guard.allowed.includes(name)),
-    overridden: all.map(({ name }) => name).filter((name) => name in own),
+    overridden: [...all, ...moved].map(({ name }) => name).filter((name) => name in own),
   }
 }
 
@@ -95,7 +101,13 @@ export function escapesInArguments(args: readonly string[], trusted: readonly un
   })
 }
 
+/** Whether the definition gives {dir} to a variable that would lead out of the node's directory. */
+function isMovedIntoNode({ name, value }: Setting, own: Variables, { nodeDirectory }: Guard): boolean {
+  const path = resolve(nodeDirectory, value.replace(/^([\w:]+:|~)/, '/'))
+  return own[name]?.includes(nodeDirectory) === true && !isWithin(path, nodeDirectory)
+}
+
 function escapeOf(setting: Setting, source: string, guard: Guard): Escape[] {
-  const destination = guard.allowed.includes(setting.name) ? undefined : destinationOf(setting, guard)
+  const destination = guard.allowed.includes(setting.name) ? undefined : destinationOf(setting, guard.hostnames)
   return destination ? [{ ...setting, destination, source }] : []
 }

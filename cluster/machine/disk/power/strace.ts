@@ -33,9 +33,9 @@ const resizing = [...callsOf.write, ...streams, ...callsOf.truncate, ...callsOf.
 
 export const calls = [...new Set([...syncing, ...opening, ...resizing])]
 
-/** The words before a command. The program stops only at the traced calls. */
+/** The words before a command. With `--seccomp-bpf`, `strace` would miss the calls that the filter of a confined node stops. */
 export const tracer = [
-  ...['strace', '--seccomp-bpf', '-e', `trace=${calls.join()}`, ...outputOptions, ...withoutIoUring],
+  ...['strace', '-e', `trace=${calls.join()}`, ...outputOptions, ...withoutIoUring],
   // The standard error of `strace` goes to the tester, and that of the program to its log.
   ...['sh', '-c', 'exec "$@" 2>&1', 'sh'],
 ]

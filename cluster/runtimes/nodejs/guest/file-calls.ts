@@ -67,6 +67,7 @@ function entryToOpen(self: Process, path: string, { flags, mode }: Opening): Ent
   if (entry.realPath !== undefined) self.hasLoadedCode = true
   if (!(flags & (O_WRONLY | O_RDWR))) return entry
   if (entry instanceof Directory) throw new FileError('EISDIR')
+  self.machine.checkChange?.({ path, isOfName: false })
   const wasReal = entry.realPath !== undefined
   files.adopt(entry)
   if (wasReal) StackTaker.active?.disk.adopted(self, path)

@@ -18,6 +18,7 @@ export function find(self: Process, path: Path): Entry | undefined {
 
 export function create<Created extends Entry>(self: Process, given: Path, entry: Created, mode = 0o777): Created {
   const path = pathOf(self, given)
+  if (find(self, path) === undefined) checkName(self, path, entry instanceof Directory)
   changeNames(self, 'creation', [path], () => self.machine.files.add(path, touched(self, entry)))
   StackTaker.active?.disk.named(self, { path, entry }, { type: 'create' })
   entry.createdUs = entry.accessedUs = entry.modifiedUs
@@ -40,6 +41,7 @@ export function link(self: Process, from: Path, to: Path): void {
   const { files, id } = self.machine
   const [entry, path] = [files.get(pathOf(self, from)), pathOf(self, to)]
   if (!(entry instanceof File)) throw new FileError('EPERM')
+  if (find(self, path) === undefined) for (const each of [pathOf(self, from), path]) checkName(self, each)
   changeNames(self, 'creation', [path], () => files.add(path, entry))
   StackTaker.active?.disk.named(self, { path, entry }, { type: 'create' })
   files.shared.lock(id, path)
@@ -50,6 +52,7 @@ export function rename(self: Process, givenFrom: Path, givenTo: Path): void {
   const { files, id } = self.machine
   const [from, to] = [pathOf(self, givenFrom), pathOf(self, givenTo)]
   const entry = existing(self, from)
+  for (const each of [from, to]) checkName(self, each)
   passStep(self, 'rename', from)
   changeNames(self, 'rename', [from, to], () => files.rename(from, to))
   StackTaker.active?.disk.named(self, { path: from, entry }, { type: 'rename', to })
@@ -64,6 +67,7 @@ export function remove(self: Process, given: Path, kind?: 'file' | 'directory'):
   const path = pathOf(self, given)
   if (kind === 'file' && existing(self, path) instanceof Directory) throw new FileError('EISDIR')
   if (kind === 'directory' && files.list(path).length > 0) throw new FileError('ENOTEMPTY')
+  if (find(self, path)) checkName(self, path)
   passStep(self, 'remove', path)
   const entry = StackTaker.active && files.find(path)
   changeNames(self, 'removal', [path], () => files.remove(path))
@@ -75,6 +79,11 @@ export function remove(self: Process, given: Path, kind?: 'file' | 'directory'):
 export function touched<Touched extends Entry>(self: Process, entry: Touched): Touched {
   entry.modifiedUs = entry.changedUs = self.machine.clock.wallUs()
   return entry
+}
+
+/** A call in a missing folder fails for that reason. */
+function checkName(self: Process, path: string, isNewFolder = false): void {
+  if (find(self, dirname(path))) self.machine.checkChange?.({ path, isOfName: true }, isNewFolder)
 }
 
 function touchParent(self: Process, path: string): void {

@@ -53,6 +53,7 @@ const change = (set: (entry: File | Directory, ...given: number[]) => unknown): 
   on('name', (self, file: Path | number, ...given: number[]) => {
     const entry = calls.entryOf(self, file)
     if (typeof entry === 'number') return
+    self.machine.checkChange?.({ path: typeof file === 'number' ? entry.path : pathOf(self, file), isOfName: false })
     set(entry, ...given)
     entry.changedUs = self.machine.clock.wallUs()
   })

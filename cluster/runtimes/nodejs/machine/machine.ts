@@ -3,6 +3,7 @@ import type { Clock } from '../../../base/clock.ts'
 import type { HostTable } from '../../../definitions/host-names.ts'
 import type { CrashPoint, Endpoint } from '../../../interfaces/controls.ts'
 import type { FileCall } from '../../../interfaces/disk-steps.ts'
+import type { Change } from '../../../machine/confinement/write-rule.ts'
 import type { Disk } from './disk.ts'
 import type { FileTree } from './files.ts'
 import type { Network } from './network.ts'
@@ -27,6 +28,8 @@ export interface Machine {
   readonly files: FileTree
   readonly network: Network
   readonly watch?: DiskWatch | undefined
+  /** Throws a `FileError` if the machine may not make this change. The tester may make any. */
+  readonly checkChange?: ((change: Change, isNewFolder?: boolean) => void) | undefined
   /** Kills the processes of the machine if this crash point is armed. */
   pass(point: CrashPoint): void
 }

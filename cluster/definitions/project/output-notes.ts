@@ -2,10 +2,10 @@
 import { constants, lstatSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { makeDirectory } from '../../../base/make-directory.ts'
-import { nameFor, writeWhole } from '../../../base/scratch.ts'
-import { userDirectory } from '../../../base/user-directories.ts'
-import { entriesOf, isUnchanged, listProjectFiles, realPathOf, statsOf } from '../list-files.ts'
+import { makeDirectory } from '../../base/make-directory.ts'
+import { nameFor, writeWhole } from '../../base/scratch.ts'
+import { userDirectory } from '../../base/user-directories.ts'
+import { entriesOf, isUnchanged, listProjectFiles, realPathOf, statsOf } from './list-files.ts'
 
 export interface OutputNote {
   readonly path: string
@@ -13,14 +13,8 @@ export interface OutputNote {
   readonly hash?: string | undefined
   /** If present, the note holds only while the file has this time of modification. */
   readonly mtimeMs?: number | undefined
-  /** The file did not exist before, and has none of the user's data. */
-  readonly isNew?: boolean
   /** The user may have saved this source during the run, so it still counts as an edit. */
   readonly isDoubted?: boolean
-  /** The path is a folder to which nodes only add files, and they have failed on its overlay. */
-  readonly needsRealFolder?: boolean
-  /** The path is a project whose nodes have failed to replace or remove a covered path. */
-  readonly needsCopy?: boolean
 }
 
 export function writeNote(note: OutputNote): void {
@@ -58,18 +52,12 @@ export function readNotes(): Map<string, OutputNote> {
   return notes
 }
 
-export function neededFolders(): string[] {
-  return [...readNotes().values()].flatMap(({ needsRealFolder, path }) => (needsRealFolder ? path : []))
-}
-
 /** Runs a build, and notes the files of the project that it writes. */
 export function notingOutput<Result>(project: string, build: () => Result): Result {
-  const [before, notes] = [listProjectFiles(project), readNotes()]
+  const before = listProjectFiles(project)
   const result = build()
-  for (const [path, facts] of listProjectFiles(project)) {
-    const isNew = !before.has(path) || notes.get(path)?.isNew === true
-    if (!isUnchanged(before.get(path), facts)) writeNote({ path, mtimeMs: facts.mtimeMs, isNew })
-  }
+  for (const [path, facts] of listProjectFiles(project))
+    if (!isUnchanged(before.get(path), facts)) writeNote({ path, mtimeMs: facts.mtimeMs })
   return result
 }
 
@@ -85,12 +73,6 @@ export function noteRedirections(folders: readonly string[]): void {
     inputs ??= entriesOf('/proc').flatMap(({ name }) => (/^\d/.test(name) ? [[name, targetOf(name, 0)] as const] : []))
     for (const [pid, input] of inputs) if (input === target) for (const next of writtenBy(pid)) targets.add(next)
   }
-}
-
-/** The files that get the output of any running process. */
-export function redirectedFiles(): Set<string> {
-  const pids = entriesOf('/proc').flatMap(({ name }) => (/^\d/.test(name) ? name : []))
-  return new Set(pids.flatMap((pid) => [targetOf(pid, 1), targetOf(pid, 2)]))
 }
 
 function noteIn(file: string): OutputNote | undefined {
