@@ -17,7 +17,11 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['messages and their audit', 8820, 'cluster/messages'],
   ['host of libraries', 420, 'cluster/runtimes/raft-host', 'controller/commands/setup/init-host'],
   ['fingerprints, kept code', 860, 'cluster/runtimes/code', 'controller/run/{code-,edited-,simulate/{kept,old}-code}'],
-  ['starts, guard of the project', 2990, 'cluster/{definitions/{project,shell-},runtimes/third-party/own-data}'],
+  [
+    'starts, guard of the project',
+    2990,
+    'cluster/{definitions/{project,shell-},machine/confinement,runtimes/third-party/node-writes}',
+  ],
   [
     'check-system, probes, advice',
     2880,
@@ -25,8 +29,8 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
     'cluster/definitions/clients/{trial,advice,yaml-advice,raw-responses}',
   ],
   ['definitions', 5200, 'cluster/definitions', 'controller/commands/setup'],
-  ['simulation of Node.js', 8760, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
-  ['real processes', 10380, 'cluster/{machine,runtimes}'],
+  ['simulation of Node.js', 9070, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
+  ['real processes', 10800, 'cluster/{machine,runtimes}'],
   ['planner', 6170, 'controller/planning'],
   ['worker', 350, 'controller/{campaign/distributed,commands/run/worker}'],
   ['campaigns, test', 5780, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
@@ -40,7 +44,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['faults, workloads, session, judge', 16050, 'nemesis', 'workloads', 'controller/run'],
   ['findings, stored runs', 5610, 'results/{findings,store,catalog}', 'controller/commands/results'],
   ['analysis, reports', 15520, 'results'],
-  ['shared code', 5160, 'cluster', 'controller', 'index'],
+  ['shared code', 5270, 'cluster', 'controller', 'index'],
 ]
 
 export interface Size {
