@@ -11,3 +11,8 @@ test('another process gets none of the ports that this one has taken but not ope
   expect(theirs.size).toBeGreaterThan(1_000)
   expect(mine.filter((port) => theirs.has(port))).toEqual([])
 })
+
+test('no node gets port 10080, to which `fetch` refuses to connect', { tags: ['slow'] }, () => {
+  // The blocks are drawn at random, so this takes each one about ten times.
+  expect(Array.from({ length: 400 }, () => freePorts(500)).flat()).not.toContain(10_080)
+})

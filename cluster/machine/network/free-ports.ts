@@ -3,8 +3,11 @@ import { randomInt } from 'node:crypto'
 import { tryLock } from '../../base/lock.ts'
 import { usedPorts } from './socket-table.ts'
 
-/** The system gives ports above these to outgoing connections, so a restarted node might find its port taken. */
-const range = { from: 10_000, to: 32_000 }
+/**
+ * The system gives ports above these to outgoing connections, so a restarted node might find its port taken. Below them
+ * lies 10080, the highest port to which `fetch` refuses to connect.
+ */
+const range = { from: 10_100, to: 32_000 }
 
 /**
  * The nodes of a concurrent run may be dead or not started yet, so their ports look free. Each process therefore locks a
