@@ -1,5 +1,5 @@
 /** The package `faultline`: what definitions and tests import. */
-import type { TestResult } from './controller/campaign/loop/result.ts'
+import type { TestResult } from './controller/campaign/test-result.ts'
 import type { RunOptions } from './controller/library/options.ts'
 import type { RunResult } from './controller/library/run.ts'
 import type { TestOptions } from './controller/library/test.ts'

@@ -12,6 +12,8 @@ import { judgeInterrupted, readJudged } from '../run/judge/judge-interrupted.ts'
 import type { RunsOptions } from '../run/parallel/do-runs.ts'
 import { simulate } from '../run/parallel/finished-run.ts'
 import { Campaign } from './campaign.ts'
+import { endCampaign, runParts } from './loop.fixture.ts'
+import { policies } from './policy.ts'
 import { realRuns, simulatedRuns } from './schedule/planned-runs.ts'
 
 let root = ''
@@ -31,11 +33,11 @@ async function campaign(name: string, onRun = (): void => undefined): Promise<nu
     onRun()
   }
   const { signal } = new AbortController()
-  const options = { dir, root: join(root, 'runs'), signal, system: 'raft-kv', bug, doRuns, keepGoing: false }
+  const options = { dir, root: join(root, 'runs'), signal, system: 'raft-kv', bug, doRuns, policy: policies.simulate }
   mkdirSync(options.root, { recursive: true })
   const running = new Campaign({ ...options, modes: ['sim'] })
-  await running.run(planned)
-  return running.end()
+  await runParts(running, { planned })
+  return endCampaign(running)
 }
 
 test('the first failure of each finding is on disk at once, and a known finding keeps its example', {
@@ -115,9 +117,18 @@ test('junit.xml has a failure while the first run is in progress, and after its 
     interrupt.abort()
   }
   const { signal } = interrupt
-  const running = new Campaign({ dir: root, root, signal, system: 'raft-kv', bug, doRuns, modes: ['sim'] })
-  await running.run(planned)
-  expect(running.end()).toBe(2)
+  const running = new Campaign({
+    dir: root,
+    root,
+    signal,
+    system: 'raft-kv',
+    bug,
+    doRuns,
+    modes: ['sim'],
+    policy: policies.campaign,
+  })
+  await runParts(running, { planned })
+  expect(endCampaign(running)).toBe(2)
   look()
   expect(totals).toEqual(['failures="1"', 'failures="1"'])
 })
@@ -136,11 +147,19 @@ async function timeoutsOfSlowSystem(common: { opTimeoutMs?: number }) {
     }
   }
   const { signal } = new AbortController()
-  const running = new Campaign({ dir: root, root, signal, system: 'etcd', bug: undefined, doRuns, modes: ['real'] })
-  await running.run(
-    realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v6-3', common: { system: 'etcd', ...common } } }),
-  )
-  running.end()
+  const running = new Campaign({
+    dir: root,
+    root,
+    signal,
+    system: 'etcd',
+    bug: undefined,
+    doRuns,
+    modes: ['real'],
+    policy: policies.campaign,
+  })
+  const open = { firstSeed: 'v6-3', common: { system: 'etcd', ...common } }
+  await runParts(running, { planned: realRuns({ campaign: 1, runs: [], open }) })
+  endCampaign(running)
   return timeouts
 }
 

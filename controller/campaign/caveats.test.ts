@@ -9,6 +9,8 @@ import { NotSimulated } from '../planning/inputs/parts.ts'
 import type { DoRuns } from '../run/parallel/do-runs.ts'
 import { type FinishedRun, simulate } from '../run/parallel/finished-run.ts'
 import { Campaign } from './campaign.ts'
+import { endCampaign, runParts } from './loop.fixture.ts'
+import { policies } from './policy.ts'
 import { simulatedRuns } from './schedule/planned-runs.ts'
 
 const system = 'single-copy'
@@ -23,8 +25,18 @@ async function night(more: Partial<FinishedRun> = {}) {
   const { signal } = interrupt
   const doRuns: DoRuns = async ({ onFinished }) => void (await onFinished({ ...valid, ...more }))
   const revision = () => ({ commit: 'a'.repeat(40), dirty: false })
-  const campaign = new Campaign({ dir, root, system, bug: undefined, signal, modes: ['sim', 'real'], doRuns, revision })
-  await campaign.run(seeds)
+  const campaign = new Campaign({
+    dir,
+    root,
+    system,
+    bug: undefined,
+    signal,
+    modes: ['sim', 'real'],
+    policy: policies.campaign,
+    doRuns,
+    revision,
+  })
+  await runParts(campaign, { planned: seeds })
   campaign.results.add({ ...valid.run, id: 'real', mode: 'real' })
   const read = (file: string): string => readFileSync(join(dir, file), 'utf8')
   const headings = () => [read('summary.md').split('\n')[0], /<h1>.*/.exec(read('index.html'))?.[0]]
@@ -41,7 +53,7 @@ test.each([
 ])('a campaign says first that %s, and exits with %i', async (title, exitCode, error) => {
   const { campaign, dir, root, read, headings } = await night()
   campaign.fail(error)
-  expect(campaign.end()).toBe(exitCode)
+  expect(endCampaign(campaign)).toBe(exitCode)
   expect(headings()).toEqual(saying(title))
   expect(read('junit.xml')).toMatch(new RegExp(exitCode === 0 ? title : `<error [^>]*${title}`, 'i'))
   expect(readPasses(root)).toHaveLength(exitCode === 0 ? 1 : 0)
@@ -50,7 +62,7 @@ test.each([
 
 test('a failure whose repetitions were valid is no pass', async () => {
   const { campaign, read } = await night({ unrepeatedFailure })
-  expect(campaign.end()).toBe(3)
+  expect(endCampaign(campaign)).toBe(3)
   expect(read('summary.md')).toContain(unrepeatedFailure)
 })
 

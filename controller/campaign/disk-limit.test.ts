@@ -23,6 +23,8 @@ import { type FinishedRun, finishedRun } from '../run/parallel/finished-run.ts'
 import { Campaign } from './campaign.ts'
 import { DiskLimit } from './disk-limit.ts'
 import { limitedBytes, markAsLimited } from './limited-campaigns.ts'
+import { endCampaign, runParts } from './loop.fixture.ts'
+import { policies } from './policy.ts'
 import { planCampaign, realRuns } from './schedule/planned-runs.ts'
 
 let [top, root, dir] = ['', '', '']
@@ -61,9 +63,17 @@ test('a campaign in which each run fails stays within its limit, and keeps the r
     interrupt.abort()
   }
   const place = { dir, root, signal: interrupt.signal, maxBytes, doRuns }
-  const night = new Campaign({ ...place, system: 'raft-kv', bug: undefined, modes: ['real'] })
-  await night.run(realRuns(planCampaign({ workloads: ['register'], faultSets: [[]], seeds: ['1'], common: {} })))
-  expect(night.end()).toBe(1)
+  const night = new Campaign({
+    ...place,
+    system: 'raft-kv',
+    bug: undefined,
+    modes: ['real'],
+    policy: policies.campaign,
+  })
+  await runParts(night, {
+    planned: realRuns(planCampaign({ workloads: ['register'], faultSets: [[]], seeds: ['1'], common: {} })),
+  })
+  expect(endCampaign(night)).toBe(1)
   expect(sizes.filter((bytes) => bytes <= maxBytes)).toHaveLength(16)
   expect(readdirSync(root)).toEqual(expect.arrayContaining([readFindings(root)[0]?.example.run, 'run-16']))
 })

@@ -12,6 +12,8 @@ import { simulate } from '../run/parallel/finished-run.ts'
 import { runSimulated } from '../run/simulate/simulate.ts'
 import { storeSimulated } from '../run/simulate/store-simulated.ts'
 import { Campaign, type CampaignOptions } from './campaign.ts'
+import { endCampaign, runParts } from './loop.fixture.ts'
+import { policies } from './policy.ts'
 import { simulatedRuns } from './schedule/planned-runs.ts'
 
 const project = mkdtempSync(join(tmpdir(), 'faultline-early-'))
@@ -58,12 +60,12 @@ async function campaignWith(bugs: string, options: Partial<CampaignOptions> = {}
       system,
       bug: undefined,
       modes: ['sim'],
-      keepGoing: false,
+      policy: policies.simulate,
       nowMs: () => 0,
       ...options,
     })
-    await campaign.run(simulatedRuns(optionsWith(bugs), 1))
-    const exitCode = campaign.end()
+    await runParts(campaign, { planned: simulatedRuns(optionsWith(bugs), 1) })
+    const exitCode = endCampaign(campaign)
     const stored = readWithoutHistory(join(root, 'latest'))
     const types = stored.outcome?.problems.map(({ type }) => type)
     return { exitCode, stored, types, out: log.mock.calls.join('\n') }
@@ -105,7 +107,7 @@ test('a stall is printed before it is repeated', async () => {
 })
 
 test.for([
-  ['--keep-going', { keepGoing: true }],
+  ['--keep-going', { policy: policies.campaign }],
   ['a known issue', { issues: new Map([['store/illegal/phantom', '7']]) }],
 ] as const)('with %s, an early anomaly does not hide a later crash', async ([, options]) => {
   const { exitCode, out, types } = await campaignWith('lies+crashes', options)

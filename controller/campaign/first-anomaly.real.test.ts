@@ -9,6 +9,8 @@ import { closeIdleProcesses, runSimulated } from '../run/simulate/simulate.ts'
 import { storeSimulated } from '../run/simulate/store-simulated.ts'
 import { Campaign } from './campaign.ts'
 import { ResponseTests } from './first-anomaly.ts'
+import { endCampaign, runParts } from './loop.fixture.ts'
+import { policies } from './policy.ts'
 import { simulatedRuns } from './schedule/planned-runs.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-responses-'))
@@ -61,9 +63,10 @@ test.for([
     const log = vi.spyOn(console, 'log').mockReturnValue()
     onTestFinished(() => log.mockRestore())
     const { signal } = new AbortController()
-    const campaign = new Campaign({ dir, root, keepGoing, signal, system, bug: undefined, jobs: 1, modes: ['sim'] })
-    await campaign.run(simulatedRuns(optionsOf(quirk), 5))
-    expect([campaign.end(), readFindings(root)]).toEqual([3, []])
+    const policy = keepGoing ? policies.campaign : policies.simulate
+    const campaign = new Campaign({ dir, root, policy, signal, system, bug: undefined, jobs: 1, modes: ['sim'] })
+    await runParts(campaign, { planned: simulatedRuns(optionsOf(quirk), 5) })
+    expect([endCampaign(campaign), readFindings(root)]).toEqual([3, []])
     expect(log.mock.calls.join()).toContain(advice)
     expect(readFileSync(join(dir, 'summary.md'), 'utf8')).toContain('misread a response')
   },

@@ -4,9 +4,9 @@ import type { CampaignRun } from '../../results/findings/finding.ts'
 import type { Outcome, OutcomeName } from '../../results/store/outcome.ts'
 import { campaignMarkdown } from '../../results/text/campaign/campaign-markdown.ts'
 import { campaignSummary } from '../../results/text/campaign/of-campaign.ts'
+import { closingText } from '../commands/run/screen/closing.ts'
 import { planOf } from '../planning/planner/planner.ts'
 import type { PlannedRun } from '../run/parallel/planned-run.ts'
-import { closingText } from './closing.ts'
 import { MajorityWaits } from './majority-waits.ts'
 
 const raft = 'calibration/progress/kv.yaml'
@@ -75,6 +75,6 @@ test.each([
   })
   const summary = campaignSummary({ name: 'night', exitCode: 0, planned: runs.length, runs })
   const firstLines = (text: string): string => text.split('\n').slice(0, 3).join('\n')
-  for (const text of [campaignMarkdown(summary), closingText({ summary, dir: 'night', root: 'runs', problems: 0 })])
+  for (const text of [campaignMarkdown(summary), closingText({ summary, dir: 'night', root: 'runs', problems: [] })])
     expect(firstLines(text).includes('No failover was ever seen')).toBe(isSaid)
 })

@@ -10,7 +10,7 @@ import { changesCommand, readPasses, revisionsText } from '../../results/finding
 import { backText, statusText } from '../../results/findings/rows.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
 import { campaignMarkdown } from '../../results/text/campaign/campaign-markdown.ts'
-import { closingText } from './closing.ts'
+import { closingText } from '../commands/run/screen/closing.ts'
 import { CampaignResults } from './results.ts'
 
 let root = ''
@@ -67,7 +67,7 @@ test('a campaign that misses an open finding says so first, and its revision is 
   night({ commits: ['bb'], fails: stale })
   const { summary } = night({ commits: ['cc'] })
   expect(summary).toMatchObject({ exitCode: 0, passed: true, stillOpen: [{ signature: stale }] })
-  for (const text of [campaignMarkdown(summary), closingText({ summary, root, dir: root, problems: 0 })])
+  for (const text of [campaignMarkdown(summary), closingText({ summary, root, dir: root, problems: [] })])
     expect(text.split('\n')[0]).toContain('1 earlier finding is still open')
   night({ commits: ['dd'], system: 'other' })
   night({ commits: ['ee'], issues: `${stale}: 1` })

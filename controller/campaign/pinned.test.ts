@@ -16,6 +16,8 @@ import { findingsTable } from '../../scripts/bench/findings-table.ts'
 import { issueCommand } from '../commands/investigate/issue.ts'
 import type { RunsOptions } from '../run/parallel/do-runs.ts'
 import { Campaign } from './campaign.ts'
+import { endCampaign, runParts } from './loop.fixture.ts'
+import { policies } from './policy.ts'
 import { realRuns } from './schedule/planned-runs.ts'
 
 const fixtures = join(import.meta.dirname, '../tests/fixtures')
@@ -43,10 +45,19 @@ async function night(base: string, name: string, runs: readonly CampaignRun[]): 
   }
   const system = runs[0]?.signature?.split('/')[0] ?? ''
   const { signal } = new AbortController()
-  const campaign = new Campaign({ dir, root, signal, system, bug: undefined, modes: ['real'], doRuns })
-  await campaign.run(realRuns({ campaign: 1, runs: [] }), { forMs: 0 })
+  const campaign = new Campaign({
+    dir,
+    root,
+    signal,
+    system,
+    bug: undefined,
+    modes: ['real'],
+    policy: policies.campaign,
+    doRuns,
+  })
+  await runParts(campaign, { planned: realRuns({ campaign: 1, runs: [] }), forMs: 0 })
   return [
-    `${name}: exit code ${campaign.end()}`,
+    `${name}: exit code ${endCampaign(campaign)}`,
     ...readCampaign(dir)!.findings!.map(
       (row) => `  ${isOpen(row) ? '!' : ' '} ${row.signature} (${row.hits}): ${statusText(row)}`,
     ),

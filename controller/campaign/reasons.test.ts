@@ -10,12 +10,14 @@ import type { PlanOptions } from '../planning/inputs/options.ts'
 import { plansOfCommand } from '../planning/planner/commands.fixture.ts'
 import { doRunsHere } from '../run/parallel/do-runs.ts'
 import { Campaign } from './campaign.ts'
+import { endCampaign, runParts } from './loop.fixture.ts'
+import { policies } from './policy.ts'
 import { simulatedRuns } from './schedule/planned-runs.ts'
 
 const small = { seed: 'v6-plain-1', nodes: 3, clients: 2, durationMs: 1_000, faults: [] }
 
 /** As `simulate --runs COUNT`. The clock of its budget stands still, so a search gets no time. */
-async function simulated(given: Partial<PlanOptions>, count: number, { keepGoing = true } = {}) {
+async function simulated(given: Partial<PlanOptions>, count: number, policy = policies.campaign) {
   const base = freshRoot()
   const [dir, root] = [join(base, 'night'), join(base, 'runs')]
   for (const each of [dir, root]) mkdirSync(each)
@@ -26,10 +28,10 @@ async function simulated(given: Partial<PlanOptions>, count: number, { keepGoing
   })
   const planned = simulatedRuns({ ...small, ...given }, count)
   const { signal } = new AbortController()
-  const settings = { system: planned.system, bug: undefined, keepGoing, jobs: 1, doRuns: doRunsHere, nowMs: () => 0 }
+  const settings = { system: planned.system, bug: undefined, policy, jobs: 1, doRuns: doRunsHere, nowMs: () => 0 }
   const campaign = new Campaign({ ...settings, dir, root, signal, modes: ['sim'] })
-  await campaign.run(planned)
-  const exitCode = campaign.end()
+  await runParts(campaign, { planned })
+  const exitCode = endCampaign(campaign)
   const read = (file: string): string => readFileSync(join(dir, file), 'utf8')
   return { exitCode, out: stripVTControlCharacters(log.mock.calls.join('\n')), read, root, summary: readCampaign(dir)! }
 }
@@ -67,7 +69,7 @@ test('a campaign that does not search never says that it is shrinking', async ()
   const { setTimeout: start } = globalThis
   vi.stubGlobal('setTimeout', (show: () => void, ms: number) => (ms === 10_000 ? show() : start(show, ms)))
   onTestFinished(() => void vi.unstubAllGlobals())
-  const { out } = await simulated({ system: 'stale-replica' }, 3, { keepGoing: false })
+  const { out } = await simulated({ system: 'stale-replica' }, 3, policies.simulate)
   expect(out).toMatch(/^preparing the reproducer of stale-replica/m)
   expect(out).not.toMatch(/^shrinking|is not shrunk/m)
 })

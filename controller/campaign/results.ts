@@ -35,6 +35,7 @@ import { numberOf } from '../planning/inputs/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'
 import type { PlannedRun, PlannedRuns } from '../run/parallel/planned-run.ts'
 import { CampaignCoverage } from './coverage.ts'
+import type { Policy } from './policy.ts'
 import { RunTotals } from './run-totals.ts'
 import { type PartOrder, RunOrder } from './schedule/run-order.ts'
 import { outcomeBeside, verdictOf } from './verdict.ts'
@@ -54,10 +55,8 @@ export interface ResultsOptions {
   /** Returns the present revision of the store. */
   readonly revision?: () => Revision | undefined
   readonly modes: readonly Mode[]
-  /** Otherwise the campaign ends with the first failure, and does not look for all known findings. */
-  readonly keepGoing?: boolean
-  /** The campaign of `faultline test`, in which a user waits and edits. Too many unreached tests fail it. Default: false. */
-  readonly isEditLoop?: boolean
+  /** Default: that of `campaign`. */
+  readonly policy?: Policy
   /** Only valid runs with the first so many seeds are listed, to limit the size of the files. */
   readonly validListed?: number
   /** The most simulated runs of any outcome in `summary.json`. Default: no limit. */
@@ -208,14 +207,14 @@ export class CampaignResults implements Results {
       ...(this.#revision && { revision: this.#revision }),
       passes: this.#passes,
       issues: this.#options.issues,
-      joinsOnlyIssues: this.#options.isEditLoop,
+      joinsOnlyIssues: this.#options.policy?.joinsOnlyIssues,
       definition: this.#options.definition,
     }
   }
 
   findings(): Finding[] {
-    const { modes, keepGoing = true } = this.#options
-    return this.#findingsIn(keepGoing ? modes : [])
+    const { modes, policy } = this.#options
+    return this.#findingsIn(policy?.stopsAtFailure ? [] : modes)
   }
 
   #findingsIn(modes: readonly Mode[]): Finding[] {
@@ -300,7 +299,7 @@ export class CampaignResults implements Results {
   }
 
   #facts({ isCutShort, codes = [], incomplete }: SummaryOptions): CampaignFacts {
-    const { isEditLoop = false, root } = this.#options
+    const { policy, root } = this.#options
     const { canary, mistake, notSimulated, onlySimulated, hasDroppedSimulation, unrepeatedFailure } = this
     const runs = this.runs()
     const modes = this.#options.modes.filter(
@@ -321,7 +320,7 @@ export class CampaignResults implements Results {
       onlyCounted: this.#onlyCounted,
       left: this.order.left,
       isCutShort,
-      isEditLoop,
+      passesByTests: policy?.passesByTests ?? false,
       isSimulationDropped: notSimulated !== undefined,
       codes: hasTesterFailed ? [...codes, outcomes.harness.exitCode] : codes,
     })

@@ -18,7 +18,8 @@ interface Judged {
   /** The number of planned runs without a result. `Infinity` if only the time ends the campaign. */
   readonly left: number
   readonly isCutShort: boolean
-  readonly isEditLoop: boolean
+  /** See `Policy`. */
+  readonly passesByTests: boolean
   readonly isSimulationDropped: boolean
   /** The exit codes of problems outside of the runs. */
   readonly codes: readonly number[]
@@ -37,9 +38,9 @@ interface Verdict {
 type Settings = 'drawn' | 'brief' | 'named'
 
 export function verdictOf(judged: Judged): Verdict {
-  const { codes, coverage, isCutShort, isEditLoop, left, modes, tests } = judged
+  const { codes, coverage, isCutShort, passesByTests, left, modes, tests } = judged
   const parts = modes.map((mode) => verdictOfPart(mode, judged))
-  const unreached = isEditLoop ? whyTooFewResults(tests) : undefined
+  const unreached = passesByTests ? whyTooFewResults(tests) : undefined
   const lacksRuns = isCutShort && (left > 0 || inState(tests, 'not run').length > 0)
   const lacksNamed = coverage !== undefined && missingRows(coverage).length > 0
   const ofGaps = lacksRuns || lacksNamed || unreached ? [outcomes.vacuous.exitCode] : []
@@ -63,14 +64,14 @@ export function exitCodeOfRuns(settings: Settings, seen: readonly OutcomeName[],
 }
 
 function verdictOfPart(mode: Mode, judged: Judged): Verdict {
-  const { findings, isCutShort, isEditLoop, left, onlyCounted, runs } = judged
+  const { findings, isCutShort, passesByTests, left, onlyCounted, runs } = judged
   // The tests of a vacuous run get another one.
   const own = runs.filter((run) => run.mode === mode && (run.outcome !== 'vacuous' || !(run.tests || run.isRerun)))
   const unexplained = own.map((run) => outcomeBeside(run, findings))
   // The few runs before a refusal may be vacuous by chance.
   if (mode === 'sim' && judged.isSimulationDropped)
     return { exitCode: exitCodeOf(['valid', ...unexplained.filter(isFailure)]) }
-  const settings = isEditLoop ? 'brief' : mode === 'sim' || !Number.isFinite(left) ? 'drawn' : 'named'
+  const settings = passesByTests ? 'brief' : mode === 'sim' || !Number.isFinite(left) ? 'drawn' : 'named'
   const moreValid = mode === 'sim' ? onlyCounted : 0
   const exitCode = exitCodeOfRuns(settings, unexplained, moreValid)
   // A part without runs may not have begun yet.

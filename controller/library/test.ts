@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { execa } from '../../cluster/base/lazy-packages.ts'
 import { packageRoot } from '../../cluster/base/package-root.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
-import type { TestResult } from '../campaign/loop/result.ts'
+import type { TestResult } from '../campaign/test-result.ts'
 import type { JsonError } from '../terminal/json-output.ts'
 import { checkedAgainst, schemas } from './options.ts'
 

@@ -15,6 +15,8 @@ import type { Problem } from '../../results/store/problems.ts'
 import { createRun, defaultRoot } from '../../results/store/store.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { inCampaign } from '../campaign/campaign-directory.ts'
+import { endCampaign, runParts } from '../campaign/loop.fixture.ts'
+import { policies } from '../campaign/policy.ts'
 import { realRuns } from '../campaign/schedule/planned-runs.ts'
 import { issueCommand } from '../commands/investigate/issue.ts'
 import { saveCommand } from '../commands/investigate/save.ts'
@@ -109,10 +111,13 @@ export class ScriptedProject {
     return this.#printed(`campaign with time for ${tries} runs`, () =>
       inCampaign({ root: defaultRoot, system, name, jobs: 1 }, async (place) => {
         const options = { ...place, ...this.#trials, doTries: this.#trials.doRuns, system, bug: undefined }
-        const campaign = new Campaign({ ...options, modes: ['real'] })
+        const campaign = new Campaign({ ...options, modes: ['real'], policy: policies.campaign })
         const open = { firstSeed: `v6-plain-${this.#runs + 1}`, common: { system } }
-        await campaign.run(realRuns({ campaign: 1, runs: [], open }), { forMs: (tries + 0.5) * trySeconds * 1000 })
-        return campaign.end()
+        await runParts(campaign, {
+          planned: realRuns({ campaign: 1, runs: [], open }),
+          forMs: (tries + 0.5) * trySeconds * 1000,
+        })
+        return endCampaign(campaign)
       }),
     )
   }

@@ -159,10 +159,10 @@ async function followAdvice(project: ScriptedProject, name: string): Promise<voi
   for (let step = adviceIn({ text: `${first?.purpose}:\n  ${first?.command}`, isRefused: false }); step;) {
     const { purpose } = step
     // The scripted store cannot run `test`. It would show the open findings, and then advise `verify`.
-    const isLoop = step.line.startsWith('test ')
+    const isTest = step.line.startsWith('test ')
     const target = /^Fix (\S+?),? /.exec(purpose)?.[1] ?? current
-    if (isLoop && statusOf(stored(name)) === 'gone') break
-    const line: string = isLoop ? `verify ${purpose.startsWith('Go on') ? name : target}` : step.line
+    if (isTest && statusOf(stored(name)) === 'gone') break
+    const line: string = isTest ? `verify ${purpose.startsWith('Go on') ? name : target}` : step.line
     current = line.split(' ')[1] ?? ''
     const bug = originalSignatureOf(current)
     if (/^(Fix|After your)/.test(purpose)) project.edit(bug, 0)

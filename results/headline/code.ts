@@ -53,17 +53,22 @@ export function decisiveIn(stack: Stack, isCrash: boolean): number {
   return caller ? stack.indexOf(caller) : 0
 }
 
-/** For a terminal: the lines around the decisive frame, below one line of each function that it called, unless that is transport. */
-export function codeLines(source: Source, code: Code): string[] {
+/**
+ * For a terminal: the lines around the decisive frame, below one line of each function that it called, unless that is
+ * transport. If those are more lines than `room`, only the name and the line of the last frame remain.
+ */
+export function codeLines(source: Source, code: Code, room: number): string[] {
   const { stack, type } = source
   const frames = decidedIn(source)?.slice(0, 1) ?? stack.slice(0, decisiveIn(stack, type === 'crash') + 1)
   const width = Math.max(...frames.map(({ line }) => String(line + linesAfter).length))
-  return frames.flatMap((frame, at) => {
+  const linesOf = (frame: SourceLine, hasSurroundings: boolean): string[] => {
     const lines = excerptOf(frame, code)
-      .filter(({ number }) => at === frames.length - 1 || number === frame.line)
+      .filter(({ number }) => hasSurroundings || number === frame.line)
       .map(({ number, text }) => `${number === frame.line ? '>' : ' '} ${String(number).padStart(width)} │ ${text}`)
     return lines.length === 0 ? [] : [`❯ ${sourceText(frame)}`, ...lines.map((line) => `  ${line}`.trimEnd())]
-  })
+  }
+  const whole = frames.flatMap((frame, at) => linesOf(frame, at === frames.length - 1))
+  return whole.length <= room ? whole : frames.flatMap((frame) => linesOf(frame, false)).slice(-2)
 }
 
 /** Without the indentation that all its lines share. Empty if the code has no such line. */

@@ -13,6 +13,8 @@ import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { definitionWith } from '../../planning/suite/suite.fixture.ts'
 import type { PlannedRun } from '../../run/parallel/planned-run.ts'
 import { Campaign } from '../campaign.ts'
+import { runParts } from '../loop.fixture.ts'
+import { policies } from '../policy.ts'
 import { openingSuite, simulatedRuns } from './planned-runs.ts'
 import { doRunsWith, passedRun } from './suite-runs.fixture.ts'
 import { SuiteRuns } from './suite-runs.ts'
@@ -237,9 +239,18 @@ test('a campaign does the runs of its suite before its seeds, and its summary ha
     return passedRun(run)
   })
   const { signal } = new AbortController()
-  const campaign = new Campaign({ dir, root, signal, system: 'raft-kv', bug: undefined, modes: ['sim'], doRuns })
+  const campaign = new Campaign({
+    dir,
+    root,
+    signal,
+    system: 'raft-kv',
+    bug: undefined,
+    modes: ['sim'],
+    policy: policies.campaign,
+    doRuns,
+  })
   const tests = openingSuite({ open: { firstSeed: '1', common, faultSets: [['kill']] } })
-  await campaign.run(simulatedRuns({ ...common, seed: '1' }, 2), { tests })
+  await runParts(campaign, { planned: simulatedRuns({ ...common, seed: '1' }, 2), tests })
   expect(ids.map((id) => id.replace(/ \S+$/, ''))).toEqual([
     'simulated suite run',
     'simulated suite run',

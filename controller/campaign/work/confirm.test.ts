@@ -14,6 +14,8 @@ import { NotSimulated } from '../../planning/inputs/parts.ts'
 import type { RunsOptions } from '../../run/parallel/do-runs.ts'
 import { simulate } from '../../run/parallel/finished-run.ts'
 import { Campaign } from '../campaign.ts'
+import { endCampaign, runParts } from '../loop.fixture.ts'
+import { policies } from '../policy.ts'
 import { realRuns, simulatedRuns } from '../schedule/planned-runs.ts'
 
 let root = ''
@@ -50,14 +52,18 @@ async function night(options: Night) {
   const campaign = new Campaign({
     ...{ dir, root, system, bug: undefined, signal: new AbortController().signal, nowMs: real.nowMs },
     modes: ['sim', 'real'],
+    policy: policies.campaign,
     doRuns: (runs) => (runs.mode === 'sim' ? simulation : real.doRuns)(runs),
     doTries: (runs) => (runs.mode === 'sim' ? (simulatedTries ?? simulateAll) : real.doRuns)(runs),
   })
-  await campaign.run(seeds, { forMs: simMs })
   const open = { firstSeed: 'v6-1', common: { system } }
-  await campaign.run(realRuns({ campaign: 1, runs: [], open }), { forMs: seconds * 1000 })
+  await runParts(
+    campaign,
+    { planned: seeds, forMs: simMs },
+    { planned: realRuns({ campaign: 1, runs: [], open }), forMs: seconds * 1000 },
+  )
   return {
-    exitCode: campaign.end(),
+    exitCode: endCampaign(campaign),
     order: real.plans.map((plan) => (isTry(plan) ? 't' : 'r')).join(''),
     summary: readCampaign(dir),
     markdown: readFileSync(join(dir, 'summary.md'), 'utf8'),

@@ -11,7 +11,6 @@ import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { resolveRunOrFinding } from '../../../results/findings/resolve.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import type { Wanted } from '../../../results/findings/wanted.ts'
-import { plural } from '../../../results/format/figures.ts'
 import { DamagedRunError, readWithoutHistory } from '../../../results/store/load.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { focusedTries } from '../../investigate/shrink/focus.ts'
@@ -29,7 +28,6 @@ const focusedMs = 15_000
 
 export const confirm: Task = {
   name: 'confirm',
-  doing: 'confirming',
   isDue: (finding, part) => isUnconfirmed(finding, part) && realRunOf(finding, part) === undefined,
   run: async (finding, turn) => confirmed(finding, turn, await tried(finding, turn)),
 }
@@ -37,7 +35,6 @@ export const confirm: Task = {
 /** A real run of the campaign confirms a finding without any try, also after the tries have missed. */
 export const confirmByRun: Task = {
   name: 'confirm by run',
-  doing: 'confirming',
   isDue: (finding, part) => isUnconfirmed(finding, part) && realRunOf(finding, part) !== undefined,
   isInstant: () => true,
   run: async (finding, turn) => confirmed(finding, turn, { tries: 0, ...confirmedBy(realRunOf(finding, turn)) }),
@@ -81,7 +78,7 @@ async function tried(finding: Finding, turn: Turn): Promise<Result> {
       keepsHit: () => true,
       onTry(finished) {
         tries += Number(isMeaningful(finished))
-        turn.showProgress(`${plural(tries, 'try', 'tries')} on real processes`)
+        turn.emit({ type: 'confirm progressed', tries })
       },
     })
     return { tries, ...confirmedBy(hits[0]?.run) }

@@ -12,6 +12,8 @@ import { issueCommand } from '../../commands/investigate/issue.ts'
 import { fakeSystem } from '../../investigate/verify/fake-system.fixture.ts'
 import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { Campaign } from '../campaign.ts'
+import { endCampaign, runParts } from '../loop.fixture.ts'
+import { policies } from '../policy.ts'
 import { simulatedRuns } from '../schedule/planned-runs.ts'
 
 let base = ''
@@ -50,13 +52,13 @@ async function simulate(forMs?: number, tries = doRunsHere) {
     bug: undefined,
     signal,
     modes: ['sim'],
-    keepGoing: false,
+    policy: policies.simulate,
     doRuns: doRunsHere,
     doTries,
     nowMs: () => count * 1000,
   })
-  await campaign.run(seeds, { forMs })
-  return { exitCode: campaign.end(), tries: count, markdown: readFileSync(join(dir, 'summary.md'), 'utf8') }
+  await runParts(campaign, { planned: seeds, forMs })
+  return { exitCode: endCampaign(campaign), tries: count, markdown: readFileSync(join(dir, 'summary.md'), 'utf8') }
 }
 
 async function storeWith(example: Partial<Example>): Promise<void> {

@@ -3,55 +3,23 @@
  * campaign takes up what this one had no time for. A campaign does each task at most once for each finding.
  */
 
-import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
-import { isSeen } from '../../../results/findings/findings.ts'
+import { exampleIn, isSeen } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { hasName } from '../../../results/findings/relation.ts'
 import { shownBy, showsOtherCode } from '../../../results/findings/shown-run.ts'
 import { StoreError } from '../../../results/store/disk.ts'
-import { keepingOthers, showing, type Trials, withTimeLimit } from '../../investigate/try-plans.ts'
-import type { CampaignSettings } from '../../investigate/verify/options.ts'
+import { keepingOthers, showing, withTimeLimit } from '../../investigate/try-plans.ts'
 import { rateEvents } from '../../investigate/verify/stored-rates.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { WaitInterrupted } from '../../run/project-turn.ts'
 import { Interrupted } from '../../run/simulate/simulate.ts'
-import { showProgress } from '../../terminal/display.ts'
+import type { Campaign } from '../campaign.ts'
+import type { Emit } from '../events.ts'
 import type { Budget } from './budget.ts'
-import type { CampaignFindings } from './campaign-findings.ts'
-import { confirm, confirmByRun } from './confirm.ts'
-import { FailedRuns } from './failed-runs.ts'
-import { recheck, retest } from './retest.ts'
-import { shrink } from './shrink.ts'
-import type { Part, Results, Task, TaskName } from './task.ts'
-
-/** The most urgent task comes first. A recheck may show that a finding is new, and needs to be shrunk. */
-const tasks: readonly Task[] = [confirmByRun, confirm, recheck, shrink, retest]
-
-export interface QueueOptions extends CampaignSettings, Pick<Trials, 'root' | 'signal' | 'nowMs' | 'jobs'> {
-  readonly modes: readonly Mode[]
-  /** Otherwise the runs end with the first failure. Default: true. */
-  readonly keepGoing?: boolean
-  /** The edit loop does no tasks. It stores the newest failure of each finding, also if the code is unchanged or the time is over. Default: false. */
-  readonly isEditLoop?: boolean
-  /** Does the tries of the tasks. Default: this machine. */
-  readonly doTries?: Trials['doRuns']
-}
-
-/** The campaign for which a queue works. */
-interface Host {
-  readonly results: Results
-  readonly findings: CampaignFindings
-  /** Returns the line to print. */
-  addRun(finished: FinishedRun): string | undefined
-  addProblem(text: string): void
-  /** Called before each task and after the last, while no try is in progress. */
-  onIdle?(): Promise<void>
-  /** Takes an error after which the other tasks can go on. */
-  onError(error: StoreError | NotSimulated): void
-}
+import type { Part, Task, TaskName, Turn } from './task.ts'
 
 interface Item {
   readonly task: Task
@@ -59,19 +27,20 @@ interface Item {
 }
 
 export class WorkQueue {
-  readonly failedRuns = new FailedRuns()
-  readonly #host: Host
-  readonly #options: QueueOptions
+  readonly #campaign: Campaign
+  readonly #emit: Emit
   readonly #done = new Set<string>()
+  /** The findings for which a task has stored a run in place of the one that failed. */
+  readonly #replaced = new Set<string>()
   #saved: Promise<void> = Promise.resolve()
 
-  constructor(host: Host, options: QueueOptions) {
-    this.#host = host
-    this.#options = options
+  constructor(campaign: Campaign, emit: Emit) {
+    this.#campaign = campaign
+    this.#emit = emit
   }
 
   /** Stores the failures so far, and a run for each kind that has none. They are then known even if the campaign is killed. */
-  save(budget: Pick<Budget, 'leftMs'>): Promise<void> {
+  save(budget: Budget): Promise<void> {
     // Runs end side by side, and two of them must not both store a first run.
     const save = (): Promise<void> => this.#save(budget)
     this.#saved = this.#saved.then(save, save)
@@ -86,25 +55,32 @@ export class WorkQueue {
 
   /** Does all tasks that are due, also those for the findings that their tries discover. */
   async work(budget: Budget): Promise<void> {
+    const { findings, results } = this.#campaign
+    await this.save(budget)
     for (;;) {
-      await this.save(budget)
-      await this.#host.onIdle?.()
+      await this.#campaign.makeRoom()
       const [item] = this.#due(this.#partOf(budget))
       if (item === undefined) break
-      await this.#do(item, budget).catch((error: unknown) => this.#tolerate(error))
-      this.#done.add(keyOf(item))
+      try {
+        await this.#do(item, budget)
+      } catch (error) {
+        this.#tolerate(error)
+      } finally {
+        this.#done.add(keyOf(item))
+        await this.save(budget)
+      }
     }
-    const missed = this.#host.results.findings().flatMap(({ signature, example, sightings }): FindingEvent[] => {
+    const missed = results.findings().flatMap(({ signature, example, sightings }): FindingEvent[] => {
       const by = sightings.at(-1)
       return by?.status === 'not seen' && example.mode === budget.mode ? [{ type: 'missed', signature, by }] : []
     })
-    this.#host.findings.record(...missed)
+    findings.record(...missed)
   }
 
   #due(part: Part): Item[] {
-    if (this.#options.isEditLoop) return []
-    const items = this.#host.results.findings().flatMap((finding) => {
-      const task = tasks.find((task) => !this.#done.has(keyOf({ task, finding })) && task.isDue(finding, part))
+    const { tasks } = this.#campaign.options.policy
+    const items = part.results.findings().flatMap((finding) => {
+      const task = this.#nextTask(finding, part)
       return task === undefined ? [] : { task, finding }
     })
     // Retests that had no time in the last campaign come before the others.
@@ -112,82 +88,99 @@ export class WorkQueue {
     return items.sort((a, b) => tasks.indexOf(a.task) - tasks.indexOf(b.task) || hadTurn(a) - hadTurn(b))
   }
 
-  async #do({ task, finding }: Item, budget: Budget): Promise<void> {
-    const { root, signal, jobs, nowMs, doTries } = this.#options
-    const { addProblem, findings, results } = this.#host
-    const part = this.#partOf(budget)
-    const startMs = performance.now()
-    let subject = `${task.doing} ${finding.signature}`
-    const progress = showProgress(() => `${subject}, after ${Math.round((performance.now() - startMs) / 1000)} s`)
-    const addRun = (finished: FinishedRun): void => {
-      // An old plan may have an excluded fault that its finding does not need. Other failures may come from that fault.
-      if (results.excludes(finished.plan) && !showing(finding)(finished)) return
-      const line = this.#host.addRun(finished)
-      if (line !== undefined) progress.print(line)
+  #nextTask(finding: Finding, part: Part): Task | undefined {
+    const { tasks } = this.#campaign.options.policy
+    return tasks.find((task) => !this.#done.has(keyOf({ task, finding })) && task.isDue(finding, part))
+  }
+
+  async #do(item: Item, budget: Budget): Promise<void> {
+    const { task, finding } = item
+    const { findings, options, results } = this.#campaign
+    this.#emit({ type: 'task began', task: task.name, signature: finding.signature })
+    const events = await task.run(finding, this.#turnOf(item, budget)).finally(() => this.#emit({ type: 'task ended' }))
+    const found = events.findLast((event) => event.type === 'reproduced')?.example
+    if (task.precedesStoring && found?.run !== undefined) {
+      this.#replaced.add(finding.signature)
+      events.push(shownBy(finding, found, options.root))
     }
-    const isKept = keepingOthers(results.findings(), addRun)
-    const events = await task
-      .run(finding, {
-        ...part,
-        trials: {
-          mode: part.mode,
-          root,
-          signal,
-          jobs,
-          isKept,
-          ...(nowMs && { nowMs }),
-          ...(doTries && { doRuns: doTries }),
-        },
-        forMs: task.isInstant?.(finding, part) ? 0 : budget.msFor(task.name, this.pending(budget)),
-        leftMs: budget.leftMs,
-        addRun,
-        addProblem,
-        print: progress.print,
-        showProgress(text, doing = task.doing) {
-          subject = `${doing} ${finding.signature}: ${text}`
-        },
-      })
-      .finally(progress.stop)
     // A new reproducer competes with the rate that the stored one has now. A try can also show another finding.
     try {
-      findings.record(...rateEvents(root, results.findings()))
+      findings.record(...rateEvents(options.root, results.findings()))
     } finally {
       this.#record(events)
     }
   }
 
-  async #save({ leftMs }: Pick<Budget, 'leftMs'>): Promise<void> {
-    const { results } = this.#host
+  #turnOf({ task, finding }: Item, budget: Budget): Turn {
+    const { doTries, files, options, results } = this.#campaign
+    const { root, signal, jobs, nowMs } = options
+    const part = this.#partOf(budget)
+    const addRun = (finished: FinishedRun): void => {
+      // An old plan may have an excluded fault that its finding does not need. Other failures may come from that fault.
+      if (!results.excludes(finished.plan) || showing(finding)(finished)) this.#emit(this.#campaign.add(finished))
+    }
+    const isKept = keepingOthers(results.findings(), addRun)
+    return {
+      ...part,
+      trials: { mode: part.mode, root, signal, jobs, isKept, doRuns: doTries, ...(nowMs && { nowMs }) },
+      forMs: task.isInstant?.(finding, part) ? 0 : budget.msFor(task.name, this.pending(budget)),
+      leftMs: budget.leftMs,
+      addRun,
+      addProblem: (text) => files.problems.add(text),
+      emit: this.#emit,
+    }
+  }
+
+  async #save(budget: Budget): Promise<void> {
+    const { options, results } = this.#campaign
     const seen = results.findings().filter(isSeen)
     if (seen.length === 0) return
     const events: FindingEvent[] = [{ type: 'failed', campaign: results.soFar() }]
-    const { root, signal, isEditLoop } = this.#options
-    const forMs = isEditLoop ? Number.POSITIVE_INFINITY : leftMs
-    const place = { root, signal: forMs > 0 ? withTimeLimit(signal, forMs) : AbortSignal.abort() }
-    const tolerate = (error: unknown): undefined => this.#tolerate(error)
-    for (const finding of seen) {
-      const { signature, sightings, otherRuns = {} } = finding
-      // The new run shows that the finding does not need the excluded faults of its reproducer.
-      const replaces = results.setAside(finding) !== undefined && !sightings.at(-1)?.hasOnlyJoined
-      const isNeeded = replaces || !finding.example.run
-      const example = isNeeded ? await this.failedRuns.storedAsItIs(finding, place).catch(tolerate) : undefined
-      if (example) events.push({ type: 'reproduced', signature, example, replaces })
-      const first = this.failedRuns.firstWithCauseOf(finding)
-      const isNewest = isEditLoop || showsOtherCode(finding, root, first?.run.codeFingerprint)
-      const newest = isNewest ? await this.failedRuns.storedAsItIs(finding, place, first).catch(tolerate) : undefined
-      if (newest?.run) events.push(shownBy(finding, newest, root))
-      for (const kind of Object.keys(sightings.at(-1)?.others ?? {})) {
-        if (hasName(kind, ...Object.keys(otherRuns)) || findingNamed(seen, kind)) continue
-        const run = await this.failedRuns.storedWith(kind, place).catch(tolerate)
-        if (run !== undefined) events.push({ type: 'illustrated', signature, kind, run })
-      }
+    const forMs = options.policy.keepsNewest ? Number.POSITIVE_INFINITY : budget.leftMs
+    const signal = forMs > 0 ? withTimeLimit(options.signal, forMs) : AbortSignal.abort()
+    for (const finding of seen.filter(({ signature }) => !this.#replaced.has(signature))) {
+      const waits = this.#nextTask(finding, this.#partOf(budget))?.precedesStoring
+      events.push(...(waits ? this.#planOnly(finding) : await this.#storeRuns(finding, seen, signal)))
     }
     this.#record(events)
   }
 
+  /** A finding needs a plan for its reruns, even if the campaign is killed before its run is stored. */
+  #planOnly(finding: Finding): FindingEvent[] {
+    const first = this.#campaign.failedRuns.firstOf(finding)
+    if (first === undefined || finding.example.plan !== undefined) return []
+    const example = { ...exampleIn(first.run, first.failure), plan: first.plan, isShrunk: false }
+    return [{ type: 'reproduced', signature: finding.signature, example }]
+  }
+
+  /** Stores the runs that a finding lacks: a reproducer, its newest failure, and one for each of its other failures. */
+  async #storeRuns(finding: Finding, seen: readonly Finding[], signal: AbortSignal): Promise<FindingEvent[]> {
+    const { failedRuns, options, results } = this.#campaign
+    const { policy, root } = options
+    const { signature, sightings, otherRuns = {} } = finding
+    const place = { root, signal }
+    const tolerate = (error: unknown): undefined => this.#tolerate(error)
+    const events: FindingEvent[] = []
+    // The new run shows that the finding does not need the excluded faults of its reproducer.
+    const replaces = results.setAside(finding) !== undefined && !sightings.at(-1)?.hasOnlyJoined
+    const isNeeded = replaces || !finding.example.run
+    const example = isNeeded ? await failedRuns.storedAsItIs(finding, place).catch(tolerate) : undefined
+    if (example) events.push({ type: 'reproduced', signature, example, replaces })
+    const first = failedRuns.firstWithCauseOf(finding)
+    const isNewest = policy.keepsNewest || showsOtherCode(finding, root, first?.run.codeFingerprint)
+    const newest = isNewest ? await failedRuns.storedAsItIs(finding, place, first).catch(tolerate) : undefined
+    if (newest?.run) events.push(shownBy(finding, newest, root))
+    for (const kind of Object.keys(sightings.at(-1)?.others ?? {})) {
+      if (hasName(kind, ...Object.keys(otherRuns)) || findingNamed(seen, kind)) continue
+      const run = await failedRuns.storedWith(kind, place).catch(tolerate)
+      if (run !== undefined) events.push({ type: 'illustrated', signature, kind, run })
+    }
+    return events
+  }
+
   /** A simulated run that was stored only as a reproducer is removed when a better one replaces it. */
   #record(events: readonly FindingEvent[]): void {
-    const { results, findings } = this.#host
+    const { results, findings } = this.#campaign
     for (const { mode, run } of events.flatMap((event) => (event.type === 'reproduced' ? event.example : [])))
       if (mode === 'sim' && run !== undefined && !results.refersTo(run)) findings.keepWhileUsed(run)
     findings.record(...events)
@@ -195,14 +188,14 @@ export class WorkQueue {
 
   /** After these errors, the finding keeps the reproducer that it has. Throws all others. */
   #tolerate(error: unknown): undefined {
-    if (error instanceof StoreError || error instanceof NotSimulated) this.#host.onError(error)
+    if (error instanceof StoreError || error instanceof NotSimulated) this.#campaign.fail(error)
     else if (!(error instanceof Interrupted || error instanceof WaitInterrupted)) throw error
   }
 
   #partOf({ mode, leftMs }: Budget): Part {
-    const { modes, keepGoing = true } = this.#options
-    const isQuick = !keepGoing && !Number.isFinite(leftMs)
-    return { mode, modes, isQuick, settings: this.#options, results: this.#host.results, failedRuns: this.failedRuns }
+    const { failedRuns, options, results } = this.#campaign
+    const isQuick = options.policy.stopsAtFailure && !Number.isFinite(leftMs)
+    return { mode, modes: options.modes, isQuick, settings: options, results, failedRuns }
   }
 }
 

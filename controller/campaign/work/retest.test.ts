@@ -14,6 +14,8 @@ import { reproducerGiven } from '../../investigate/verify/reproducer.ts'
 import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
 import { storedPlan } from '../../tests/fixtures/stored-plans.ts'
 import { Campaign } from '../campaign.ts'
+import { endCampaign, runParts } from '../loop.fixture.ts'
+import { policies } from '../policy.ts'
 import { realRuns } from '../schedule/planned-runs.ts'
 import { Budget } from './budget.ts'
 
@@ -53,11 +55,21 @@ async function night(seconds: number, outcomeOf: (plan: Plan) => FakeOutcome, sy
   mkdirSync(dir)
   const { signal } = new AbortController()
   const settings = { system, bug: undefined, systemOptions }
-  const campaign = new Campaign({ dir, root, signal, ...settings, modes: ['real'], doRuns, doTries: doRuns, nowMs })
+  const campaign = new Campaign({
+    dir,
+    root,
+    signal,
+    ...settings,
+    modes: ['real'],
+    policy: policies.campaign,
+    doRuns,
+    doTries: doRuns,
+    nowMs,
+  })
   const open = { firstSeed: 'v6-plain-11', common: { system, systemOptions } }
-  await campaign.run(realRuns({ campaign: 1, runs: [], open }), { forMs: seconds * 1000 })
+  await runParts(campaign, { planned: realRuns({ campaign: 1, runs: [], open }), forMs: seconds * 1000 })
   const order = plans.map((each) => (isTry(each) ? 't' : 'r')).join('')
-  return { exitCode: campaign.end(), order, last: readFindings(root)[0]?.sightings.at(-1) }
+  return { exitCode: endCampaign(campaign), order, last: readFindings(root)[0]?.sightings.at(-1) }
 }
 
 test('without findings, the runs get all the time and end within it', { tags: ['slow'] }, async () => {

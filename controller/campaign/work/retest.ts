@@ -8,13 +8,11 @@ import { isSeen, statusOf } from '../../../results/findings/findings.ts'
 import { apply, type FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { isSame } from '../../../results/findings/relation.ts'
 import { failsOften, hasRecurred } from '../../../results/findings/reproducers.ts'
-import { visible } from '../../../results/format/html.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
 import { isFailure, outcomes } from '../../../results/store/outcome.ts'
 import { lastSeedOf } from '../../investigate/try-plans.ts'
 import { type Assignments, campaignOptions } from '../../investigate/verify/options.ts'
 import { failedCodesOf, type Reproducer, reproducerOfFinding } from '../../investigate/verify/reproducer.ts'
-import { progressText } from '../../investigate/verify/text.ts'
 import { confirmedIn, passesAgain, verify } from '../../investigate/verify/verify.ts'
 import { withLabel } from '../../planning/inputs/labels.ts'
 import { asWord } from '../../run/parallel/planned-run.ts'
@@ -23,7 +21,6 @@ import type { Results, Task, Turn } from './task.ts'
 /** Verifies a finding that the campaign has not seen. The campaign's own runs take the place of nearby plans. */
 export const retest: Task = {
   name: 'retest',
-  doing: 'retesting',
   isDue(finding, { mode, results }) {
     const { example, outcome } = finding
     // A failure of the setup or the checker is retested only if it is known to recur.
@@ -32,14 +29,14 @@ export const retest: Task = {
   },
   run: (finding, turn) =>
     withReproducer(finding, turn, async (reproducer, set) => {
-      const { addRun, forMs, print, results, showProgress, trials } = turn
+      const { addRun, emit, forMs, results, trials } = turn
       const verification = await verify(reproducer, {
         trials,
         forMs,
         set,
         nearby: 0,
-        onOldCode: (source) => print(visible(`running the old code ${source}`)),
-        onTry: (_made, progress) => showProgress(progressText(progress)),
+        onOldCode: (source) => emit({ type: 'old code began', source }),
+        onTry: (_made, progress) => emit({ type: 'retest progressed', progress }),
       })
       const { answer, failure, isUnchanged, needed, others, passes, rate } = verification
       const tries = [...others.values()].flatMap(({ finished }) =>
@@ -65,7 +62,6 @@ export const retest: Task = {
 /** Retests a finding that the campaign has seen. If its earlier reproducer passes, the failures come from a second bug. */
 export const recheck: Task = {
   name: 'recheck',
-  doing: 'retesting',
   isDue(finding, { mode, results }) {
     const earlier = earlierOf(finding, results)
     if (earlier?.example.mode !== mode || !isSeen(finding) || !failsOften(earlier.example)) return false
@@ -74,7 +70,7 @@ export const recheck: Task = {
     return !results.setAside(earlier) && !runsWith(finding, results).some(isRetest)
   },
   async run(finding, turn) {
-    const { forMs, print, results, trials } = turn
+    const { emit, forMs, results, trials } = turn
     const earlier = earlierOf(finding, results)
     if (earlier === undefined) return []
     const { signature } = earlier
@@ -82,7 +78,7 @@ export const recheck: Task = {
     return withReproducer(earlier, turn, async (reproducer, set) => {
       // A finding that is back has no reproducer yet, so the search for one keeps half of the time.
       if (!(await passesAgain(reproducer, { trials, set, forMs: forMs / (wasGone ? 2 : 1) }))) return []
-      print(visible(`the reproducer of ${signature} no longer fails, so this campaign has found another bug`))
+      emit({ type: 'reproducer passed', signature })
       if (wasGone) return [{ type: 'superseded', fixed: earlier }]
       const by = { campaign: `retest in ${results.name}`, isFromCommand: true, runs: 0 }
       const event: FindingEvent = { type: 'fixed', signature, by, disowns: results.name }
@@ -106,7 +102,7 @@ function runsWith(finding: Finding, results: Results): CampaignRun[] {
 /** Gives `test` the reproducer with the definition of this campaign, and the campaign's options for it. */
 async function withReproducer(
   finding: Finding,
-  { trials, settings, results, print }: Turn,
+  { trials, settings, results, emit }: Turn,
   test: (reproducer: Reproducer, set: Assignments) => Promise<FindingEvent[]>,
 ): Promise<FindingEvent[]> {
   try {
@@ -123,7 +119,7 @@ async function withReproducer(
     // The file of its workload may have been moved or changed since. That must not end each later campaign.
     if (!(error instanceof UsageError || error instanceof DamagedRunError)) throw error
     const why = error instanceof UsageError ? error.usage.given : error.message
-    print(visible(`${finding.signature} cannot be retested: ${why}`))
+    emit({ type: 'retest refused', signature: finding.signature, why })
     return []
   }
 }

@@ -12,15 +12,13 @@ import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { realExample, simulatedExample } from '../../investigate/shrink/example.ts'
 import { lasting } from '../../investigate/shrink/loop.ts'
-import { progressText, type ShrinkSearch } from '../../investigate/shrink/shrink.ts'
+import type { ShrinkSearch } from '../../investigate/shrink/shrink.ts'
 import { withTimeLimit } from '../../investigate/try-plans.ts'
 import type { FailedRun } from './failed-runs.ts'
 import type { Task, Turn } from './task.ts'
 
 export const shrink: Task = {
   name: 'shrink',
-  // The line says `shrinking` only once a search has begun, for which there may be no time.
-  doing: 'preparing the reproducer of',
   isDue: (finding) => isSeen(finding) && isPoor(finding.example),
   // The faults of a real run that could not be carried out are rarely the reason, so it is stored as it is.
   isInstant: ({ outcome }, { mode, isQuick }) => isQuick || (mode === 'real' && outcome === 'harness'),
@@ -68,8 +66,8 @@ export function bySimplicity(one: Plan, other: Plan): number {
   return onceOf(one) - onceOf(other) || faultsOf(one).length - faultsOf(other).length
 }
 
-function searchIn({ trials, forMs, showProgress }: Turn): ShrinkSearch {
-  return { trials, forMs, onProgress: (progress) => showProgress(progressText(progress), 'shrinking') }
+function searchIn({ trials, forMs, emit }: Turn): ShrinkSearch {
+  return { trials, forMs, onProgress: (progress) => emit({ type: 'shrink progressed', progress }) }
 }
 
 /** The failures of the other findings stay out of the rate, because `verify` counts them as passes. */

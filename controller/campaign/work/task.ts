@@ -4,9 +4,11 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { CampaignRun, Finding } from '../../../results/findings/finding.ts'
 import type { CampaignRuns } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
+import type { Progress as ShrinkProgress } from '../../investigate/shrink/shrink.ts'
 import type { Trials } from '../../investigate/try-plans.ts'
 import type { CampaignSettings } from '../../investigate/verify/options.ts'
 import type { SetAside } from '../../investigate/verify/set-aside.ts'
+import type { Progress as RetestProgress } from '../../investigate/verify/verifier.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import type { FailedRuns } from './failed-runs.ts'
 
@@ -14,8 +16,11 @@ export type TaskName = 'confirm by run' | 'confirm' | 'recheck' | 'shrink' | 're
 
 export interface Task {
   readonly name: TaskName
-  /** Begins the line of progress: `retesting`. */
-  readonly doing: string
+  /**
+   * The failed run is stored and explained only after this task. If the task returns a reproducer with a stored run, that
+   * run describes the finding instead. For a policy that stops at a failure, since tasks wait for the runs. Default: false.
+   */
+  readonly precedesStoring?: boolean
   /** The last sighting of the finding is that of this campaign. */
   isDue(finding: Finding, part: Part): boolean
   /** Whether the task needs no tries for this finding, so that no time is reserved. Default: false. */
@@ -63,7 +68,15 @@ export interface Turn extends Part {
   addRun(finished: FinishedRun): void
   /** Reports a fault of the tester, which fails the campaign. */
   addProblem(text: string): void
-  /** `doing` replaces that of the task. */
-  showProgress(text: string, doing?: string): void
-  print(line: string): void
+  emit(event: TaskEvent): void
 }
+
+/** What a task reports while it works. */
+export type TaskEvent =
+  | { readonly type: 'shrink progressed'; readonly progress: ShrinkProgress }
+  | { readonly type: 'retest progressed'; readonly progress: RetestProgress }
+  | { readonly type: 'confirm progressed'; readonly tries: number }
+  | { readonly type: 'old code began'; readonly source: string }
+  /** The earlier reproducer passes, so the failures of this campaign come from another bug. */
+  | { readonly type: 'reproducer passed'; readonly signature: string }
+  | { readonly type: 'retest refused'; readonly signature: string; readonly why: string }

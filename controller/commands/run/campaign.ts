@@ -4,6 +4,8 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import { quoted } from '../../../results/format/shell.ts'
 import { Campaign } from '../../campaign/campaign.ts'
 import { inCampaign } from '../../campaign/campaign-directory.ts'
+import { loop } from '../../campaign/loop.ts'
+import { policies } from '../../campaign/policy.ts'
 import {
   type CampaignDefinition,
   campaignRuns,
@@ -34,6 +36,8 @@ import {
   whole,
   workloadsOption,
 } from '../options.ts'
+import { endCampaign } from './screen/end.ts'
+import { showRuns } from './screen/events.ts'
 
 export interface CampaignCommandOptions extends Omit<CampaignOptions, 'faults'> {
   readonly workloads?: readonly string[]
@@ -86,9 +90,9 @@ async function campaign(options: CampaignCommandOptions): Promise<number> {
   const { system, bug, systemOptions } = planned
   return inCampaign({ ...options, system }, async (place) => {
     if (resume === undefined) writeDefinition(place.dir, definition)
-    const running = new Campaign({ ...place, system, bug, systemOptions, modes: ['real'] })
-    await running.run(planned, { tests, forMs: forMs && timeLeft(forMs) })
-    return running.end(`--resume ${place.dir}`)
+    const running = new Campaign({ ...place, system, bug, systemOptions, modes: ['real'], policy: policies.campaign })
+    await showRuns(loop(running, [{ planned, tests, forMs: forMs && timeLeft(forMs) }]), place.dir)
+    return endCampaign(running, `--resume ${place.dir}`)
   })
 }
 

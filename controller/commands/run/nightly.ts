@@ -9,6 +9,8 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { type Canary, onlySimulatedText } from '../../../results/text/campaign/of-campaign.ts'
 import { Campaign } from '../../campaign/campaign.ts'
 import { inCampaign, type Place } from '../../campaign/campaign-directory.ts'
+import { loop, type Part } from '../../campaign/loop.ts'
+import { policies } from '../../campaign/policy.ts'
 import {
   campaignRuns,
   openingSuite,
@@ -40,6 +42,8 @@ import {
 } from '../options.ts'
 import { limitOption } from '../results/prune.ts'
 import { campaignFrom } from './campaign.ts'
+import { endCampaign } from './screen/end.ts'
+import { showRuns } from './screen/events.ts'
 
 interface NightlyOptions extends Omit<CampaignOptions, 'firstSeed' | 'faults'> {
   readonly for: number
@@ -89,20 +93,18 @@ async function nightly(options: NightlyOptions): Promise<number> {
     const night = await beginNight(real, { ...place, modes, maxBytes: options.limit })
     night.results.unrepeatedFailure = trial.unrepeatedFailure
     if (trial.why !== undefined) night.giveUpSimulation({ ...trial, why: trial.why }, trial)
-    if (isSimulated && !signal.aborted) {
-      const firstRealMs = real.at(0).plan.durationMs + realOverheadMs
-      const forMs = Math.max(leftMs() / 10, Math.min(leftMs() / 2, leftMs() - firstRealMs))
-      await night.run(seeds, { tests: simulatedSuite(options), forMs })
-    }
-    try {
-      if (!signal.aborted) {
-        writeDefinition(dir, { ...definition, isNightly: true })
-        await night.run(real, { tests: openingSuite(definition), forMs: leftMs() })
+    // The real part is planned when it begins, so it gets the time that is left then.
+    function* parts(): Generator<Part> {
+      if (seeds && isSimulated) {
+        const firstRealMs = real.at(0).plan.durationMs + realOverheadMs
+        const forMs = Math.max(leftMs() / 10, Math.min(leftMs() / 2, leftMs() - firstRealMs))
+        yield { planned: seeds, tests: simulatedSuite(options), forMs }
       }
-    } catch (error) {
-      night.fail(error)
+      writeDefinition(dir, { ...definition, isNightly: true })
+      yield { planned: real, tests: openingSuite(definition), forMs: leftMs() }
     }
-    return night.end()
+    if (!signal.aborted) await showRuns(loop(night, parts()), dir)
+    return endCampaign(night)
   })
 }
 
@@ -118,8 +120,9 @@ async function simulatedNightly(options: NightlyOptions, { why, remedy }: Obstac
     const night = await beginNight(seeds, { ...place, modes: ['sim'], maxBytes: options.limit })
     night.results.onlySimulated = why
     console.log(`${onlySimulatedText(why)}. For those, ${remedy}`)
-    if (!place.signal.aborted) await night.run(seeds, { tests: simulatedSuite(options), forMs: timeLeft(options.for) })
-    return night.end()
+    const part = { planned: seeds, tests: simulatedSuite(options), forMs: timeLeft(options.for) }
+    if (!place.signal.aborted) await showRuns(loop(night, [part]), place.dir)
+    return endCampaign(night)
   })
 }
 
@@ -130,7 +133,7 @@ async function beginNight(
 ): Promise<Campaign> {
   const { dir, modes, root, signal } = options
   console.log(`the nightly campaign is in ${dir}; watch it with npx faultline serve`)
-  const night = new Campaign({ ...options, system, bug, systemOptions, keepsValid: false, canary: untried })
+  const night = new Campaign({ ...options, system, bug, systemOptions, policy: policies.nightly, canary: untried })
   await night.makeRoom()
   const tried: Canary[] = []
   for (const mode of modes) tried.push(await tryCanaries(system, { mode, root, signal }))

@@ -9,7 +9,8 @@ import { readSummary } from '../../../results/text/run/of-run.ts'
 import { Campaign } from '../../campaign/campaign.ts'
 import { inCampaign } from '../../campaign/campaign-directory.ts'
 import { ResponseTests } from '../../campaign/first-anomaly.ts'
-import { simulatedText } from '../../campaign/long-runs.ts'
+import { loop } from '../../campaign/loop.ts'
+import { policies } from '../../campaign/policy.ts'
 import { simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
 import { claimLabel, withLabel } from '../../planning/inputs/labels.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
@@ -50,6 +51,9 @@ import {
   timeLeft,
   whole,
 } from '../options.ts'
+import { endCampaign } from './screen/end.ts'
+import { showRuns } from './screen/events.ts'
+import { simulatedText } from './screen/long-runs.ts'
 
 interface SimulateOptions extends CampaignOptions {
   readonly runs?: number
@@ -167,11 +171,12 @@ async function simulateSeeds(options: SimulateOptions): Promise<Ended> {
   const planned = simulatedRuns(first, runs)
   return inCampaign(options, async (place) => {
     const { system, bug, systemOptions } = planned
-    const campaign = new Campaign({ ...place, system, bug, systemOptions, modes: ['sim'], keepGoing })
-    await campaign.run(planned, { forMs: forMs && timeLeft(forMs) })
+    const policy = keepGoing ? policies.campaign : policies.simulate
+    const campaign = new Campaign({ ...place, system, bug, systemOptions, modes: ['sim'], policy })
+    await showRuns(loop(campaign, [{ planned, forMs: forMs && timeLeft(forMs) }]), place.dir)
     // Workers on other machines drop seeds that they have not simulated yet, so no seed separates old from new.
     const next = seedAfter(first.seed, campaign.results.order.firstOpenIndex)
-    const exitCode = campaign.end(options.database === undefined ? `--first-seed ${next}` : undefined)
+    const exitCode = endCampaign(campaign, options.database === undefined ? `--first-seed ${next}` : undefined)
     return { exitCode, dir: place.dir }
   })
 }

@@ -7,14 +7,14 @@ import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
 import { applicable, inState, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
 import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
-import { loop } from '../../campaign/loop/loop.ts'
-import type { TestResult } from '../../campaign/loop/result.ts'
 import { simulatedRuns, suiteRuns } from '../../campaign/schedule/planned-runs.ts'
 import { doRunsWith, passedRun, type WhyMissed } from '../../campaign/schedule/suite-runs.fixture.ts'
+import type { TestResult } from '../../campaign/test-result.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { definitionWith } from '../../planning/suite/suite.fixture.ts'
 import type { DoRuns } from '../../run/parallel/do-runs.ts'
 import { resultOf } from './result.ts'
+import { tested } from './test.fixture.ts'
 
 beforeAll(() => assumeMachine({}))
 
@@ -36,7 +36,7 @@ async function call({ doRuns, typed = [], ...given }: Call): Promise<TestResult>
   const root = join(cwd, 'runs')
   const place = { dir: mkdtempSync(join(cwd, 'campaign-')), root, signal: new AbortController().signal, jobs: 1 }
   const runs = { suite: suiteRuns(options), search: simulatedRuns(options, Number.POSITIVE_INFINITY) }
-  const loopResult = await loop({ ...place, ...runs, ...(doRuns && { doRuns }) })
+  const loopResult = await tested({ ...place, ...(doRuns && { doRuns }) }, runs)
   return resultOf(
     { system: given.system, root, firstSeed: '1', set: {}, typed, isWatched: false },
     { mode: 'sim' },

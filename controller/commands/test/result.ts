@@ -24,16 +24,15 @@ import { decidedIn } from '../../../results/store/trail.ts'
 import { blindSpotGaps, gapsBesideBlindSpots, uncheckedRulesOf } from '../../../results/text/campaign/gaps.ts'
 import { overviewOf } from '../../../results/text/campaign/overview.ts'
 import { payloadGap } from '../../../results/text/payload-gap.ts'
-import { type Closing, closingText, openFindingsIn } from '../../campaign/closing.ts'
-import type { LoopResult } from '../../campaign/loop/loop.ts'
-import type { Covered, TestFailure, TestResult } from '../../campaign/loop/result.ts'
-import type { Standing } from '../../campaign/loop/standings.ts'
+import type { Standing } from '../../campaign/reruns/standings.ts'
+import type { Covered, TestFailure, TestResult } from '../../campaign/test-result.ts'
 import { typedCommand } from '../../run/environment.ts'
 import { mayAddTrail } from '../../run/simulate/late-trail.ts'
 import { wrapped } from '../../terminal/display.ts'
 import { isInterrupted, unlessInterrupted } from '../../terminal/interrupt.ts'
 import { replayForTrail } from '../investigate/replay.ts'
-import { passLines, standingLine, unreachedLines } from './screen.ts'
+import { closingText, openFindingsIn, type View } from '../run/screen/closing.ts'
+import { failureView, passLines, standingLine, type Tested, unreachedLines } from './screen.ts'
 import type { Setup } from './setup.ts'
 
 interface Asked {
@@ -75,7 +74,7 @@ export function interruptedResult(asked: Asked): TestResult {
   return { ...factsOf(asked, {}, verdict), ...nothingTested, text }
 }
 
-export async function resultOf(asked: Asked, setup: Setup, result: LoopResult): Promise<TestResult> {
+export async function resultOf(asked: Asked, setup: Setup, result: Tested): Promise<TestResult> {
   const { earlier, closing } = result
   // The lines of the earlier findings say more than these caveats.
   const { stillOpen: _open, setAside: _aside, ...summary } = closing.summary
@@ -85,19 +84,14 @@ export async function resultOf(asked: Asked, setup: Setup, result: LoopResult): 
   const covered = verdict.outcome === 'passed' ? coveredIn(result, setup) : undefined
   const { tests = [] } = summary
   const narrowedBy = narrowingFlags.filter((flag) => asked.typed.some((word) => word.split('=')[0] === flag))
-  const linesOf = (options: Pick<Closing, 'showsCode'>): string[] => [
+  const linesAround = linesAbove + earlier.length + 2 * verdict.next.length
+  const linesOf = (options: Pick<View, 'showsCode'>): string[] => [
     ...earlier.map(standingLine),
-    closingText({
-      ...closing,
-      summary,
-      isLoop: true,
-      linesAround: linesAbove + earlier.length + 2 * verdict.next.length,
-      ...options,
-    }),
+    closingText({ ...closing, summary }, { ...failureView, linesAround, ...options }),
     ...(hasTooFewResults(tests) && !first ? unreachedLines(tests) : []),
     ...(verdict.conclusion ? [pc.yellow(wrapped(verdict.conclusion))] : []),
   ]
-  const screen = (options: Pick<Closing, 'showsCode'>): string =>
+  const screen = (options: Pick<View, 'showsCode'>): string =>
     ['', ...(covered ? passLines(result, { covered, narrowedBy }) : linesOf(options)), ...stepLines(verdict.next)].join(
       '\n',
     )
@@ -138,7 +132,7 @@ function factsOf(
 function verdictOf(
   asked: Asked,
   setup: Setup,
-  { earlier, closing, first }: LoopResult & { first: FindingRow | undefined },
+  { earlier, closing, first }: Tested & { first: FindingRow | undefined },
 ): Verdict {
   const { exitCode, incomplete, mistake, runs, tests = [], tooFewResults, unrepeatedFailure } = closing.summary
   if (first) return { outcome: 'failed', next: again(asked, 'Edit the store, and run') }
@@ -241,7 +235,7 @@ function failureOf(row: FindingRow): TestFailure {
   }
 }
 
-function coveredIn({ closing: { summary } }: LoopResult, { payloads }: Setup): Covered {
+function coveredIn({ closing: { summary } }: Tested, { payloads }: Setup): Covered {
   const reruns = summary.runs.filter(({ isRerun }) => isRerun).length
   const { faults } = overviewOf(summary)
   const uncheckedRules = uncheckedRulesOf(summary)

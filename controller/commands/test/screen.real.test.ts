@@ -6,7 +6,7 @@ import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
 import { applyEdits } from '../../../calibration/edits.ts'
 import { html } from '../../../results/format/html.ts'
-import type { TestResult } from '../../campaign/loop/result.ts'
+import type { TestResult } from '../../campaign/test-result.ts'
 
 const repository = join(import.meta.dirname, '../../..')
 

@@ -1,18 +1,30 @@
 /** The lines of `faultline test` about its suite and its earlier findings. The page has all that they leave out. */
 import { join } from 'node:path'
 import pc from 'picocolors'
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import { applicable, inState, type TestRow, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
-import { issueText, seenText } from '../../../results/findings/rows.ts'
+import { type FindingRow, issueText, seenText, shownDir } from '../../../results/findings/rows.ts'
 import { count, plural, shortened } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { siteFiles } from '../../../results/html/campaign/files.ts'
+import { files } from '../../../results/store/run.ts'
 import { hintText } from '../../../results/text/campaign/hints.ts'
 import { noFailoverText } from '../../../results/text/campaign/of-campaign.ts'
-import type { LoopResult } from '../../campaign/loop/loop.ts'
-import type { Covered } from '../../campaign/loop/result.ts'
-import type { Standing } from '../../campaign/loop/standings.ts'
+import type { Closing } from '../../campaign/campaign.ts'
+import type { Standing } from '../../campaign/reruns/standings.ts'
+import type { Covered } from '../../campaign/test-result.ts'
 import { wrapped } from '../../terminal/display.ts'
+import { historyOf, type View } from '../run/screen/closing.ts'
+
+/** What the runs of the command have shown. */
+export interface Tested {
+  readonly closing: Closing
+  /** The latest finding comes first. */
+  readonly earlier: readonly Standing[]
+  /** The number of tests that its runs have shown not to apply. */
+  readonly droppedTests: number
+}
 
 interface Pass {
   readonly covered: Covered
@@ -22,7 +34,15 @@ interface Pass {
 /** With its first line, the verdict, the page and the next command, a pass then has 15 lines. */
 const mostDetails = 8
 
-export function passLines({ closing, droppedTests, earlier }: LoopResult, { covered, narrowedBy }: Pass): string[] {
+/** Describes one failure, by the run that this command has made. */
+export const failureView: View = { detailed: 1, factsOf }
+
+export function startLine(tests: number, mode: Mode, firstSeed: string): string {
+  const where = mode === 'sim' ? 'in simulation' : 'on real processes'
+  return `Running ${plural(tests, 'test')} ${where}, with --first-seed ${firstSeed}.`
+}
+
+export function passLines({ closing, droppedTests, earlier }: Tested, { covered, narrowedBy }: Pass): string[] {
   const { dir, summary } = closing
   const { findings = [], hints = [], lacksFailover, runs, tests = [] } = summary
   const searched = runs.filter((run) => run.repeat !== undefined).length
@@ -86,6 +106,11 @@ export function unreachedLines(tests: readonly TestRow[]): string[] {
 export function standingLine({ finding, status, text }: Standing): string {
   const colour = status === 'fails' ? pc.red : status === 'passes' ? pc.green : pc.yellow
   return colour(wrapped(visible(labelled('finding', `${finding} ${text}`))))
+}
+
+function factsOf(row: FindingRow): ReturnType<View['factsOf']> {
+  const dir = shownDir(row)
+  return { ...historyOf(row), report: dir && join(dir, files.page) }
 }
 
 /** One text for each reason, the most frequent first. */

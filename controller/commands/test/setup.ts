@@ -3,6 +3,7 @@
  * and whether a simulated run repeats, would delay the first failure, so they are checked before a pass.
  */
 
+import pc from 'picocolors'
 import { DefinitionError } from '../../../cluster/base/definition-error.ts'
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
@@ -11,8 +12,10 @@ import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { noteTested, testedOf } from '../../../results/findings/definitions.ts'
+import { readIssues } from '../../../results/findings/issues-file.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { hashOf } from '../../planning/inputs/field-hashes.ts'
+import { claimLabel } from '../../planning/inputs/labels.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { definitionOf, NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
 import { randomSeed } from '../../planning/inputs/seed.ts'
@@ -27,6 +30,7 @@ import { adviseExclusions } from '../check-system/faults.ts'
 import { tryPayloads } from '../check-system/payloads.ts'
 import { checkReal } from '../check-system/processes.ts'
 import { tellSimulated } from '../check-system/simulation.ts'
+import { type CampaignOptions, planOptionsFrom } from '../options.ts'
 
 export interface Setup {
   readonly mode: Mode
@@ -42,17 +46,21 @@ export interface Setup {
   readonly payloads?: AcceptedPayloads | undefined
 }
 
-export interface SetupOptions {
-  readonly given: PlanOptions & { readonly system: string }
-  readonly root: string
-  readonly label: string
+interface SetupOptions extends CampaignOptions {
+  readonly system: string
   readonly yes: boolean
-  /** Why the system cannot be simulated, if that is known already. */
-  readonly obstacle: string | undefined
 }
 
-export async function setUp({ given, label, obstacle, root, yes }: SetupOptions): Promise<Setup> {
+type Given = PlanOptions & { readonly system: string }
+
+/** `refusal` says why the system cannot be simulated, if that is known already. */
+export async function setUp(options: SetupOptions, refusal?: string): Promise<Setup> {
+  const { root, yes } = options
+  const given = givenIn(options)
   const { system, systemOptions, workload } = given
+  const obstacle = refusal ?? obstacleToSimulation(given) // Reports a wrong name or option before anything is stored.
+  const label = claimLabel(root, system, [...readIssues().keys()])
+  noteTested(root, label, {})
   if (obstacle !== undefined) console.log(wrapped(`Using real processes, because ${obstacle}`))
   const setup = { mode: obstacle === undefined ? 'sim' : 'real', notSimulated: obstacle } as const
   if (!isDefinitionFile(system)) return setup
@@ -81,11 +89,15 @@ export async function setUp({ given, label, obstacle, root, yes }: SetupOptions)
   if (exitCode === 0) noteTested(root, label, { passed: { definition, mode: setup.mode } })
   const isDoubted = firstMisread([...facts.leaders, ...facts.responses]) !== undefined
   const isBroken = exitCode === outcomes.harness.exitCode && (facts.startMs === undefined || isDoubted)
+  if (exitCode !== 0 && !isBroken)
+    console.log(pc.yellow('The check of the definition has failed. A run may show whether the store is at fault.'))
   return { ...setup, checks: lines, exitCode, isBroken }
 }
 
 /** Prints only a check that fails. Throws `NotSimulated` if simulated runs do not repeat. */
-export async function checkBeforePass({ given, root }: SetupOptions, setup: Setup): Promise<Setup> {
+export async function checkBeforePass(options: SetupOptions, setup: Setup): Promise<Setup> {
+  const { root } = options
+  const given = givenIn(options)
   if (!isDefinitionFile(given.system) || setup.exitCode) return setup
   console.log(`No run has failed. Checking all of ${given.system}.`)
   const asked = withDefaults(given)
@@ -107,8 +119,12 @@ async function simulatedTrial(plan: Plan): Promise<Trial> {
   return trial
 }
 
+function givenIn(options: SetupOptions): Given {
+  return { ...planOptionsFrom({ ...options, seed: options.firstSeed }), system: options.system }
+}
+
 /** The checks use the defaults of the definition, as `check-system` does. */
-function withDefaults({ nodes, opTimeoutMs, system, systemOptions, workload }: SetupOptions['given']): PlanOptions {
+function withDefaults({ nodes, opTimeoutMs, system, systemOptions, workload }: Given): PlanOptions {
   return {
     system,
     seed: randomSeed(),
@@ -123,7 +139,7 @@ function withDefaults({ nodes, opTimeoutMs, system, systemOptions, workload }: S
  * Says what rules out the simulation before any node has run. Throws a `UsageError` if real processes cannot run either. A
  * real plan probes the tools of this machine, so it is drawn only then.
  */
-export function obstacleToSimulation(given: SetupOptions['given']): string | undefined {
+export function obstacleToSimulation(given: Given): string | undefined {
   const { sim } = systemNamed(given.system).runtimes
   const hasProcesses = obstacleToProcesses() === undefined
   if (hasProcesses && (sim === undefined || sim.isImitation)) {

@@ -29,12 +29,13 @@ export function printedCode(
   dir: string | undefined,
   clues: Clues | undefined,
   isTerminal = process.stdout.isTTY,
+  room = Number.POSITIVE_INFINITY,
 ): string[] {
   const [source] = clues?.sources ?? []
   if (!isTerminal || dir === undefined || source === undefined) return []
   const run = storedRun(dir)
   const code = run && keptCodeOf(run)
-  return code ? codeLines(source, code).map(visible) : []
+  return code ? codeLines(source, code, room).map(visible) : []
 }
 
 /** Adds that code to a report, for a terminal that puts it below the trail. */

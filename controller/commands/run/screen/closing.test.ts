@@ -1,10 +1,10 @@
 import { stripVTControlCharacters } from 'node:util'
 import { expect, test } from 'vitest'
-import type { CampaignRun } from '../../results/findings/finding.ts'
-import type { FindingRow } from '../../results/findings/rows.ts'
-import { HintTally } from '../../results/text/campaign/hints.ts'
-import { type CampaignFacts, campaignSummary } from '../../results/text/campaign/of-campaign.ts'
-import { type Closing, closingText } from './closing.ts'
+import type { CampaignRun } from '../../../../results/findings/finding.ts'
+import type { FindingRow } from '../../../../results/findings/rows.ts'
+import { HintTally } from '../../../../results/text/campaign/hints.ts'
+import { type CampaignFacts, campaignSummary } from '../../../../results/text/campaign/of-campaign.ts'
+import { closingText } from './closing.ts'
 
 const many = <Item>(length: number, item: (at: number) => Item) => Array.from({ length }, (_none, at) => item(at))
 
@@ -23,7 +23,7 @@ function finding(at: number, fields: Partial<FindingRow> = {}): FindingRow {
   return { ...seen, ...example, signature: `store/illegal/cause-${at}`, outcome: 'illegal', ...fields }
 }
 
-function linesOf(facts: Partial<CampaignFacts>, columns: number, more: Partial<Closing> = {}): string[] {
+function linesOf(facts: Partial<CampaignFacts>, columns: number): string[] {
   const rows = [
     { kind: 'fault', name: 'kill', times: 7 },
     { kind: 'fault', name: 'pause', times: 0 },
@@ -40,7 +40,11 @@ function linesOf(facts: Partial<CampaignFacts>, columns: number, more: Partial<C
     hints: many(9, (at) => ({ name: `hint-${at}`, text: 'Odd.', id: '', runs: 1 })),
     ...facts,
   })
-  const text = closingText({ summary, dir: 'results/campaigns/b', root: 'results/runs', problems: 0, ...more }, columns)
+  const text = closingText(
+    { summary, dir: 'results/campaigns/b', root: 'results/runs', problems: [] },
+    undefined,
+    columns,
+  )
   return stripVTControlCharacters(text).split('\n')
 }
 
@@ -112,9 +116,9 @@ test('a finding does not hide why rules of the audit were off, nor the remedy', 
   expect(lines.reduce((sum, line) => sum + (Math.ceil(line.length / 80) || 1), 0)).toBeLessThanOrEqual(25)
 })
 
-test('beside its finding, the edit loop leaves the names of the unchecked rules to the report', () => {
+test('beside a finding, the names of the unchecked rules are left to the page', () => {
   const spots = blindSpots.map((each) => ({ ...each, why: 'no entry had a term', advice: 'Add it' }))
-  expect(linesOf({ findings: [finding(1)], blindSpots: spots }, Infinity, { isLoop: true })).toContain(
+  expect(linesOf({ findings: [finding(1)], blindSpots: spots }, Infinity)).toContain(
     'not audited In 2 runs, the audit of messages was limited, because no entry had a term. Add it.',
   )
 })

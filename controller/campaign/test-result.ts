@@ -1,10 +1,10 @@
 /** What `faultline test --json` prints, and the library's `test` returns. It has the facts of the screen. */
-import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import type { TestRow } from '../../../results/analysis/coverage/suite-rows.ts'
-import type { NextStep } from '../../../results/findings/advice.ts'
-import type { FindingStatus } from '../../../results/findings/finding.ts'
-import type { OutcomeName } from '../../../results/store/outcome.ts'
-import type { Standing } from './standings.ts'
+import type { Mode } from '../../cluster/interfaces/runtime.ts'
+import type { TestRow } from '../../results/analysis/coverage/suite-rows.ts'
+import type { NextStep } from '../../results/findings/advice.ts'
+import type { FindingStatus } from '../../results/findings/finding.ts'
+import type { OutcomeName } from '../../results/store/outcome.ts'
+import type { Standing } from './reruns/standings.ts'
 
 export interface TestResult {
   readonly 'faultline-test': 1

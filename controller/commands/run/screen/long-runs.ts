@@ -1,6 +1,6 @@
 /** Tells the user how far the runs of a campaign have come, and what they wait for, if they take long. */
-import type { PlannedRun } from '../run/parallel/planned-run.ts'
-import { type RunProgress, waitText } from '../run/progress.ts'
+import type { PlannedRun } from '../../../run/parallel/planned-run.ts'
+import { type RunProgress, waitText } from '../../../run/progress.ts'
 
 const longMs = 5000
 /** The simulated seconds that the start, the liveness checks and the recovery of a usual store stay below. */

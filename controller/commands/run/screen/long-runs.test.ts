@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { validRun } from '../../results/store/examples.fixture.ts'
+import { validRun } from '../../../../results/store/examples.fixture.ts'
 import { LongRuns } from './long-runs.ts'
 
 const planned = { id: 'seed 1', plan: { ...validRun().plan, durationMs: 20_000 } }

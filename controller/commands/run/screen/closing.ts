@@ -2,11 +2,11 @@
 
 import { join } from 'node:path'
 import pc from 'picocolors'
-import { type NextStep, nextSteps } from '../../results/findings/advice.ts'
-import { described } from '../../results/findings/described.ts'
-import { idOf } from '../../results/findings/finding.ts'
-import { relatedIssueText } from '../../results/findings/issues-file.ts'
-import { revisionsText } from '../../results/findings/revisions.ts'
+import { type NextStep, nextSteps } from '../../../../results/findings/advice.ts'
+import { described } from '../../../../results/findings/described.ts'
+import { idOf } from '../../../../results/findings/finding.ts'
+import { relatedIssueText } from '../../../../results/findings/issues-file.ts'
+import { revisionsText } from '../../../../results/findings/revisions.ts'
 import {
   backText,
   cluesOf,
@@ -22,40 +22,42 @@ import {
   shownDir,
   statusWord,
   symptomsText,
-} from '../../results/findings/rows.ts'
-import { count, plural, shortened } from '../../results/format/figures.ts'
-import { visible } from '../../results/format/html.ts'
-import { siteFiles } from '../../results/html/campaign/files.ts'
-import { files } from '../../results/store/run.ts'
-import { blindSpotLines, briefBlindSpotLines } from '../../results/text/campaign/blind-spots.ts'
-import { tallyText } from '../../results/text/campaign/campaign-markdown.ts'
-import { caveatsOf } from '../../results/text/campaign/caveats.ts'
-import { missingText } from '../../results/text/campaign/coverage-table.ts'
-import { hintText, isAboutSetup } from '../../results/text/campaign/hints.ts'
-import { hasSetupError, setupErrorRuns, unstoredText } from '../../results/text/campaign/notable-runs.ts'
-import { type CampaignSummary, isStillOpen, noFailoverText } from '../../results/text/campaign/of-campaign.ts'
-import { gapsAtMost, overviewOf } from '../../results/text/campaign/overview.ts'
-import { summaryFiles } from '../../results/text/run/of-run.ts'
-import { printedCode } from '../run/simulate/kept-code/excerpts.ts'
-import { wrapped } from '../terminal/display.ts'
+} from '../../../../results/findings/rows.ts'
+import { count, plural, shortened } from '../../../../results/format/figures.ts'
+import { visible } from '../../../../results/format/html.ts'
+import { siteFiles } from '../../../../results/html/campaign/files.ts'
+import { briefBlindSpotLines } from '../../../../results/text/campaign/blind-spots.ts'
+import { tallyText } from '../../../../results/text/campaign/campaign-markdown.ts'
+import { caveatsOf } from '../../../../results/text/campaign/caveats.ts'
+import { missingText } from '../../../../results/text/campaign/coverage-table.ts'
+import { hintText, isAboutSetup } from '../../../../results/text/campaign/hints.ts'
+import { hasSetupError, setupErrorRuns, unstoredText } from '../../../../results/text/campaign/notable-runs.ts'
+import { type CampaignSummary, isStillOpen, noFailoverText } from '../../../../results/text/campaign/of-campaign.ts'
+import { gapsAtMost, overviewOf } from '../../../../results/text/campaign/overview.ts'
+import { summaryFiles } from '../../../../results/text/run/of-run.ts'
+import type { Closing } from '../../../campaign/campaign.ts'
+import { printedCode } from '../../../run/simulate/kept-code/excerpts.ts'
+import { wrapped } from '../../../terminal/display.ts'
 
-export interface Closing {
-  /** Its paths start in the current directory. */
-  readonly summary: CampaignSummary
-  readonly dir: string
-  readonly root: string
+/** The parts of the screen that a command chooses. */
+export interface View {
+  /** The labelled lines below the description of a finding. */
+  readonly factsOf: (row: FindingRow) => Readonly<Record<string, string | undefined>>
+  /** The number of findings that are described in full. Default: as many as fit. */
+  readonly detailed?: number
   /** Says how to continue a campaign that has runs left. */
   readonly continuation?: string | undefined
-  /** The number of problems outside of the runs. They are printed in full before these lines. */
-  readonly problems: number
-  readonly diskWarning?: string | undefined
-  /** `faultline test` describes only one failure, by its newest run, and prints the next commands itself. Default: false. */
-  readonly isLoop?: boolean
+  /** A paragraph below the counts. */
+  readonly note?: string | undefined
+  /** The commands at the end. Default: none. */
+  readonly next?: readonly NextStep[]
   /** Whether the trail is followed by an excerpt of the user's code. Default: only in a terminal. */
   readonly showsCode?: boolean
   /** The number of lines that the caller adds to this screen. Default: 0. */
   readonly linesAround?: number
 }
+
+type Screen = Closing & View
 
 interface Line {
   readonly text: string
@@ -81,18 +83,50 @@ const blindSpotLength = 320
  * Lines that the terminal wraps count as several. Commands, paths and the names of findings are never shortened. A pipe
  * or a file has infinitely many columns, and gets every line whole.
  */
-export function closingText(closing: Closing, columns = process.stdout.columns || Number.POSITIVE_INFINITY): string {
+export function closingText(
+  closing: Closing,
+  view = campaignView(closing),
+  columns = process.stdout.columns || Number.POSITIVE_INFINITY,
+): string {
   const { findings = [] } = closing.summary
   const layout = new Layout(columns, findings)
-  const lines = findings.some(isOpen) ? linesWithFindings(closing, layout) : linesWithoutFindings(closing, layout)
+  const screen = { ...closing, ...view }
+  const lines = findings.some(isOpen) ? linesWithFindings(screen, layout) : linesWithoutFindings(screen, layout)
   return lines.map(({ text, colour = String }) => colour(visible(text))).join('\n')
 }
 
+/** The view of `simulate`, `campaign` and `nightly`, which leads to the reproducers. */
+export function campaignView({ dir, root, summary }: Closing): View {
+  const [first] = openFindingsIn(summary)
+  const stillOpen = summary.findings?.find((row) => isStillOpen(row, summary))
+  const unstored = unstoredText(summary)
+  return {
+    factsOf: (row) => ({
+      symptoms: otherTexts(row).length > 0 ? undefined : symptomsText(row),
+      ...historyOf(row),
+      newest: row.newestDir,
+      reproducer: row.dir && `${row.dir}: ${exampleText(row)}`,
+      repeat: row.repeat,
+    }),
+    note: unstored && `${unstored}; to get one, run its command from ${join(dir, summaryFiles.markdown)}`,
+    next: first ? nextSteps(first, root).slice(0, 1) : stillOpen ? nextSteps(stillOpen, root) : [],
+  }
+}
+
+/** The facts about a finding that come from other campaigns and from its issues. */
+export function historyOf(row: FindingRow): ReturnType<View['factsOf']> {
+  return {
+    issue: row.listedIssue ? undefined : relatedIssueText(row),
+    back: backText(row),
+    revision: revisionsText(row),
+    simulated: row.confirmation && confirmationText(row.confirmation),
+  }
+}
+
 /** The first gap matters more than a finding that needs no attention, and that matters more than the other gaps. */
-function linesWithoutFindings(closing: Closing, layout: Layout): Line[] {
+function linesWithoutFindings(closing: Screen, layout: Layout): Line[] {
   const { summary, dir } = closing
   const { findings = [] } = summary
-  const stillOpen = findings.find((row) => isStillOpen(row, summary))
   // The overview has the rules that were off for whole runs.
   const endedRules = summary.blindSpots?.filter(({ why }) => why === undefined).slice(0, 1)
   const linesWith = (gaps: number, listed: number): Line[] => [
@@ -103,7 +137,7 @@ function linesWithoutFindings(closing: Closing, layout: Layout): Line[] {
     ...findings.slice(0, listed).map((row) => layout.heading(row)),
     ...omittedLines(findings.slice(listed), summary),
     { text: labelled('page', join(dir, siteFiles.index)) },
-    ...commandLines(stillOpen && !closing.isLoop ? nextSteps(stillOpen, closing.root) : []),
+    ...commandLines(closing.next),
   ]
   const fits = (lines: readonly Line[]): boolean =>
     layout.heightOf(lines) <= (summary.passed && !summary.stillOpen ? maxLinesOfPass : maxLines)
@@ -120,8 +154,8 @@ export function openFindingsIn({ findings = [] }: CampaignSummary): FindingRow[]
   return findings.filter(isOpen).sort((a, b) => Number(a.status === 'known') - Number(b.status === 'known'))
 }
 
-function linesWithFindings(closing: Closing, layout: Layout): Line[] {
-  const { summary, root } = closing
+function linesWithFindings(closing: Screen, layout: Layout): Line[] {
+  const { summary } = closing
   const { findings = [] } = summary
   const open = openFindingsIn(summary)
   const [first] = open
@@ -134,7 +168,7 @@ function linesWithFindings(closing: Closing, layout: Layout): Line[] {
   const foot = [
     { text: '' },
     { text: labelled('page', join(closing.dir, siteFiles.index)) },
-    ...commandLines(first && !closing.isLoop ? nextSteps(first, root).slice(0, 1) : []),
+    ...commandLines(closing.next),
   ]
   const room = maxLines - layout.heightOf([...head, ...foot])
   const shown = [...open, ...closed.slice(0, maxClosed)]
@@ -151,9 +185,8 @@ function linesWithFindings(closing: Closing, layout: Layout): Line[] {
   ]
   // Naming each finding matters more than describing one.
   const listed = mostThatFit(shown.length, (each) => layout.heightOf(bodyWith(each, 0)) <= room)
-  const detailed = closing.isLoop
-    ? 1
-    : mostThatFit(open.length, (each) => layout.heightOf(bodyWith(listed, each)) <= room)
+  const detailed =
+    closing.detailed ?? mostThatFit(open.length, (each) => layout.heightOf(bodyWith(listed, each)) <= room)
   const used = [...head, ...bodyWith(listed, detailed), ...foot].length + (closing.linesAround ?? 0)
   const evidence = first ? evidenceLines(first, closing, maxLinesOfFailure - used) : []
   return [...head, ...bodyWith(listed, detailed, evidence), ...foot]
@@ -162,19 +195,17 @@ function linesWithFindings(closing: Closing, layout: Layout): Line[] {
 /**
  * The trail, the code, and the end of a crashed node's log, as far as they have room. The trail is never cut.
  */
-function evidenceLines(row: FindingRow, { showsCode }: Closing, room: number): string[] {
+function evidenceLines(row: FindingRow, { showsCode }: View, room: number): string[] {
   const { output, trail } = described(row)
   const clues = cluesOf(row)
-  const code = printedCode(shownDir(row), clues, showsCode)
   const left = Math.max(0, room - trail.length)
-  // Without room for its surroundings, the code is only its name and its line.
-  const shownCode = code.length <= left ? code : code.filter((line) => /^(❯| *>)/.test(line)).slice(-2)
-  const logRoom = left - shownCode.length
+  const code = printedCode(shownDir(row), clues, showsCode, left)
+  const logRoom = left - code.length
   // A stack says more than the log that repeats it.
   const log = row.outcome === 'harness' || clues?.sources[0] || logRoom < 4 ? [] : output
   const head = Math.ceil(logRoom / 2)
   const shownLog = log.length <= logRoom ? log : [...log.slice(0, head), '…', ...log.slice(head + 1 - logRoom)]
-  return [...trail, ...shownCode, ...shownLog]
+  return [...trail, ...code, ...shownLog]
 }
 
 function mostThatFit(total: number, fits: (count: number) => boolean): number {
@@ -222,12 +253,11 @@ class Layout {
 }
 
 /** The counts of the outcomes, and each reason for the exit code that is no finding. */
-function resultLines(closing: Closing, layout: Layout): Line[] {
-  const { summary, dir, continuation, problems, diskWarning } = closing
+function resultLines(closing: Screen, layout: Layout): Line[] {
+  const { summary, dir, continuation, note, problems, diskWarning } = closing
   const { finished, outcomes, canary, notSimulated, onlySimulated, mistake, setupWarnings } = summary
   const runs = `${plural(finished, 'run')}: ${tallyText(outcomes) || (mistake ? 'none counted' : 'none finished')}`
   const missing = missingText(summary)
-  const unstored = closing.isLoop ? undefined : unstoredText(summary)
   const warnings = [
     mistake && 'The definition seems to misread a response, as described above.',
     missing && `The campaign has not passed: ${missing}`,
@@ -237,7 +267,7 @@ function resultLines(closing: Closing, layout: Layout): Line[] {
     notSimulated && !summary.hasDroppedSimulation && `The system cannot be simulated: ${notSimulated}`,
     onlySimulated && `No real runs: ${onlySimulated}`,
     diskWarning,
-    problems > 0 && `${plural(problems, 'problem')} of the tester, as listed above`,
+    problems.length > 0 && `${plural(problems.length, 'problem')} of the tester, as listed above`,
   ]
   return [
     // The terminal shows an error itself.
@@ -254,9 +284,7 @@ function resultLines(closing: Closing, layout: Layout): Line[] {
     ),
     ...setupErrorLines(summary),
     ...vacuousLines(summary, layout),
-    ...(unstored
-      ? layout.paragraph(`${unstored}; to get one, run its command from ${join(dir, summaryFiles.markdown)}`)
-      : []),
+    ...(note ? layout.paragraph(note) : []),
   ]
 }
 
@@ -284,8 +312,8 @@ function vacuousLines({ findings = [], runs, tooFewResults }: CampaignSummary, l
 }
 
 /** The rules of the audit that were off might have named the cause of a finding. */
-function unauditedLines({ isLoop, summary }: Closing, layout: Layout, blindSpots = summary.blindSpots): Line[] {
-  return (isLoop ? briefBlindSpotLines(blindSpots) : blindSpotLines(blindSpots))
+function unauditedLines({ summary }: Closing, layout: Layout, blindSpots = summary.blindSpots): Line[] {
+  return briefBlindSpotLines(blindSpots)
     .slice(0, layout.isTerminal ? 1 : maxBlindSpots)
     .map((text, at) => ({
       text: layout.oneLine(labelled(at === 0 ? 'not audited' : '', text), blindSpotLength),
@@ -338,21 +366,10 @@ function firstOf(label: string, texts: readonly string[], most: number): string[
 function detailLines(
   row: FindingRow,
   layout: Layout,
-  { evidence, isLoop }: Closing & { evidence: readonly string[] },
+  { evidence, factsOf }: View & { evidence: readonly string[] },
 ): Line[] {
-  const dir = shownDir(row)
   const others = otherTexts(row)
   const { advice, clues, sentences, title } = described(row)
-  const facts = Object.entries({
-    symptoms: others.length > 0 || isLoop ? '' : symptomsText(row),
-    issue: row.listedIssue ? '' : relatedIssueText(row),
-    back: backText(row),
-    revision: revisionsText(row),
-    simulated: row.confirmation && confirmationText(row.confirmation),
-    ...(isLoop
-      ? { report: dir && join(dir, files.page) }
-      : { newest: row.newestDir, reproducer: row.dir && `${row.dir}: ${exampleText(row)}`, repeat: row.repeat }),
-  })
   return [
     title,
     // The output of a program is the whole error of a setup.
@@ -362,7 +379,7 @@ function detailLines(
     ...(evidence.length > 0 ? advice : []),
     ...evidence.map((line) => `  ${line}`),
     ...firstOf('also', others, layout.isTerminal ? maxOthers : others.length),
-    ...facts.flatMap(([label, text]) => (text ? labelled(label, text) : [])),
+    ...Object.entries(factsOf(row)).flatMap(([label, text]) => (text ? labelled(label, text) : [])),
   ].flatMap((text) => layout.paragraph(`  ${text}`))
 }
 
@@ -371,7 +388,7 @@ function omittedLines(rows: readonly FindingRow[], summary: CampaignSummary): Li
   return rows.length === 0 ? [] : [{ text: `and ${plural(rows.length, 'more finding')} on the page (${open} open)` }]
 }
 
-function commandLines(steps: readonly NextStep[]): Line[] {
+function commandLines(steps: readonly NextStep[] = []): Line[] {
   return steps.flatMap(({ command, purpose }) => [{ text: `${purpose}:` }, { text: `  ${command}` }])
 }
 

@@ -9,11 +9,11 @@ import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { storeFindings } from '../../../results/findings/findings.fixture.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
-import { resultOf } from '../../commands/test/result.ts'
+import { RerunRuns } from '../../campaign/reruns/rerun-runs.ts'
+import { simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import { simulatedRuns } from '../schedule/planned-runs.ts'
-import { loop } from './loop.ts'
-import { RerunRuns } from './rerun-runs.ts'
+import { resultOf } from './result.ts'
+import { tested } from './test.fixture.ts'
 
 const definition = `nodes: 1
 ports: { http: clients }
@@ -61,7 +61,7 @@ function project() {
       return resultOf(
         { system, root, firstSeed: options.seed, set: {}, typed: [], isWatched: false },
         { mode },
-        await loop({ ...place, suite, search, forMs: searchMs }),
+        await tested(place, { suite, search, forMs: searchMs }),
       )
     },
   }
