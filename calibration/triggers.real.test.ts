@@ -38,7 +38,7 @@ test.for(stores)(title, { tags: ['long'] }, async (store) => {
   const { system, options, lacks = [] } = store
   const name = system.endsWith('.yaml') ? join(import.meta.dirname, system) : system
   const plan = {
-    plan: 1,
+    plan: 2,
     seed: '1',
     system: { name, nodes, options },
     workload: { name: 'register', options: { rate: 3 } },

@@ -88,13 +88,13 @@ export function planOf(name: string, definition: string): Plan {
     ...(scripts[name] ?? []),
   ]
   return {
-    plan: 1,
+    plan: 2,
     seed: '1',
     system: { name: definition, nodes: 3, options: { bug: 'none', snapshotEvery, trailingLogs: 50 } },
     workload: { name: 'append', options: { rate: 20 } },
     clients: 3,
     durationMs: 3000,
-    overtimeMs: 10_000,
+    end: { overtimeMs: 10_000 },
     opTimeoutMs: 500,
     recoveryMs: 3000,
     faults: [],

@@ -1,9 +1,11 @@
 /** Mutants that only one scenario shows. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
+import { endingSoon } from '../../controller/run/session/end-policy.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { definition } from '../false-fixes/project.ts'
 import { mutantsOf, sets, writeMutant } from './mutants.ts'
@@ -15,8 +17,7 @@ async function outcomeOf(scenario: string, write: (project: string) => void) {
   write(project)
   const flags = `--seed v6-plain-1 --nodes 3 --clients 3 --with rate=10 --time 12 --scenario ${scenario}`
   const [plan] = plansOfCommand(['simulate', '--system', join(project, definition), ...flags.split(' ')])
-  const { outcome, cause } = (await runSimulated({ ...plan!, endsSoonAfter: 'any-failure' }, { repeats: 'never' }))
-    .outcome
+  const { outcome, cause } = (await runSimulated(endingSoon(plan!), { repeats: 'never' })).outcome
   return `${outcome}: ${cause}`
 }
 

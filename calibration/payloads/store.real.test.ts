@@ -1,4 +1,5 @@
 /** @module-tag slow */
+
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { checkedPlan } from '../../controller/planning/inputs/read-plan.ts'
@@ -7,15 +8,14 @@ import { declaredBy } from '../../controller/planning/suite/plan.ts'
 import { runsFor } from '../../controller/planning/suite/runs.ts'
 import { suiteOf } from '../../controller/planning/suite/suite.ts'
 import { newlyRefused, withProbedPayloads } from '../../controller/run/payload-probe.ts'
+import { endingSoon } from '../../controller/run/session/end-policy.ts'
 import { probers } from '../../controller/run/simulate/probers.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
-import { type Plan, withPayloads } from '../../nemesis/plan/plan.ts'
+import { type Plan, withEnd, withPayloads } from '../../nemesis/plan/plan.ts'
 
 const system = join(import.meta.dirname, 'kv.yaml')
-const planWith = (systemOptions: Record<string, string>): Plan => ({
-  ...planOf({ system, seed: 'v6-3', isSimulated: true, systemOptions }),
-  endsSoonAfter: 'violation',
-})
+const planWith = (systemOptions: Record<string, string>): Plan =>
+  withEnd(planOf({ system, seed: 'v6-3', isSimulated: true, systemOptions }), { atViolation: 'hurry' })
 const outcomeOf = async (plan: Plan) => (await runSimulated(plan, { repeats: 'never', isDiscarded: true })).outcome
 
 test.for([
@@ -52,7 +52,7 @@ test('the suite builds that backlog before its large values are used up', { tags
   const suite = suiteOf({ system, seed, isSimulated: true, systemOptions: { bug: 'whole-backlog' } })
   const firstRound = suite.tests.filter((each) => !declaredBy(each).needsSnapshots)
   const run = runsFor(suite, firstRound, seed).find(({ tests }) => tests.some(({ name }) => name === 'short-backlog'))
-  expect((await outcomeOf({ ...run!.plan, endsSoonAfter: 'any-failure' })).anomaly?.class).toBe('no progress')
+  expect((await outcomeOf(endingSoon(run!.plan))).anomaly?.class).toBe('no progress')
 })
 
 test('numbers hide such a bug, and need no probe', async () => {

@@ -1,8 +1,10 @@
 /** Simulates the store of this folder blind. The seeds fix each outcome. */
+
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
+import { withEnd } from '../../nemesis/plan/plan.ts'
 import { explanationOf } from '../../results/headline/headline.ts'
 
 const restartOfAll = '--nodes 3 --clients 3 --faults kill:all --scenario none --fault-length 1 --calm 20 --time 5'
@@ -41,10 +43,10 @@ test.each(['--audit', '--no-audit'])(
   async (flag) => {
     const [plan] = plansOf(`kv.yaml --set traits=spares --nodes 5 --faults none --time 2 --seed v6-plain-1 ${flag}`)
     const examination = [{ task: 'followers-away', fault: 'kill', draw: 0, nodes: ['n2', 'n3'] }] as const
-    const { outcome } = await runSimulated(
-      { ...plan!, examination, hasBriefWaits: true },
-      { repeats: 'never', isDiscarded: true },
-    )
+    const { outcome } = await runSimulated(withEnd({ ...plan!, examination }, { hasBriefWaits: true }), {
+      repeats: 'never',
+      isDiscarded: true,
+    })
     expect(outcome.problems).toEqual([])
     expect(outcome.examinations?.[0]?.absences[0]?.excuse?.text).toContain('n4, n5 never exchanged a message of Raft')
   },

@@ -2,10 +2,11 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { planOf } from '../../controller/planning/planner/planner.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
+import { migratedPlan } from '../../results/store/migrations/plan.ts'
 import { Comparison, losses, tracedRun } from './comparison.ts'
 
 const showing = (bug: string): Plan =>
-  JSON.parse(readFileSync(new URL(`../../regressions/bug-${bug}.json`, import.meta.url), 'utf8')).plan
+  migratedPlan(JSON.parse(readFileSync(new URL(`../../regressions/bug-${bug}.json`, import.meta.url), 'utf8')).plan)
 
 const faults = 'partition kill pause power weather clock disk crash-point membership move-leader hold'.split(' ')
 const plans: Record<string, () => Plan> = {

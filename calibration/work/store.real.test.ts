@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { runsFor } from '../../controller/planning/suite/runs.ts'
 import { suiteOf } from '../../controller/planning/suite/suite.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
-import type { Plan } from '../../nemesis/plan/plan.ts'
+import { type Plan, withClientBehavior } from '../../nemesis/plan/plan.ts'
 import type { Step } from '../../nemesis/plan/scenario.ts'
 
 const system = join(import.meta.dirname, 'kv.yaml')
@@ -46,6 +46,8 @@ test.for([
 ] as const)('with the bug %s, retries behind a stalled disk make a run %s', async ([bug, expected]) => {
   const plan = planOfTest('reboot', bug)
   const scenarios = { ...plan.scenarios!, list: [{ id: 's1', name: 'stall', steps }] }
-  const { outcome, repeatedWrites } = await outcomeOf({ ...plan, scenarios, opTimeoutMs: 200, repeatShare: 0 })
+  const { outcome, repeatedWrites } = await outcomeOf(
+    withClientBehavior({ ...plan, scenarios, opTimeoutMs: 200 }, { repeatShare: 0 }),
+  )
   expect([outcome, Number(repeatedWrites) > 0]).toEqual([expected, true])
 })

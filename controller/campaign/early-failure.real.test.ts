@@ -9,6 +9,7 @@ import { runningToEnd } from '../investigate/try-plans.ts'
 import { readPlan } from '../planning/inputs/read-plan.ts'
 import { planOf } from '../planning/planner/planner.ts'
 import { simulate } from '../run/parallel/finished-run.ts'
+import { endingSoon } from '../run/session/end-policy.ts'
 import { runSimulated } from '../run/simulate/simulate.ts'
 import { storeSimulated } from '../run/simulate/store-simulated.ts'
 import { Campaign, type CampaignOptions } from './campaign.ts'
@@ -90,7 +91,7 @@ test('an anomaly is printed before its run ends, and the printed plan repeats th
 })
 
 test('a run that a signal has cut is repeated with replay, because its plan would go on', async () => {
-  const plan = { ...planOf(optionsWith('lies')), endsSoonAfter: 'any-failure' } as const
+  const plan = endingSoon(planOf(optionsWith('lies')))
   const { steps } = await runSimulated(plan, { repeats: 'never' })
   const run = await runSimulated(plan, { repeats: 'never', cutoff: { step: steps - 5 } })
   const root = mkdtempSync(join(project, 'runs-'))
@@ -117,16 +118,16 @@ test.for([
 
 test('a run that passes keeps its plan and its fingerprint', async () => {
   const plan = planOf(optionsWith('none'))
-  const finished = await simulate({ id: '1', group: '', mode: 'sim', plan, ending: { atFailure: 'heal' } })
+  const finished = await simulate({ id: '1', group: '', mode: 'sim', plan, atFailure: 'end' })
   expect([finished.run.outcome, finished.plan]).toEqual(['valid', plan])
   const { digest } = await runSimulated(plan)
-  expect((await runSimulated({ ...plan, endsSoonAfter: 'any-failure' })).digest).toBe(digest)
+  expect((await runSimulated(endingSoon(plan))).digest).toBe(digest)
 })
 
 test('looking for a failure does not change a run that has one', async () => {
   const plan = planOf(optionsWith('lies'))
   const onFailure = vi.fn()
-  const watched = await runSimulated(plan, { ending: { atFailure: 'note' }, onFailure, repeats: 'never' })
+  const watched = await runSimulated(plan, { onFailure, repeats: 'never' })
   expect(onFailure).toHaveBeenCalledOnce()
   expect(watched.digest).toBe((await runSimulated(plan, { repeats: 'never' })).digest)
 })

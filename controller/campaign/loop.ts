@@ -5,7 +5,7 @@
 
 import { writeFileSync } from 'node:fs'
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
-import type { Plan } from '../../nemesis/plan/plan.ts'
+import { type Plan, withEnd } from '../../nemesis/plan/plan.ts'
 import { findingOf } from '../../results/findings/grouping.ts'
 import { isExplained } from '../../results/findings/known-issues.ts'
 import { isFailure } from '../../results/store/outcome.ts'
@@ -14,7 +14,7 @@ import { isOfTwoVersions } from '../run/code-fingerprint.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
 import type { PlannedRun, PlannedRuns, TestRuns } from '../run/parallel/planned-run.ts'
 import { WaitInterrupted } from '../run/project-turn.ts'
-import type { Ending } from '../run/session/end-policy.ts'
+import { endingAfterRule } from '../run/session/end-policy.ts'
 import { stallCpuMs } from '../run/simulate/costly-stall.ts'
 import { isIsolated } from '../run/simulate/simulate.ts'
 import type { Campaign } from './campaign.ts'
@@ -190,18 +190,19 @@ class PartRuns {
     this.#running.set(planned.id, { planned, repeats })
     this.#shared.emit({ type: 'run began', run: planned })
     const afterMs = this.#given++ > 0 && mayBeCut(planned.plan) ? this.#budget.faultsEndMs(this.#pending) : undefined
-    return this.#shared.waits.limited({
-      ...planned,
-      ending: { ...this.#endingOf(planned), ...planned.ending, afterMs },
-    })
+    const ended = this.#withEnd(planned)
+    return this.#shared.waits.limited({ ...ended, ending: { ...ended.ending, afterMs } })
   }
 
   /** A run ends at its failure only if the campaign does. Otherwise a frequent or known bug would hide all others. */
-  #endingOf({ mode, plan }: PlannedRun): Ending {
+  #withEnd(planned: PlannedRun): PlannedRun {
+    const { mode, plan } = planned
     const { hasKnownIssues, options } = this.#campaign
     const ends = options.policy.stopsAtFailure && !hasKnownIssues && plan.availability === undefined
-    if (mode === 'real') return { ...(ends && { atFailure: 'heal' }), endsAfterRule: !hasKnownIssues }
-    return isIsolated(plan.system.name) && !this.#hasFailed ? { atFailure: ends ? 'heal' : 'note', stallCpuMs } : {}
+    if (mode === 'real' && !hasKnownIssues)
+      return { ...planned, plan: endingAfterRule(ends ? withEnd(plan, { atViolation: 'hurry' }) : plan) }
+    if (mode === 'real' || !isIsolated(plan.system.name) || this.#hasFailed) return planned
+    return { atFailure: ends ? 'end' : 'announce', ...planned, ending: { stallCpuMs } }
   }
 
   async #take(finished: FinishedRun): Promise<void> {

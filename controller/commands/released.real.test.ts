@@ -16,6 +16,7 @@ import { runsOf } from '../../results/findings/reproducers.ts'
 import { type Site, serving } from '../../results/html/server/serving.fixture.ts'
 import { listRuns } from '../../results/store/load.ts'
 import { hasOtherSeed } from '../../results/store/migrations/fields.ts'
+import { migratedPlan } from '../../results/store/migrations/plan.ts'
 import { readReproducer } from '../investigate/verify/reproducer-file.ts'
 import { allowUserModules } from '../planning/inputs/user-modules.ts'
 import { launch, sharedProcess } from '../tests/fixtures/launch.ts'
@@ -207,9 +208,10 @@ async function expectFindings({ project, command }: ReturnType<typeof projectOf>
     const { code, out } = await command('issue', signature)
     expect([code, out.split('\n')[0]]).toEqual([0, expect.stringContaining(example.title)])
     // A plan of this size is given by its command.
-    if (JSON.stringify(example.plan).length > 3000)
+    const plan = migratedPlan(example.plan)
+    if (JSON.stringify(plan).length > 3000)
       expect(out).toContain(hasOtherSeed(example.repeat) ? `--plan runs/${example.run}/plan.json` : example.repeat)
-    else expect(JSON.parse(/^{.*"plan":1,.*/m.exec(out)?.[0] ?? '')).toEqual(example.plan)
+    else expect(JSON.parse(/^{.*"plan":2,.*/m.exec(out)?.[0] ?? '')).toEqual(plan)
   }
 }
 

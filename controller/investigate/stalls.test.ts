@@ -25,7 +25,7 @@ const plan: Plan = {
   ...planOf({ seed: 'v6-plain-1', faults: [], nodes: 3, clients: 4, durationMs: 5000, bug: 'leader-local-read' }),
   examination: [{ task: 'leader-away', fault: 'pause', draw: 1 }],
   faults: [{ id: 'f1', fault: 'kill', target, begin: { atMs: 3000 }, forMs: 500 }],
-  hasOpenRecovery: true,
+  end: { recovery: 'open' },
 }
 
 const failingOverIn = (ms: number): Model => ({ electionMs: (node) => (node === 'n1' ? 800 : ms) })
@@ -83,7 +83,7 @@ test('a hurried try of a store that never serves again waits only once, and has 
   const run = (boundMs?: number) => {
     let isDown = false
     const { outcome, seconds } = runModel({
-      plan: { faults: plan.faults, durationMs: plan.durationMs, hasOpenRecovery: true },
+      plan: { faults: plan.faults, durationMs: plan.durationMs, end: { recovery: 'open' } },
       ending: { boundMs },
       model: { instead: () => (isDown ? 'silent' : undefined) },
       onStart: (_system, clock) => clock.after(3_200_000, () => (isDown = true)),

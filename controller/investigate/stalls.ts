@@ -82,8 +82,8 @@ function waitOf({ signature }: Pick<FindingName, 'signature'>): 'majority' | 're
   return outcome === 'stuck' ? 'recovery' : undefined
 }
 
-function hasLongBound(failure: Wanted, { hasOpenRecovery = false }: Plan): boolean {
-  return waitOf(failure) === 'majority' || (waitOf(failure) === 'recovery' && hasOpenRecovery)
+function hasLongBound(failure: Wanted, { end }: Plan): boolean {
+  return waitOf(failure) === 'majority' || (waitOf(failure) === 'recovery' && end?.recovery !== undefined)
 }
 
 function absencesOf(outcome: Outcome | undefined): LivenessResult['absences'] {

@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { seededRandom } from '../../cluster/base/random.ts'
-import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan, withEnd } from '../../nemesis/plan/plan.ts'
 import { diskHarmOf } from '../../nemesis/registry.ts'
 import { kindsOf, type RunFailure } from '../../results/findings/failures.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
@@ -164,26 +164,25 @@ export function withSeed({ world, ...plan }: Plan, seed: string): Plan {
 
 /** The same plan, which ends at its first violation. A simulated run of it still replays exactly. */
 export function endingAtViolation(plan: Plan): Plan {
-  return { ...plan, endsAtViolation: true }
+  return withEnd(plan, { atViolation: plan.end?.atViolation === 'hurry' ? 'hurry' : 'heal' })
 }
 
 /** The same plan, with its whole main phase even after a failure. Overtime would excuse an edit that refuses requests. */
-export function runningToEnd({ overtimeMs: _overtimeMs, ...plan }: Plan): Plan {
-  return { ...withUsualEnd(plan), ...(plan.hasOpenPace && { endsAtBrokenRule: false }) }
+export function runningToEnd(plan: Plan): Plan {
+  const atBrokenRule = plan.end?.hasOpenPace ? 'go on' : undefined
+  return withEnd(plan, { atViolation: undefined, atBrokenRule, overtimeMs: undefined })
 }
 
 export function withUsualEnd(plan: Plan): Plan {
-  const { endsAtViolation: _violation, endsAtBrokenRule: _rule, endsSoonAfter: _soon, ...usual } = plan
-  return usual
+  return withEnd(plan, { atViolation: undefined, atBrokenRule: undefined })
 }
 
 /** The same plan, which ends soon after this failure. Only a reproducer of a stall needs to wait one out. */
 export function endingAt(failure: Sought['failure'], plan: Plan): Plan {
   const isPrompt = ['read', 'write', 'anomaly', 'crash', 'rule'].includes(failure.layer ?? '') && !isStall(failure)
-  return endingAtViolation({
-    ...plan,
-    ...(failure.outcome === 'invariant' && { endsAtBrokenRule: true }),
-    ...(isPrompt && { endsSoonAfter: plan.endsSoonAfter ?? 'violation' }),
+  return withEnd(endingAtViolation(plan), {
+    ...(failure.outcome === 'invariant' && { atBrokenRule: 'heal' }),
+    ...(isPrompt && { atViolation: 'hurry' }),
   })
 }
 
@@ -191,8 +190,9 @@ export function endingAt(failure: Sought['failure'], plan: Plan): Plan {
  * The same plan, for tries of a failure in this layer. A crash or a broken rule shows by itself, so these tries need not
  * wait for minutes until a crashed cluster serves again.
  */
-export function hurriedFor(layer: Layer | undefined, { hurriesAfterCrash: _hurries, ...plan }: Plan): Plan {
-  return plan.hasOpenRecovery && (layer === 'crash' || layer === 'rule') ? { ...plan, hurriesAfterCrash: true } : plan
+export function hurriedFor(layer: Layer | undefined, plan: Plan): Plan {
+  if (plan.end?.recovery === undefined) return plan
+  return withEnd(plan, { recovery: layer === 'crash' || layer === 'rule' ? 'open until crash' : 'open' })
 }
 
 /** Whether the main phase of a run has ended before its time. */

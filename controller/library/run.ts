@@ -4,7 +4,7 @@ import { asOneCommand } from '../../cluster/base/scratch.ts'
 import { masked, storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { collectingWarnings } from '../../cluster/base/warnings.ts'
-import type { Plan } from '../../nemesis/plan/plan.ts'
+import { type Plan, withPlanning } from '../../nemesis/plan/plan.ts'
 import { escapeWorkflowCommands } from '../../results/format/html.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/run.ts'
@@ -21,7 +21,7 @@ import { repeatablePlan } from '../planning/planner/planner.ts'
 import type { DirectoryOptions } from '../run/directory.ts'
 import { WaitInterrupted } from '../run/project-turn.ts'
 import { type EndedRun, runReal } from '../run/run.ts'
-import { freezingIf } from '../run/session/end-policy.ts'
+import { endingAfterRule, freezingIf } from '../run/session/end-policy.ts'
 import { runSimulated } from '../run/simulate/simulate.ts'
 import { storeSimulated } from '../run/simulate/store-simulated.ts'
 import { type CheckedOptions, checkedOptions, inOptions, type RunOptions } from './options.ts'
@@ -67,11 +67,12 @@ async function runChecked(options: CheckedOptions, terminal?: Terminal): Promise
     stored === undefined
       ? drawn(names, { ...settings, ...(isSimulated && { isSimulated }) })
       : read(stored, names, { ...settings, ...(isSimulated && { isSimulated }) })
-  const without = [...new Set([...(given.without ?? []), ...(settings.without ?? [])])]
-  const plan = withLabel({ ...given, ...(without.length > 0 && { without }) }, claimLabel(root, given.system.name))
+  const without = [...new Set([...(given.planning?.without ?? []), ...(settings.without ?? [])])]
+  const asked = freezingIf(failFast, without.length > 0 ? withPlanning(given, { without }) : given)
+  const plan = withLabel(isSimulated ? asked : endingAfterRule(asked), claimLabel(root, given.system.name))
   // `simulate` has no flag for `without`.
   if (isSimulated)
-    return simulated(plan, { root, failFast, repeat: (stored ?? settings.without) === undefined ? repeat : undefined })
+    return simulated(plan, { root, repeat: (stored ?? settings.without) === undefined ? repeat : undefined })
   const ended = await runReal(plan, {
     parts: partsOf(plan, names.inline),
     root,
@@ -79,7 +80,6 @@ async function runChecked(options: CheckedOptions, terminal?: Terminal): Promise
     isShown: terminal?.showsProgress ?? false,
     keepRunning: terminal?.keepsRunning ?? false,
     isLibrary: terminal === undefined,
-    ending: { ...freezingIf(failFast), endsAfterRule: true },
     mayTouch: yes,
     signal: signal ?? new AbortController().signal,
   })
@@ -101,11 +101,8 @@ function refuseObjects({ inline }: Named): void {
   })
 }
 
-async function simulated(
-  plan: Plan,
-  { failFast, ...place }: DirectoryOptions & { failFast: boolean },
-): Promise<RunResult> {
-  const ended = await runSimulated(plan, { ending: freezingIf(failFast) })
+async function simulated(plan: Plan, place: DirectoryOptions): Promise<RunResult> {
+  const ended = await runSimulated(plan)
   const { dir, text } = await storeSimulated(plan, ended, place)
   return { ...readSummary(dir), outcome: ended.outcome.outcome, dir, text }
 }

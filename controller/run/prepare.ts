@@ -71,7 +71,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
   const plan = { ...given, system: { ...given.system, options: storedOptions(given.system.options) } }
   const parts = options.parts ?? partsOf(plan)
   const { system: kind, workload } = parts
-  requireWatcher(workload, plan, options.ending)
+  requireWatcher(workload, plan)
   const runtime = runtimeOf(plan.system.name, kind, 'real')
   const setup = setupOf(plan, withGuardedResults(workload), parts.faults)
   const systemVersion = asUsage(plan.system.name, () => runtime.prepare?.({ ...plan.system, options: setup.options }))

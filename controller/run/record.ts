@@ -82,8 +82,8 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     },
     done: ended.resolve,
   })
-  const { afterMs, at } = session.policy
-  const { limits = at.anomaly === 'ignore' ? historyLimits : monitoredLimits } = options
+  const { afterMs } = ending ?? {}
+  const { limits = plan.end?.atViolation ? monitoredLimits : historyLimits } = options
   let abandon: NodeJS.Timeout | undefined
   const interrupt = (): void => {
     session.interrupt()

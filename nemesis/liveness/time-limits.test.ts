@@ -7,7 +7,7 @@ test.each([
   ['a crash', 'sawCrash'],
 ] as const)('after %s the waits are short, and a majority that misses them is exempt', (_what, saw) => {
   const timeLimits = new TimeLimits({
-    plan: { recoveryMs: 15_000, hasOpenRecovery: true },
+    plan: { recoveryMs: 15_000, end: { recovery: 'open' } },
     startMs: 100,
     timeoutMs: 1000,
     isSimulated: true,
@@ -28,7 +28,7 @@ test.each([
   [{ hasBriefWaits: true, isExempt: true }, false],
   [{ hasBriefWaits: true, isExempt: false }, true],
 ])('a simulation with %j waits for the whole bound: %s', ({ hasBriefWaits, isExempt }, isLong) => {
-  const plan = { recoveryMs: 15_000, hasBriefWaits }
+  const plan = { recoveryMs: 15_000, end: { hasBriefWaits } }
   const times = { startMs: 100, timeoutMs: 1000, backoffMs: () => 0 }
   const timeLimits = new TimeLimits({ ...times, plan, isSimulated: true, catchesUpIdle: undefined })
   expect(timeLimits.majorityMs({ isCalm: true } as Majority, { isExempt })).toBe(isLong ? 120_000 : timeLimits.stallMs)

@@ -16,7 +16,7 @@ export interface Waits {
 }
 
 export interface TimeLimitsOptions extends Waits {
-  readonly plan: Pick<Plan, 'recoveryMs' | 'hasOpenRecovery' | 'hasBriefWaits' | 'scenarios'>
+  readonly plan: Pick<Plan, 'recoveryMs' | 'end' | 'scenarios'>
   /** The time that the nodes needed to start and to serve their first requests. */
   readonly startMs: number
   /** The time limit of a request to a healthy system. */
@@ -108,7 +108,7 @@ export class TimeLimits {
   /** A wait that cannot fail the run is short, unless a simulated plan or the campaign asks for it. */
   majorityMs({ isCalm }: Majority, { isExempt }: { readonly isExempt: boolean }): number {
     const { backoffMs, isSimulated, majorityMs, plan } = this.#options
-    const isAsked = (isSimulated && !plan.hasBriefWaits) || majorityMs !== undefined
+    const isAsked = (isSimulated && !plan.end?.hasBriefWaits) || majorityMs !== undefined
     const isLong = !this.#failure && (!isExempt || (isCalm && isAsked))
     return Math.min(isLong ? this.#boundMs : this.stallMs, majorityMs ?? Infinity) + (isExempt ? 0 : backoffMs())
   }
@@ -116,7 +116,7 @@ export class TimeLimits {
   /** How long a cluster without faults may serve no request. */
   recoveryMs(): number {
     const { backoffMs, plan } = this.#options
-    const isGenerous = plan.hasOpenRecovery && !this.#failure && !this.#isStuck && this.waitedMs === 0
+    const isGenerous = plan.end?.recovery && !this.#failure && !this.#isStuck && this.waitedMs === 0
     if (!isGenerous) return this.briefMs(0)
     return this.isHurried ? Math.max(this.#boundMs + backoffMs(), this.briefMs(0)) : this.#boundMs + backoffMs()
   }
@@ -134,8 +134,8 @@ export class TimeLimits {
   /** The limit of a wait for a node if its end proves nothing, or the bound is used up. Its return may cause elections. */
   briefMs(awayMs: number): number {
     const { backoffMs, plan } = this.#options
-    if (this.#failure && plan.hasOpenRecovery) return this.stallMs + backoffMs()
-    const electionsMs = plan.hasOpenRecovery ? 1000 * Math.floor((8 * this.#slowestMs) / 1000) : 0
+    if (this.#failure && plan.end?.recovery) return this.stallMs + backoffMs()
+    const electionsMs = plan.end?.recovery ? 1000 * Math.floor((8 * this.#slowestMs) / 1000) : 0
     return plan.recoveryMs + electionsMs + Math.min(awayMs, this.#boundMs) + backoffMs()
   }
 

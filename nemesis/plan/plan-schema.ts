@@ -135,8 +135,32 @@ const share = 'a share from 0 to 1'
 const optionalShare = v.optional(v.pipe(v.number(share), v.minValue(0, share), v.maxValue(1, share)))
 const probability = 'a probability from 0 to 1'
 
+const clientBehavior = object({
+  sessionTtl: v.optional(v.pipe(wholeAbove0, within32Bits)),
+  patienceMs: v.optional(v.pipe(above0, withinWeek)),
+  readBackShare: optionalShare,
+  repeatShare: optionalShare,
+  prefersLeader: v.optional(v.boolean()),
+})
+
+const end = object({
+  atViolation: v.optional(oneOf(['heal', 'hurry', 'freeze'])),
+  atBrokenRule: v.optional(oneOf(['go on', 'heal soon', 'heal'])),
+  overtimeMs: v.optional(v.pipe(v.number(), v.minValue(0))),
+  recovery: v.optional(oneOf(['open', 'open until crash'])),
+  hasOpenPace: v.optional(v.boolean()),
+  hasBriefWaits: v.optional(v.boolean()),
+})
+
+const planning = object({
+  hasDrawnFaults: v.optional(v.boolean()),
+  openSettings: v.optional(v.array(v.picklist(openSettings))),
+  without: v.optional(v.array(v.string())),
+  leftOut: v.optional(v.unknown()),
+})
+
 const plan = object({
-  plan: v.literal(planVersion, `the version ${planVersion}`),
+  plan: v.literal(planVersion, `a version up to ${planVersion}`),
   seed: v.string(),
   system: object({
     name: v.string(),
@@ -171,15 +195,10 @@ const plan = object({
   clients: wholeAbove0,
   durationMs: v.pipe(above0, withinWeek),
   opTimeoutMs: v.pipe(above0, withinWeek),
-  sessionTtl: v.optional(v.pipe(wholeAbove0, within32Bits)),
-  patienceMs: v.optional(v.pipe(above0, withinWeek)),
-  readBackShare: optionalShare,
-  repeatShare: optionalShare,
+  clientBehavior: v.optional(clientBehavior),
   availability: optionalShare,
-  prefersLeader: v.optional(v.boolean()),
   recoveryMs: v.pipe(above0, withinWeek),
-  hasOpenRecovery: v.optional(v.boolean()),
-  hasOpenPace: v.optional(v.boolean()),
+  end: v.optional(end),
   examination: livenessCheck,
   faults: v.array(fault),
   scenarios: v.optional(
@@ -202,18 +221,9 @@ const plan = object({
       ),
     }),
   ),
-  hasDrawnFaults: v.optional(v.boolean()),
-  openSettings: v.optional(v.array(v.picklist(openSettings))),
-  without: v.optional(v.array(v.string())),
-  leftOut: v.optional(v.unknown()),
+  planning: v.optional(planning),
   inline: v.optional(v.array(oneOf(['system', 'workload', 'faults']))),
   sweep: v.optional(v.boolean()),
-  endsAtViolation: v.optional(v.boolean()),
-  endsSoonAfter: v.optional(v.picklist(['violation', 'any-failure'])),
-  overtimeMs: v.optional(v.pipe(v.number(), v.minValue(0))),
-  hasBriefWaits: v.optional(v.boolean()),
-  endsAtBrokenRule: v.optional(v.boolean()),
-  hurriesAfterCrash: v.optional(v.boolean()),
   rotation: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0))),
   examinationDelayMs: v.optional(v.pipe(v.number(), v.minValue(0))),
   isAudited: v.optional(v.boolean()),

@@ -10,12 +10,13 @@ import type { AcceptedPayloads } from '../../cluster/interfaces/payloads.ts'
 import type { World } from '../../cluster/interfaces/runtime.ts'
 import type { NodeId } from '../../cluster/interfaces/system.ts'
 import { askedKinds } from '../../workloads/payloads/payload.ts'
+import type { EndPolicy } from './end-policy.ts'
 import type { LivenessCheck, Task } from './liveness-check.ts'
 import type { Scenarios } from './scenario.ts'
 
 export type { ResolvedTarget }
 
-export const planVersion = 1
+export const planVersion = 2
 
 /** Begins each seed of the planner. Raise it when a change alters what seeds draw, at most once for each release. */
 export const seedPrefix = 'v6-'
@@ -53,6 +54,32 @@ export interface PlannedFault {
 export const openSettings = ['nodes', 'workload', 'clients'] as const
 export type OpenSetting = (typeof openSettings)[number]
 
+/** How the clients send the operations of the workload. */
+export interface ClientBehavior {
+  /** Every third client waits this long for its writes in the main phase, so that it sees late responses. Default: none does. */
+  readonly patienceMs?: number
+  /** The share of acknowledged writes that an extra client reads at once, at another node. Default: none. */
+  readonly readBackShare?: number
+  /** The share of acknowledged writes that are sent again with the same ids, as all indeterminate ones then are. Default: none. */
+  readonly repeatShare?: number
+  /** The clients retry in sessions, which expire after this many log entries. Default: they send each op once. */
+  readonly sessionTtl?: number
+  /** Clients send most requests to the leader instead of a node that has refused their last one. Default: false. */
+  readonly prefersLeader?: boolean
+}
+
+/** What the user has left to the planner, and what it could not draw. */
+export interface Planning {
+  /** The seed has chosen the kinds of faults, and not the user. The run then does not depend on each having an effect. */
+  readonly hasDrawnFaults?: boolean
+  /** The settings that the user left to the seed in such a plan. `verify` keeps all others. Default: none. */
+  readonly openSettings?: readonly OpenSetting[]
+  /** The faults that the user has ruled out with `--without`. `verify` does not add them. Default: none. */
+  readonly without?: readonly string[]
+  /** The default faults that are not in the plan because the system does not support them, with the reasons. */
+  readonly leftOut?: Readonly<Record<string, string>>
+}
+
 export interface Plan {
   readonly plan: typeof planVersion
   readonly seed: string
@@ -81,68 +108,28 @@ export interface Plan {
   /** The budget for the large payloads that scenarios write. Default: 6 MB. */
   readonly backlogBytes?: number
   readonly clients: number
+  readonly clientBehavior?: ClientBehavior
   /** Length of the main phase. */
   readonly durationMs: number
   /** An op without an answer after this time is indeterminate. */
   readonly opTimeoutMs: number
-  /** Every third client waits this long for its writes in the main phase, so that it sees late responses. Default: none does. */
-  readonly patienceMs?: number
-  /** The share of acknowledged writes that an extra client reads at once, at another node. Default: none. */
-  readonly readBackShare?: number
-  /** The share of acknowledged writes that are sent again with the same ids, as all indeterminate ones then are. Default: none. */
-  readonly repeatShare?: number
-  /** The clients retry in sessions, which expire after this many log entries. Default: they send each op once. */
-  readonly sessionTtl?: number
   /** The share of requests that must succeed, from 0 to 1. Default: failed requests are no finding. */
   readonly availability?: number
-  /** Clients send most requests to the leader instead of a node that has refused their last one. Default: false. */
-  readonly prefersLeader?: boolean
   /** A system that has not recovered this long after the last heal counts as stuck. */
   readonly recoveryMs: number
-  /** The system's timeouts are unknown, so it may take as long to recover as to fail over. Default: false. */
-  readonly hasOpenRecovery?: boolean
-  /** The times of the plan stretch if the calm cluster fails over slowly, and a broken rule ends it early. Default: false. */
-  readonly hasOpenPace?: boolean
+  readonly end?: EndPolicy
   /** Takes place on the calm cluster, before the first fault. Default: none. */
   readonly examination?: LivenessCheck
   /** The faults that begin at fixed times or events. */
   readonly faults: readonly PlannedFault[]
   /** Faults that react to the system. */
   readonly scenarios?: Scenarios
-  /** The seed has chosen the kinds of faults, and not the user. The run then does not depend on each having an effect. */
-  readonly hasDrawnFaults?: boolean
-  /** The settings that the user left to the seed in such a plan. `verify` keeps all others. Default: none. */
-  readonly openSettings?: readonly OpenSetting[]
-  /** The faults that the user has ruled out with `--without`. `verify` does not add them. Default: none. */
-  readonly without?: readonly string[]
-  /** The default faults that are not in the plan because the system does not support them, with the reasons. */
-  readonly leftOut?: Readonly<Record<string, string>>
+  readonly planning?: Planning
   /**
    * After the final ops, kill each leader in turn and read every key from the next one. This finds wrong data on nodes
    * that did not lead during the final ops.
    */
   readonly sweep?: boolean
-  /**
-   * The main phase ends at the first crash, or as soon as the monitor of the workload finds the history illegal. The
-   * recovery and the final reads still follow, because only they tell a lost write from a stale read.
-   */
-  readonly endsAtViolation?: boolean
-  /**
-   * The main phase ends as soon as the events or messages break a rule, such as one leader in a term. Clients may notice it
-   * only later. Default: only a plan with an open pace ends, after a few failovers.
-   */
-  readonly endsAtBrokenRule?: boolean
-  /** After a crash, the run waits only briefly for the system to serve, as it does after a broken rule. Default: false. */
-  readonly hurriesAfterCrash?: boolean
-  /**
-   * As `endsAtViolation`, but the open ops time out at once, and an open recovery of a key-value workload gets only a few
-   * failovers. With `any-failure`, a broken rule also ends the main phase. A simulation without a failure keeps its fingerprint.
-   */
-  readonly endsSoonAfter?: 'violation' | 'any-failure'
-  /** A simulation waits only briefly for a failover that the system has not promised. Default: for the whole bound. */
-  readonly hasBriefWaits?: boolean
-  /** The main phase goes on for at most so long, while too few operations have succeeded for a `valid` run. Default: 0. */
-  readonly overtimeMs?: number
   /**
    * Rotates the list of nodes by this offset before faults choose their targets. If it is present, each try of a reproducer
    * gets a random offset, so the faults do not always hit the same node. Default: no rotation.
@@ -197,6 +184,28 @@ export function payloadsOf({ acceptedPayloads, workload }: Plan): Omit<AcceptedP
 /** Sets the workload's option `payloads`. */
 export function withPayloads(plan: Plan, payloads: string): Plan {
   return { ...plan, workload: { ...plan.workload, options: { ...plan.workload.options, payloads } } }
+}
+
+/** New values for some fields of a group. `undefined` removes a field. */
+type Changes<Group> = { readonly [Field in keyof Group]?: Group[Field] | undefined }
+
+export function withEnd(plan: Plan, changes: Changes<EndPolicy>): Plan {
+  return withGroup(plan, 'end', changes)
+}
+
+export function withClientBehavior(plan: Plan, changes: Changes<ClientBehavior>): Plan {
+  return withGroup(plan, 'clientBehavior', changes)
+}
+
+export function withPlanning(plan: Plan, changes: Changes<Planning>): Plan {
+  return withGroup(plan, 'planning', changes)
+}
+
+/** An empty group is left out, so that plans with the same meaning are equal. */
+function withGroup(plan: Plan, name: 'end' | 'clientBehavior' | 'planning', changes: object): Plan {
+  const { [name]: before, ...others } = plan
+  const fields = Object.entries({ ...before, ...changes }).filter(([, value]) => value !== undefined)
+  return fields.length === 0 ? others : { ...plan, [name]: Object.fromEntries(fields) }
 }
 
 export function nodeNames(system: Pick<Plan['system'], 'names' | 'nodes' | 'firstNumber'>): readonly NodeId[] {

@@ -1,4 +1,5 @@
 /** Finds and reads stored runs. Accepts files that a killed controller left incomplete, but no damaged history. */
+
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { type DecodedHistory, decode, FormatError } from 'porcupine-ts/formats'
@@ -12,7 +13,8 @@ import { isFields } from './fields.ts'
 import { isStoredMessage } from './messages.ts'
 import { migratedMessage } from './migrations/messages.ts'
 import { migratedOutcome, withFormerLeaders } from './migrations/outcome.ts'
-import { fromVersion0, migratedEnvironment, migratedEvent, migratedEvidence } from './migrations/run.ts'
+import { migratedPlan } from './migrations/plan.ts'
+import { fromVersion0, migratedEvent, migratedEvidence, migratedSetup } from './migrations/run.ts'
 import { matchedOperations } from './operations.ts'
 import { isOutcome, type Outcome } from './outcome.ts'
 import { withProblems } from './problems.ts'
@@ -51,7 +53,7 @@ export function readRun(dir: string): LoadedRun {
 export function readWithoutHistory(dir: string): RunWithoutHistory {
   const path = resolve(dir)
   const notes: string[] = []
-  const { plan, environment } = readSetup(path)
+  const setup = readSetup(path)
   const events = readLines(path, files.events, isSystemEvent, notes)?.map(migratedEvent) ?? []
   const messages = readLines(path, files.messages, isStoredMessage, notes)?.map(migratedMessage)
   const evidence = readEvidence(path, notes)
@@ -62,12 +64,11 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
   return {
     dir: path,
     name: basename(path),
-    plan,
-    environment: migratedEnvironment(environment, { dir: path, outcome }),
+    ...migratedSetup(setup, { dir: path, outcome }),
     events,
     evidence: evidence ?? [],
     ...(messages === undefined ? {} : { messages }),
-    ...(outcome === undefined ? {} : { outcome: withFormerLeaders(outcome, environment.faultline) }),
+    ...(outcome === undefined ? {} : { outcome: withFormerLeaders(outcome, setup.environment.faultline) }),
     notes,
     files: rawFiles(path),
   }
@@ -79,11 +80,10 @@ export function readSmallFiles(dir: string): Pick<LoadedRun, 'plan' | 'environme
   const outcome = readOutcome(dir, notes)
   const [damage] = notes
   if (damage !== undefined) throw new DamagedRunError(damage)
-  const { plan, environment } = readSetup(dir)
+  const setup = readSetup(dir)
   return {
-    plan,
-    environment: migratedEnvironment(environment, { dir, outcome }),
-    ...(outcome && { outcome: withFormerLeaders(outcome, environment.faultline) }),
+    ...migratedSetup(setup, { dir, outcome }),
+    ...(outcome && { outcome: withFormerLeaders(outcome, setup.environment.faultline) }),
   }
 }
 
@@ -104,7 +104,7 @@ function readOutcome(dir: string, notes: string[]): Outcome | undefined {
 
 function readSetup(dir: string): Pick<LoadedRun, 'plan' | 'environment'> {
   return {
-    plan: required(dir, files.plan, isStoredPlan),
+    plan: required(dir, files.plan, isStoredPlan, migratedPlan),
     environment: required(dir, files.environment, isEnvironment),
   }
 }
@@ -223,10 +223,15 @@ function readLines<T>(
   return values
 }
 
-function required<T>(dir: string, file: string, isIt: (value: unknown, text: string) => value is T): T {
+function required<T>(
+  dir: string,
+  file: string,
+  isIt: (value: unknown, text: string) => value is T,
+  migrated = (stored: unknown) => stored,
+): T {
   const text = textOf(dir, file)
   if (text === undefined) throw new DamagedRunError(`${dir} is not a run: it has no ${file}`)
-  const value = parsed(text)
+  const value = migrated(parsed(text))
   if (isIt(value, text)) return value
   throw new DamagedRunError(`${join(dir, file)} is damaged, or was written by another version of faultline`)
 }

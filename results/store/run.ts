@@ -65,8 +65,6 @@ export interface Environment {
   readonly repeatsPlanFile?: boolean
   /** Present if a campaign has ended this simulation soon after its failure. This command plays its seed to the end. */
   readonly wholeRepeat?: string
-  /** `--fail-fast` has ended the run, so an exact replay needs it too. Only simulated runs record it. */
-  readonly hasFailedFast?: boolean
   /** A simulated run has ended at a moment that its plan does not determine, so an exact replay needs this too. */
   readonly cutoff?: Cutoff
   /** A hash of all bytes that simulated programs sent, with their times. */

@@ -90,7 +90,7 @@ test('the text says what was expected and seen, how the nodes were started, and 
 
     \`\`\`sh
     cat > plan.json <<'END'
-    {"plan":1,"seed":"1729","system":{"name":"raft-kv","nodes":3,"options":{"electionMs":150,"heartbeatMs":30,"checkQuorum":true},"bug":"read-without-quorum"},"workload":{"name":"register","options":{"keys":6,"readFraction":0.5}},"clients":8,"durationMs":20000,"opTimeoutMs":900,"recoveryMs":10000,"faults":[{"id":"f1","fault":"pause","target":{"pick":"leader","draw":0},"begin":{"atMs":2600},"forMs":1400}]}
+    {"plan":2,"seed":"1729","system":{"name":"raft-kv","nodes":3,"options":{"electionMs":150,"heartbeatMs":30,"checkQuorum":true},"bug":"read-without-quorum"},"workload":{"name":"register","options":{"keys":6,"readFraction":0.5}},"clients":8,"durationMs":20000,"opTimeoutMs":900,"recoveryMs":10000,"faults":[{"id":"f1","fault":"pause","target":{"pick":"leader","draw":0},"begin":{"atMs":2600},"forMs":1400}]}
     END
     npx faultline run --plan plan.json
     \`\`\`

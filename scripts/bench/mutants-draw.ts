@@ -73,7 +73,13 @@ async function passesWithoutFaults(project: string): Promise<boolean> {
 
 async function isValid(usual: Plan): Promise<boolean> {
   const workload = { ...usual.workload, options: { ...usual.workload.options, rate: 15 } }
-  const plan = { ...usual, workload, durationMs: 2000, recoveryMs: 3000, prefersLeader: true }
+  const plan = {
+    ...usual,
+    workload,
+    durationMs: 2000,
+    recoveryMs: 3000,
+    clientBehavior: { ...usual.clientBehavior, prefersLeader: true },
+  }
   const storm = new AbortController()
   const untilS = cpuSeconds() + stormCpuS
   const onProgress = (): void => {

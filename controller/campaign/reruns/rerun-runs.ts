@@ -41,7 +41,7 @@ export class RerunRuns implements TestRuns {
       isRerun: true,
       isLikelyToFail: this.#given++ === 0,
       // A stored simulation already says how it ends, and then repeats exactly.
-      ...(kind === 'stored plan' && mode === 'sim' && { ending: { atFailure: 'note' } }),
+      ...(kind === 'stored plan' && mode === 'sim' && { atFailure: 'announce' }),
     }
   }
 

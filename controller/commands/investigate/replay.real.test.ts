@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, describe, expect, test } from 'vitest'
+import { withEnd } from '../../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import { symptomSignatureOf } from '../../../results/findings/signatures.ts'
 import { shows, soughtOf } from '../../../results/findings/wanted.ts'
@@ -64,7 +65,7 @@ test('a real run is repeated several times, and the rate of failures is printed'
       mode: 'real',
       repeat: `npx faultline run --plan ${relative(cwd, dir)}/plan.json`,
     })
-    expect(plan).toEqual({ ...real.plan, ...(failure && { endsAtViolation: true }) })
+    expect(plan).toEqual(failure ? withEnd(real.plan, { atViolation: 'heal' }) : real.plan)
   }
 })
 

@@ -61,7 +61,6 @@ import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import { version } from '../../run/environment.ts'
 import { doRuns } from '../../run/parallel/do-runs.ts'
-import { freezingIf } from '../../run/session/end-policy.ts'
 import { differences, differenceText } from '../../run/simulate/differences.ts'
 import { printedCode, withCode } from '../../run/simulate/kept-code/excerpts.ts'
 import { addTrail } from '../../run/simulate/late-trail.ts'
@@ -251,8 +250,7 @@ function isWritable(dir: string): boolean {
 }
 
 function simulatedAgain({ environment, plan }: LoadedRun, more: SimulateOptions = {}): Promise<SimulatedRun> {
-  const { cutoff, hasFailedFast } = environment
-  return runSimulated(plan, { repeats: 'never', cutoff, ...more, ending: freezingIf(hasFailedFast) })
+  return runSimulated(plan, { repeats: 'never', cutoff: environment.cutoff, ...more })
 }
 
 /** Returns `undefined` if this release has recorded the run. */

@@ -197,13 +197,14 @@ async function simulateOne(options: SimulateOptions): Promise<Ended> {
   const { plan: file, root, trace, from = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY } = options
   const planOptions = simulatedOptionsFrom(options)
   const { systemOptions: set = {} } = planOptions
-  const plan = file === undefined ? planOf(planOptions) : readPlan(file, { mode: 'sim', set })
+  const whole = file === undefined ? planOf(planOptions) : readPlan(file, { mode: 'sim', set })
   if (trace) {
-    console.log(await traceTable(plan, { fromS: from, untilS: until }))
+    console.log(await traceTable(whole, { fromS: from, untilS: until }))
     return { exitCode: 0 }
   }
+  const plan = freezingIf(options.failFast, whole)
   const signal = isIsolated(plan.system.name) ? interruptSignal({ isAfterPlanning: true }).signal : undefined
-  const run = await watchedRun(plan, options, signal)
+  const run = await watchedRun(plan, signal)
   if (run === undefined) return { exitCode: outcomes.vacuous.exitCode }
   // A changed plan is repeated from the directory of its run.
   const isChanged = Object.keys(set).length > 0
@@ -233,13 +234,8 @@ async function simulateOne(options: SimulateOptions): Promise<Ended> {
 }
 
 /** A run of the user's programs shows its progress, and keeps what it has seen until Ctrl-C. Returns nothing if that fails. */
-async function watchedRun(
-  plan: Plan,
-  { failFast }: SimulateOptions,
-  signal?: AbortSignal,
-): Promise<SimulatedRun | undefined> {
-  if (!isIsolated(plan.system.name))
-    return runSimulated(plan, { hashes: true, ending: freezingIf(failFast), keepsMessages: true })
+async function watchedRun(plan: Plan, signal?: AbortSignal): Promise<SimulatedRun | undefined> {
+  if (!isIsolated(plan.system.name)) return runSimulated(plan, { hashes: true, keepsMessages: true })
   let latest: RunProgress = { nowUs: 0 }
   const at = (): string => `at ${simulatedText(latest.nowUs / 1e6)}`
   const progress = showProgress(() => [at(), waitText(latest)].filter(Boolean).join(', '))
@@ -248,7 +244,6 @@ async function watchedRun(
   }
   try {
     return await runSimulated(plan, {
-      ending: { atFailure: failFast ? 'freeze' : 'note' },
       signal,
       keepsInterrupted: true,
       keepsMessages: true,

@@ -1,4 +1,5 @@
 /** The part of a reproducer that decides which tries are its own. */
+
 import { createHash } from 'node:crypto'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
@@ -6,6 +7,7 @@ import { causeOf } from '../../../results/findings/causes.ts'
 import type { Example } from '../../../results/findings/finding.ts'
 import type { Wanted } from '../../../results/findings/wanted.ts'
 import type { ReproducerFacts } from '../../../results/store/experiments.ts'
+import { asVersion1 } from '../../../results/store/migrations/plan.ts'
 import { type Totals, totalsOf } from './totals.ts'
 
 /** Its totals are those that were stored with it. `ratesOf` has its rate. */
@@ -45,16 +47,12 @@ export function idOf(reproducer: RatedPlan): string {
   const {
     seed,
     label: _label,
-    endsAtViolation: _ends,
-    endsSoonAfter: _soon,
-    overtimeMs: _overtimeMs,
-    hurriesAfterCrash: _hurries,
     rotation,
     world: { seed: _worldSeed, branches: _branches, ...world } = {},
     ...settings
   } = plan
   const same = {
-    ...settings,
+    ...asVersion1(settings),
     ...(rotation !== undefined && { rotates: true }),
     world,
     system: { ...plan.system, name: '' },

@@ -143,7 +143,7 @@ async function cutAtFailure(
   sought: Sought,
   signal: AbortSignal | undefined,
 ): Promise<{ readonly plan: Plan; readonly run: SimulatedRun } | undefined> {
-  if (whole.endsAtViolation || isStall(sought.failure)) return undefined
+  if (whole.end?.atViolation || isStall(sought.failure)) return undefined
   const ending = endingAt(sought.failure, whole)
   const run = await runSimulated(ending, { repeats: 'never', signal })
   const isShown = failuresOf(labelOf(ending), run.outcome).some((each, _at, all) => reproduces(each, sought, all))

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
-import type { FaultEvidence, Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
+import { type FaultEvidence, type Plan, type PlannedFault, withEnd } from '../../../nemesis/plan/plan.ts'
 import { planProblem } from '../../../nemesis/plan/plan-schema.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
@@ -95,14 +95,14 @@ test('a scenario that plays again is the same candidate', () => {
 test('a window of timed faults begins at once, and repeats on other nodes', () => {
   const plans = focusedPlans(...crashed(timed, timed.faults, 14_000))
   expect(plans[0]).toMatchObject({
-    endsAtViolation: true,
+    end: { atViolation: 'heal' },
     faults: [
       { id: 'f4', begin: { atMs: 1_000 }, target: { draw: 7 } },
       { id: 'f4-2', begin: { atMs: 5_000 }, target: { draw: 8 } },
       { id: 'f4-3', begin: { atMs: 9_000 }, target: { draw: 9 } },
     ],
   })
-  expect(plans.at(-1)).toEqual({ ...timed, endsAtViolation: true })
+  expect(plans.at(-1)).toEqual(withEnd(timed, { atViolation: 'heal' }))
   expect(plans.map(planProblem).filter(Boolean)).toEqual([])
 })
 

@@ -1,8 +1,10 @@
 /** A reproducer keeps the plan from which it was made. Shrinking removes paths to the bug that a fix must close too. */
+
 import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { isPlan } from '../../../nemesis/plan/plan-schema.ts'
+import { migratedPlan } from '../../../results/store/migrations/plan.ts'
 import type { RunWithoutHistory } from '../../../results/store/run.ts'
 import { writeAtomically } from '../../../results/store/store.ts'
 
@@ -17,7 +19,7 @@ export function writeOriginal(dir: string, plan: Plan): void {
 export function originalOf({ dir, plan }: Pick<RunWithoutHistory, 'dir' | 'plan'>): Plan | undefined {
   let original: unknown
   try {
-    original = JSON.parse(readFileSync(join(dir, file), 'utf8'))
+    original = migratedPlan(JSON.parse(readFileSync(join(dir, file), 'utf8')))
   } catch {
     return undefined
   }

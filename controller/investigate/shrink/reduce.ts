@@ -117,7 +117,7 @@ function validMs({ loop: { plan }, tally }: Measured): number {
 function withValidLength(measured: Measured): Measured {
   const { loop } = measured
   const durationMs = Math.max(loop.plan.durationMs, Math.min(validMs(measured), longestValidMs))
-  return { ...measured, loop: changed(loop, { durationMs, overtimeMs: longestValidMs }) }
+  return { ...measured, loop: changed(loop, { durationMs, end: { ...loop.plan.end, overtimeMs: longestValidMs } }) }
 }
 
 /** A loop must fail as often as the one that was found. It is given up as soon as it could not make up for its time. */

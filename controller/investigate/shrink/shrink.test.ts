@@ -308,10 +308,12 @@ test.each([
 })
 
 test('tries stop ending early if another failure keeps ending them', async () => {
-  const hidden = trialsWith(({ endsAtViolation }) => (endsAtViolation ? 'node-crash' : 'stuck'))
-  const trials = changing(hidden, (finished) => (finished.plan.endsAtViolation ? { ...finished, mainMs: 1 } : finished))
+  const hidden = trialsWith(({ end }) => (end?.atViolation ? 'node-crash' : 'stuck'))
+  const trials = changing(hidden, (finished) =>
+    finished.plan.end?.atViolation ? { ...finished, mainMs: 1 } : finished,
+  )
   const { hit, rate } = await shrink({ plan }, stuck, { forMs, trials })
-  expect([hit?.plan.endsAtViolation, rate]).toEqual([undefined, { hits: 10, tries: 10 }])
+  expect([hit?.plan.end?.atViolation, rate]).toEqual([undefined, { hits: 10, tries: 10 }])
 })
 
 test('only the reproducer and the runs of other findings keep their files', async () => {
@@ -388,7 +390,7 @@ test('tries end at a broken rule only if its symptom came much later', { tags: [
     const timesUs = [failed.outcome.invariant!.timeUs + lateUs]
     const problems = failed.outcome.problems!.map((each) => (each.type === 'rule' ? each : { ...each, timesUs }))
     const ends = new Set<unknown>()
-    const trials = stuckIf(({ endsAtBrokenRule }) => !ends.add(endsAtBrokenRule))
+    const trials = stuckIf(({ end }) => !ends.add(end?.atBrokenRule && end.atBrokenRule === 'heal'))
     await shrink({ ...failed, outcome: { ...failed.outcome, problems } }, sought, {
       forMs,
       trials: { ...trials, mode: 'real' },

@@ -2,6 +2,7 @@ import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { verify } from '../../../index.ts'
+import { withPlanning } from '../../../nemesis/plan/plan.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runnablePlan } from './options.ts'
@@ -30,7 +31,7 @@ function saved(changed: Partial<Reproducer> = {}, file = join(root, 'stale-read.
 }
 
 test.each(['v6-1', 'v6-2', 'v6-3', 'v6-4'])('the plan of the seed %s is read back as it was', (seed) => {
-  const { leftOut: _leftOut, ...drawn } = planOf({ seed, isSimulated: true })
+  const drawn = withPlanning(planOf({ seed, isSimulated: true }), { leftOut: undefined })
   expect(runnablePlan(readReproducer(saved({ plan: drawn })).plan, 'sim', {})).toEqual(drawn)
 })
 

@@ -1,4 +1,5 @@
 /** A reproducer as a small YAML file for the user's repository. Its paths start in its own directory. */
+
 import { statSync } from 'node:fs'
 import { dirname, isAbsolute, relative, resolve } from 'node:path'
 import * as v from 'valibot'
@@ -8,10 +9,11 @@ import { storedOptions } from '../../../cluster/base/secrets.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { checkLimits } from '../../../cluster/base/value-limits.ts'
 import { parseYaml } from '../../../cluster/base/yaml-text.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { type Plan, withEnd, withPlanning } from '../../../nemesis/plan/plan.ts'
 import { isPlan, planProblem } from '../../../nemesis/plan/plan-schema.ts'
 import { reasonOf } from '../../../results/store/disk.ts'
 import { isFields } from '../../../results/store/fields.ts'
+import { migratedPlan } from '../../../results/store/migrations/plan.ts'
 import { stepsOf } from '../../../results/text/run/steps.ts'
 import { withOnlyScenarios } from '../../planning/inputs/fewer-faults.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
@@ -65,7 +67,8 @@ export function readReproducer(file: string, text?: string): Reproducer {
   const { success, output, issues } = v.safeParse(schema, value)
   if (!success) throw wrong([v.getDotPath(issues[0]) ?? [], issues[0].message].flat().join(': '))
   const { finding, title, mode, failedBefore, mustTakeEffect, operations, keepsSeed, otherPlans } = output
-  const planIn = (plan: unknown): Plan => {
+  const planIn = (stored: unknown): Plan => {
+    const plan = migratedPlan(stored)
     const problem = planProblem(plan)
     if (problem !== undefined || !isPlan(plan)) throw wrong(problem ?? 'it has no plan')
     return withPaths(plan, (path) => pathFrom('', resolve(dirname(file), path)))
@@ -142,7 +145,9 @@ function withFirstScenarios(plan: Plan): Plan {
 }
 
 /** An option that is left out follows the definition, also when its default changes. */
-function withoutDefaults({ leftOut: _leftOut, endsAtViolation: _ends, ...plan }: Plan, mode: Reproducer['mode']): Plan {
+function withoutDefaults(stored: Plan, mode: Reproducer['mode']): Plan {
+  const ended = stored.end?.atViolation === 'hurry' ? stored : withEnd(stored, { atViolation: undefined })
+  const plan = withPlanning(ended, { leftOut: undefined })
   const { name, bug, options } = plan.system
   const { preset } = subjectOf({ system: name, ...(bug !== undefined && { bug }), isSimulated: mode === 'sim' })
   const isDefault = (option: string): boolean =>

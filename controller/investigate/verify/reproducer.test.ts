@@ -32,14 +32,14 @@ test.each([
   expect(reproducerOfFinding(root, finding)?.failedTries?.map(({ seed }) => seed)).toEqual(seeds)
 })
 
-const plan: Plan = { ...examplePlan, rotation: 0 }
+const plan: Plan = { ...examplePlan, rotation: 0, end: { recovery: 'open' } }
 
 test.each<[string, Plan, boolean]>([
   ['another seed', { ...plan, seed: 'other' }, true],
   ['another rotation', { ...plan, rotation: 2 }, true],
-  ['shorter waits after a crash', { ...plan, hurriesAfterCrash: true }, true],
+  ['shorter waits after a crash', { ...plan, end: { recovery: 'open until crash' } }, true],
   ['a moved definition', { ...plan, system: { ...plan.system, name: './moved.yaml' } }, true],
-  ['no rotation', examplePlan, false],
+  ['no rotation', { ...examplePlan, end: { recovery: 'open' } }, false],
   ['other clients', { ...plan, clients: 1 }, false],
 ])('a plan shares the tries of its reproducer only if it fails at the same rate: %s', (_what, other, isShared) => {
   const reproducer = { finding: { signature: 'raft-kv/stuck', sightings: [] }, mode: 'sim', keepsSeed: false } as const

@@ -2,7 +2,7 @@
 
 import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { type Plan, withEnd } from '../../../nemesis/plan/plan.ts'
 import { codeFingerprintOf, isOfTwoVersions } from '../../run/code-fingerprint.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { hasOldCode, type OldCode, oldCodeOf } from '../../run/simulate/old-code.ts'
@@ -219,7 +219,7 @@ export class Verifier {
     const { aimsAtRule, finding, isFromFile, isSearched, mode, planFile } = this.#reproducer
     const isRate = step === 'old rate' || step === 'current rate'
     // A search has chosen the end of its plan. A known issue must not end a try before the named failure.
-    const early = isSearched ? plan : endingAtViolation({ ...plan, ...(aimsAtRule && { endsAtBrokenRule: true }) })
+    const early = isSearched ? plan : endingAtViolation(aimsAtRule ? withEnd(plan, { atBrokenRule: 'heal' }) : plan)
     const endsEarly = this.#issues.length === 0 && (isRate || (isFromFile && step === 'new seeds'))
     const isExact = kind === 'stored plan' && mode === 'sim'
     const ended = isExact ? plan : hurriedFor(finding.layer, endsEarly ? early : runningToEnd(plan))

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { type Plan, withEnd } from '../../../nemesis/plan/plan.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { storeFindings } from '../../../results/findings/findings.fixture.ts'
 import { withoutHits } from '../../../results/findings/findings.ts'
@@ -90,14 +90,16 @@ test.each([
   ['rule', true],
   ['recovery', undefined],
 ] as const)('a try for a failure in the layer %s hurries after a crash: %s', async (layer, hurries) => {
-  const reproducer = { ...measured, plan: { ...plan, hasOpenRecovery: true }, finding: { ...measured.finding, layer } }
-  expect((await verified(() => ({}), { reproducer })).plans[0]?.hurriesAfterCrash).toBe(hurries)
+  const reproducer = { ...measured, plan: withEnd(plan, { recovery: 'open' }), finding: { ...measured.finding, layer } }
+  expect((await verified(() => ({}), { reproducer })).plans[0]?.end?.recovery).toBe(
+    hurries ? 'open until crash' : 'open',
+  )
 })
 
 test('a try that measures ends at its first violation, unless a search has chosen its end', async () => {
   const endsOf = async (isSearched: boolean) => {
     const { plans } = await verified(() => stuck, { reproducer: { ...unmeasured, isSearched, keepsSeed: isSearched } })
-    return plans.slice(0, 2).map(({ endsAtViolation }) => endsAtViolation)
+    return plans.slice(0, 2).map(({ end }) => end?.atViolation && true)
   }
   expect([await endsOf(false), await endsOf(true)]).toEqual([
     [undefined, true],
@@ -161,8 +163,8 @@ test('a bug that has become a crash is not fixed, however many calls try it', as
 
 test('a try goes on after a known issue, and passes', async () => {
   storeIssue('raft-kv/node-crash')
-  const reproducer = { ...measured, plan: { ...plan, endsAtViolation: true } }
-  const outcomeOf = (tried: Plan) => (tried.endsAtViolation ? { ...crash, mainMs: 500 } : crash)
+  const reproducer = { ...measured, plan: withEnd(plan, { atViolation: 'heal' }) }
+  const outcomeOf = (tried: Plan) => (tried.end?.atViolation ? { ...crash, mainMs: 500 } : crash)
   expect(await verified(outcomeOf, { reproducer })).toMatchObject({ answer: 'fixed', passes: 5 })
 })
 

@@ -100,8 +100,8 @@ test('missing options get the values of the bug or defaults', () => {
 
 test.each<[string, unknown]>([
   ['the plan is 7; expected an object', 7],
-  ['plan is 2; expected the version 1', { ...plan, plan: 2 }],
-  ['plan is missing; expected the version 1', {}],
+  ['plan is 3; expected a version up to 2', { ...plan, plan: 3 }],
+  ['plan is missing; expected a version up to 2', {}],
   ['seed is 7; expected a string', { ...plan, seed: 7 }],
   ['system is "raft-kv"; expected an object', { ...plan, system: 'raft-kv' }],
   ['system.options is null; expected an object', { ...plan, system: { ...plan.system, options: null } }],

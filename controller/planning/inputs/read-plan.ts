@@ -8,6 +8,7 @@ import { warn } from '../../../cluster/base/warnings.ts'
 import { type Plan, planVersion } from '../../../nemesis/plan/plan.ts'
 import { planProblem, unknownPlanFields } from '../../../nemesis/plan/plan-schema.ts'
 import { isFields } from '../../../results/store/fields.ts'
+import { migratedPlan } from '../../../results/store/migrations/plan.ts'
 import { type Inline, inlineSystem, requireObjects, systemNamed } from './parts.ts'
 import { type PlanUse, UnsupportedPlan, validPlan } from './validate.ts'
 
@@ -31,7 +32,7 @@ export function readPlan(file: string, use: PlanUse): Plan {
 
 /** The files in `regressions/` contain a plan in the field `plan`. */
 function planIn(given: unknown): unknown {
-  return isFields(given) && isFields(given.plan) ? given.plan : given
+  return migratedPlan(isFields(given) && isFields(given.plan) ? given.plan : given)
 }
 
 /** The same for a plan in memory. */
@@ -74,6 +75,6 @@ function withoutPromisedLevel(plan: Plan, inline: Inline): Plan {
 
 function wrongPlan(file: string | undefined, what: string, cause?: unknown): UsageError {
   const given = [file === undefined ? 'a plan' : setting('plan', file), `: ${what}`]
-  const expected = `a plan of version ${planVersion}, as in a run's plan.json`
+  const expected = `a plan of version ${planVersion} or earlier, as in a run's plan.json`
   return new UsageError({ given, expected, type: setting('plan', 'results/runs/latest/plan.json') }, { cause })
 }

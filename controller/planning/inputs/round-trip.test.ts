@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { assumeMachine, type FailedTrials, onMachine } from '../../../cluster/interfaces/runtime.ts'
 import { systems } from '../../../cluster/systems/index.ts'
-import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan, withPlanning } from '../../../nemesis/plan/plan.ts'
 import { unknownPlanFields } from '../../../nemesis/plan/plan-schema.ts'
 import { canRun } from '../../investigate/shrink/loop.ts'
 import { runnablePlan } from '../../investigate/verify/options.ts'
@@ -37,7 +37,10 @@ const usersSystems = [
 const seeds = ['v6-plain-1', 'v6-plain-2', '3', 'monday', ...Array.from({ length: 20 }, (_none, at) => `v6-${at}`)]
 
 /** The reasons for leaving a fault out differ between machines. */
-const comparable = ({ leftOut = {}, ...plan }: Plan) => ({ ...plan, leftOut: Object.keys(leftOut) })
+const comparable = (plan: Plan) => [
+  withPlanning(plan, { leftOut: undefined }),
+  Object.keys(plan.planning?.leftOut ?? {}),
+]
 
 for (const system of [...usersSystems, ...Object.keys(systems)]) {
   const modes = (['real', 'sim'] as const).filter((mode) => systemNamed(system).runtimes[mode])
@@ -60,7 +63,8 @@ for (const system of [...usersSystems, ...Object.keys(systems)]) {
 
 test.each(['real', 'sim'] as const)('a saved %s reproducer gives its plan back', (mode) => {
   const file = join(dir, 'saved.yaml')
-  const { leftOut: _leftOut, ...plan } = planOf({ system: example, seed: 'v6-3', isSimulated: mode === 'sim' })
+  const drawn = planOf({ system: example, seed: 'v6-3', isSimulated: mode === 'sim' })
+  const plan = withPlanning(drawn, { leftOut: undefined })
   const finding = { signature: 'raft/stuck', sightings: [] }
   const rate = { hits: 1, tries: 1 }
   writeFileSync(file, reproducerText({ finding, title: '', mode, plan, rate, keepsSeed: false, faults: [] }, file))

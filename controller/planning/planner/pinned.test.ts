@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto'
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { type Plan, withPlanning } from '../../../nemesis/plan/plan.ts'
 import { firstSeed } from '../inputs/seed.ts'
 import { plansOfCommand } from './commands.fixture.ts'
 
@@ -27,6 +27,9 @@ test('seeds draw the same plans while their prefix stays', async () => {
 
 /** The reasons for leaving a fault out may be reworded. */
 function hashOf(plans: readonly Plan[]): string {
-  const drawn = plans.map(({ leftOut = {}, ...plan }) => [plan, Object.keys(leftOut)])
+  const drawn = plans.map((plan) => [
+    withPlanning(plan, { leftOut: undefined }),
+    Object.keys(plan.planning?.leftOut ?? {}),
+  ])
   return createHash('sha256').update(JSON.stringify(drawn)).digest('hex').slice(0, 12)
 }

@@ -51,7 +51,7 @@ test("a system's options for its default workload do not reach a workload that l
 
 test('a default fault that the system does not support is left out, with the reason', () => {
   const plan = planOf({ seed: '1', system: 'etcd', nodes: 1 })
-  expect(plan.leftOut).toEqual({ partition: 'a single node has no links to other nodes' })
+  expect(plan.planning?.leftOut).toEqual({ partition: 'a single node has no links to other nodes' })
   expect(new Set(plan.faults.map(({ fault }) => fault))).toEqual(new Set(['kill', 'pause']))
 })
 
@@ -64,20 +64,21 @@ test('a target that the system does not support is not drawn, and refused if the
 })
 
 test('a node without data on its disk is not killed by default', () => {
-  const { faults, leftOut, workload } = planOf({ seed: '1', system: 'maelstrom' })
+  const { faults, planning, workload } = planOf({ seed: '1', system: 'maelstrom' })
   expect(workload.options.rate).toBe(2)
   expect(new Set(faults.map(({ fault }) => fault))).toEqual(new Set(['partition', 'pause']))
-  expect(leftOut?.kill).toContain('would forget its data')
-  expect(planOf({ seed: '1', system: 'maelstrom', systemOptions: { amnesia: false } })).not.toHaveProperty('leftOut')
+  expect(planning?.leftOut?.kill).toContain('would forget its data')
+  expect(planOf({ seed: '1', system: 'maelstrom', systemOptions: { amnesia: false } })).not.toHaveProperty(
+    'planning.leftOut',
+  )
 })
 
 test('everything that is not given has its default', () => {
   const { faults, ...plan } = withTasks(planOf({ seed: '1' }), () => [])
   expect(plan).toEqual({
-    plan: 1,
+    plan: 2,
     seed: 'v6-plain-1',
-    hasDrawnFaults: true,
-    openSettings: ['nodes', 'workload', 'clients'],
+    planning: { hasDrawnFaults: true, openSettings: ['nodes', 'workload', 'clients'] },
     system: { name: 'raft-kv', nodes: 5, options: defaultsOf(systems['raft-kv'].options) },
     workload: { name: 'register', options: { ...defaultsOf(workloads.register.options), payloads: undefined } },
     clients: 10,
@@ -97,8 +98,8 @@ test('by default a long run has all faults, and a short one some that depend on 
 })
 
 test('a single node has no faults that need others', () => {
-  const { faults, leftOut } = planOf({ seed: '1', nodes: 1, durationMs: 600_000 })
-  expect(Object.keys(leftOut ?? {})).toEqual(['partition', 'weather'])
+  const { faults, planning } = planOf({ seed: '1', nodes: 1, durationMs: 600_000 })
+  expect(Object.keys(planning?.leftOut ?? {})).toEqual(['partition', 'weather'])
   expect(faults.map(({ target }) => target.pick)).not.toContain('before-send')
 })
 
@@ -256,5 +257,5 @@ test.each<[Partial<PlanOptions>, true | undefined]>([
   [{ prefersLeader: true }, true],
   [{ prefersLeader: true, availability: 'total' }, undefined],
 ])('with %o, prefersLeader of the plan is %s', (options, expected) => {
-  expect(planOf({ seed: '1', ...options }).prefersLeader).toBe(expected)
+  expect(planOf({ seed: '1', ...options }).clientBehavior?.prefersLeader).toBe(expected)
 })

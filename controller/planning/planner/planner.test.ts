@@ -99,7 +99,7 @@ test.each([
   ['--with keys=2', ['nodes', 'clients']],
   ['--faults kill', undefined],
 ])('a plan of `simulate %s` stores the settings that were left to its seed', (flags, open) => {
-  expect(runsOf(`simulate --seed 1 ${flags}`.trim())[0]?.plan.openSettings).toEqual(open)
+  expect(runsOf(`simulate --seed 1 ${flags}`.trim())[0]?.plan.planning?.openSettings).toEqual(open)
 })
 
 test.for([

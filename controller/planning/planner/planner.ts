@@ -3,7 +3,7 @@
 import { seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
 import type { Variations } from '../../../cluster/base/settings.ts'
 import { phraseParts, setting, UsageError } from '../../../cluster/base/usage.ts'
-import { type OpenSetting, openSettings, type Plan } from '../../../nemesis/plan/plan.ts'
+import { type OpenSetting, openSettings, type Plan, withPlanning } from '../../../nemesis/plan/plan.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import { longChecks, withoutLongChecks } from '../inputs/fewer-faults.ts'
 import type { PlanOptions } from '../inputs/options.ts'
@@ -55,14 +55,9 @@ function drawPlan(subject: Subject, options: PlanOptions): Plan {
   const draw: Draw = { seed: text, random, pick, hasChanges: pick('changes', ranges.changes) }
   const settings = drawSettings(smallAtFirst(ranges, seed), draw)
   const world = ranges.drawWorld?.(random, settings.system.nodes)
-  const nemesis = drawNemesis(ranges, draw, settings)
-  let plan: Plan = {
-    ...settings,
-    ...nemesis,
-    ...(nemesis.hasDrawnFaults && { openSettings: openSettingsOf(options) }),
-    ...(world && { world }),
-    ...(seed.isVaried && drawClients(ranges, settings, pick)),
-  }
+  let plan = drawNemesis(ranges, draw, { ...settings, ...(world && { world }) })
+  if (plan.planning?.hasDrawnFaults) plan = withPlanning(plan, { openSettings: openSettingsOf(options) })
+  if (seed.isVaried) plan = drawClients(ranges, plan, pick)
 
   // 3. Slow syncs, liveness checks and endings may use faults that the profile lacks.
   if (!ranges.isDrill) plan = withSlowSyncs(plan, open, seed)

@@ -133,7 +133,7 @@ test('with `kill:leader`, scenarios kill no follower', () => {
 
 test('a varied plan says which faults the system does not support', () => {
   const [plan] = plansOf({ system: yaml('vary: { faults: [partition, pause] }'), nodes: 1 })
-  expect(plan?.leftOut).toEqual({ partition: 'a single node has no links to other nodes' })
+  expect(plan?.planning?.leftOut).toEqual({ partition: 'a single node has no links to other nodes' })
 })
 
 test('what `vary` or the user names is never drawn', () => {

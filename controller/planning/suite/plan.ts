@@ -1,7 +1,7 @@
 /** The plan of one run of a suite. It plays its tests once, and ends after the last one. */
 import { seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
 import { controlsOf } from '../../../cluster/interfaces/fault.ts'
-import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
+import { nodeNames, type Plan, withEnd } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import { isExtra, nameIn } from '../../../nemesis/registry.ts'
 import { longRun } from '../../../results/analysis/coverage/suite-rows.ts'
@@ -91,12 +91,11 @@ export function planFor(suite: Suite, tests: readonly SuiteTest[], place: Place)
   const isLongRun = tests[0]?.kind === longRun.kind
   const list = isLongRun ? [longRunScenario] : scenariosOf(tests, { suite, ranges, settings, isUsable })
   const plan: Plan = {
-    ...settings,
     ...drawClients(ranges, settings, pick),
     ...(world && { world }),
     durationMs: msPerPlay * Math.max(2, list.length),
-    overtimeMs: 30_000,
-    ...(given.faults === undefined && { hasDrawnFaults: true }),
+    end: { overtimeMs: 30_000 },
+    ...(given.faults === undefined && { planning: { hasDrawnFaults: true } }),
     ...(isUsable('kill') && { sweep: true }),
     ...(list.length > 0 && {
       scenarios: {
@@ -113,7 +112,9 @@ export function planFor(suite: Suite, tests: readonly SuiteTest[], place: Place)
   // The calm cluster is the same in each run, so only one checks it in full. The others measure a failover.
   const opening = checked.examination?.filter(({ task }) => task === 'leader-away')
   const brief =
-    opening && place.at !== thoroughRun ? { ...checked, examination: opening, hasBriefWaits: true } : checked
+    opening && place.at !== thoroughRun
+      ? withEnd({ ...checked, examination: opening }, { hasBriefWaits: true })
+      : checked
   return withAudit(brief, subject, given.isAudited)
 }
 

@@ -261,7 +261,9 @@ test.each([
   ['named', 21, 'vacuous'],
 ])('with a %s fault that had no effect and %i that had one, a run is %s', (how, effects, outcome) => {
   const result = left({ evidence: [missed, ...Array<FaultEvidence>(effects).fill(effective)] })
-  expect(judge({ ...plan, hasDrawnFaults: how === 'drawn' }, workloads.register, result).outcome).toBe(outcome)
+  expect(judge({ ...plan, planning: { hasDrawnFaults: how === 'drawn' } }, workloads.register, result).outcome).toBe(
+    outcome,
+  )
 })
 
 test.each([
@@ -310,7 +312,12 @@ test('one refuted fault makes a run vacuous, and unconfirmed ones do if they are
 })
 
 test('if a fault was left out, the outcome has a note and stays valid', () => {
-  const judged = judge({ ...plan, leftOut: { kill: 'nodes keep no data' } }, workloads.register, left({}), calm)
+  const judged = judge(
+    { ...plan, planning: { leftOut: { kill: 'nodes keep no data' } } },
+    workloads.register,
+    left({}),
+    calm,
+  )
   expect([judged.outcome, judged.notes[0]]).toEqual(['valid', 'the fault kill was left out: nodes keep no data'])
 })
 

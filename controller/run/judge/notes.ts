@@ -58,7 +58,7 @@ export function notesOf(plan: Plan, result: SessionResult): string[] {
     ...removedExitNotes(result),
     ...joinNotes(events),
     ...nonVoterNotes(result),
-    ...Object.entries(plan.leftOut ?? {}).map(([fault, why]) => `the fault ${fault} was left out: ${why}`),
+    ...Object.entries(plan.planning?.leftOut ?? {}).map(([fault, why]) => `the fault ${fault} was left out: ${why}`),
   ]
 }
 

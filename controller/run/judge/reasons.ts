@@ -284,9 +284,9 @@ export function vacuousReasons(
   }
   // A power cut that met no data is still a kill, which is enough unless the user has asked for power cuts.
   const isEnough = (fault: FaultEvidence): boolean =>
-    plan.hasDrawnFaults ? fault.effect !== undefined : tookEffect(fault)
+    plan.planning?.hasDrawnFaults ? fault.effect !== undefined : tookEffect(fault)
   const effects = evidence.filter(isEnough).length
-  if (plan.hasDrawnFaults && effects >= enoughEffects) return []
+  if (plan.planning?.hasDrawnFaults && effects >= enoughEffects) return []
   const needless = needlessFaults(plan, result)
   // Slow syncs only accompany other faults, and a store may never sync.
   const required = evidence.filter(({ planned }) => !planned.target.isOfSyncs)

@@ -5,6 +5,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import { causeOfProblem } from '../../../results/findings/origins.ts'
 import { explain } from '../../../results/headline/why.ts'
+import { migratedPlan } from '../../../results/store/migrations/plan.ts'
 import type { Problem } from '../../../results/store/problems.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { storedPlan } from '../../tests/fixtures/stored-plans.ts'
@@ -120,6 +121,6 @@ function planFor(bug: string, source: number | 'plan' | 'audited'): Plan {
   // The main plan of this bug shows only lost time.
   const name = bug === 'heartbeat-stale-prev-term' ? `${bug}-lost-writes` : bug
   const file = new URL(`../../../regressions/bug-${name}.json`, import.meta.url)
-  const { plan }: { plan: Plan } = JSON.parse(readFileSync(file, 'utf8'))
+  const plan: Plan = migratedPlan(JSON.parse(readFileSync(file, 'utf8')).plan)
   return source === 'plan' ? { ...plan, system: { ...plan.system, name: system } } : plan
 }

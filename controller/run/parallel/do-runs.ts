@@ -127,7 +127,7 @@ async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate
           signal,
           keepsInterrupted: onCutShort !== undefined,
           onProgress: (progress) => onProgress?.(planned, progress),
-          onFailure: onFailure && planned.ending?.atFailure && ((text) => onFailure(planned, text)),
+          onFailure: onFailure && planned.atFailure && ((text) => onFailure(planned, text)),
         })
       : threads.simulate(at, planned)
   const length = typeof jobs === 'number' ? jobs : availableParallelism()

@@ -17,6 +17,7 @@ import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 import type { SessionResult } from '../judge/session-result.ts'
 import { newlyRefused } from '../payload-probe.ts'
 import type { ProbeOptions } from '../probe.ts'
+import { endingSoon } from '../session/end-policy.ts'
 import { probers } from '../simulate/probers.ts'
 import { planAsRun, runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
 import { asWord, type PlannedRun } from './planned-run.ts'
@@ -86,17 +87,16 @@ export async function simulate(
 
 /** Returns the run with the plan that repeats it exactly. So an early end becomes a field of the plan, if it has taken place. */
 async function simulateWithEnding(
-  { plan: whole, ending = {} }: PlannedRun,
+  { plan: whole, atFailure, ending }: PlannedRun,
   options: SimulateOptions,
 ): Promise<{ readonly plan: Plan; readonly run: SimulatedRun }> {
-  const { atFailure, ...limits } = ending
-  if (atFailure !== 'heal') return { plan: whole, run: await runSimulated(whole, { ...options, ending }) }
-  const plan: Plan = { ...whole, endsSoonAfter: 'any-failure' }
-  const run = await runSimulated(plan, { ...options, ending: limits })
+  if (atFailure !== 'end') return { plan: whole, run: await runSimulated(whole, { ...options, ending }) }
+  const plan = endingSoon(whole)
+  const run = await runSimulated(plan, { ...options, ending })
   if (!run.hasNoticedFailure) return { plan: whole, run }
   if (outcomes[run.outcome.outcome].exitCode === 1 || run.isUnrepeated) return { plan, run }
   // The judge has not upheld the failure, so the rest of the plan has yet to be tested.
-  return { plan: whole, run: await runSimulated(whole, { ...options, ending: limits, onFailure: undefined }) }
+  return { plan: whole, run: await runSimulated(whole, { ...options, ending, onFailure: undefined }) }
 }
 
 export async function refusalIn(

@@ -31,6 +31,8 @@ export interface PlannedRun {
   /** It has a plan that failed before, or one near it. */
   readonly isRerun?: true
   readonly ending?: Ending
+  /** A simulation announces its first failure when it occurs. With `end`, it runs a plan that also ends soon afterwards. */
+  readonly atFailure?: 'announce' | 'end'
 }
 
 /** Runs in order. Their plans are drawn when they are needed, as there may be millions of them. */

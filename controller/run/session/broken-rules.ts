@@ -1,6 +1,6 @@
 /**
  * Ends a real run soon after a rule is broken. The rules are asked again and again, because later traffic can prove a suspicion,
- * or refute what the audit had assumed. A simulation ends as its plan says instead, so that it repeats exactly.
+ * or refute what the audit had assumed. A simulation reacts to the first report instead, as a timer would change its fingerprint.
  */
 import type { Cancel, Clock } from '../../../cluster/base/clock.ts'
 import type { TimeLimits } from '../../../nemesis/liveness/time-limits.ts'

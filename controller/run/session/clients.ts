@@ -96,7 +96,7 @@ export class Clients {
       random: random.fork('repeats'),
       operations: workload.operations,
       cues: this.cues,
-      share: exactlyOnce ? plan.repeatShare : undefined,
+      share: exactlyOnce ? plan.clientBehavior?.repeatShare : undefined,
     })
   }
 
@@ -200,19 +200,22 @@ export class Clients {
   #timeLimitsOf(client: number, { f }: Request): number | undefined {
     const { plan, workload } = this.#options
     if (this.#awaited) return Math.max(plan.opTimeoutMs, this.#awaited.timeoutMs)
-    return this.#isMain && client % 3 === 2 && !workload.operations[f]?.readOnly ? plan.patienceMs : undefined
+    return this.#isMain && client % 3 === 2 && !workload.operations[f]?.readOnly
+      ? plan.clientBehavior?.patienceMs
+      : undefined
   }
 
   /** The first write after a change of leader is always read at the old one, which may serve stale data only briefly. */
   #readBack(writer: NodeId | undefined): void {
     const { clock, leaders, plan, system } = this.#options
-    if (plan.readBackShare === undefined) return
+    const share = plan.clientBehavior?.readBackShare
+    if (share === undefined) return
     const random = this.#readBackRandom
     const others = servingNodesOf(system).filter((node) => node !== writer)
     const deposed = others.find((node) => node === leaders.previous)
     const isFirst = leaders.previous !== this.#deposed
     this.#deposed = leaders.previous
-    if (others.length === 0 || !(isFirst || random.chance(plan.readBackShare))) return
+    if (others.length === 0 || !(isFirst || random.chance(share))) return
     const node = deposed !== undefined && (isFirst || random.chance(0.5)) ? deposed : random.pick(others)
     // A read that began in the same microsecond would count as concurrent with the write.
     clock.after(1, () => this.cues.read(node, { timeoutMs: plan.opTimeoutMs }))

@@ -72,7 +72,7 @@ export class FinalChecks {
     const { baseline, clock, enter, finalReads, timeLimits, plan, skipRest, state } = this.#options
     const boundMs = timeLimits.recoveryMs()
     // The run has failed, and reads that no node serves would only time out.
-    const isDecided = (plan.hasOpenPace && state.hasViolation) || timeLimits.isHurried
+    const isDecided = (plan.end?.hasOpenPace && state.hasViolation) || timeLimits.isHurried
     if (isDecided && this.#recovery?.servedMs === undefined) return skipRest()
     enter('final')
     this.#readsBeganUs = clock.monotonicUs()

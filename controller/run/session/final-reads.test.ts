@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { Scheduler } from '../../../cluster/runtimes/sim/scheduler.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { type Plan, withEnd } from '../../../nemesis/plan/plan.ts'
 import { probesOf } from '../../../nemesis/recovery/baseline.ts'
 import { basicFaults as faults } from '../../../nemesis/registry.ts'
 import { type Answer, type Call, ScriptedSystem } from '../../../workloads/fixtures/scripted-system.ts'
@@ -63,7 +63,7 @@ test.each([
     return { type: 'ok', output: f === 'add' ? {} : { value: isBehind ? [] : [...items] } }
   }
   const settings = { seed: '1', faults: [], clients: 3, durationMs, workloadOptions: { rate: 5 } }
-  const plan = { ...planOf({ ...settings, system: 'maelstrom', workload: 'g-set' }), hasOpenRecovery: true }
+  const plan = withEnd(planOf({ ...settings, system: 'maelstrom', workload: 'g-set' }), { recovery: 'open' })
   expect(judged(plan, answer, ['add', 'read']).outcome).toBe(expected)
 })
 

@@ -16,7 +16,7 @@ const away = (task: 'leader-away' | 'followers-away' | 'lead' | 'restart', fault
 })
 const catchUp = { task: 'catch-up' } as const
 const opening: LivenessCheck = [away('leader-away'), away('followers-away'), catchUp]
-const checked: Partial<Plan> = { examination: opening, hasOpenRecovery: true }
+const checked: Partial<Plan> = { examination: opening, end: { recovery: 'open' } }
 
 function fault(name: string, nodes: string, atMs: number, forMs: number, livenessCheck?: LivenessCheck): PlannedFault {
   const target = { pick: 'these', draw: 0, nodes: nodes.split(' ') }
@@ -185,7 +185,7 @@ describe('the time of the plan', () => {
 
   test('stretches for a slow system, if the plan allows that', () => {
     const { evidence, livenessResults } = runModel({
-      plan: { ...plan, hasOpenPace: true },
+      plan: { ...plan, end: { ...plan.end, hasOpenPace: true } },
       model: { electionMs: () => 5000 },
     })
     const { beganUs, endedUs } = evidence[0]!
@@ -196,7 +196,7 @@ describe('the time of the plan', () => {
 
 describe('after a burst of faults', () => {
   const burst = (livenessCheck: LivenessCheck): Partial<Plan> => ({
-    hasOpenRecovery: true,
+    end: { recovery: 'open' },
     faults: [
       fault('kill', 'n3', 1000, 1000, livenessCheck),
       fault('pause', 'n2', 1500, 200),
@@ -294,17 +294,21 @@ describe('a node that needs long to catch up', () => {
       { plan: { faults: restart() }, ending: { majorityMs: 8000 } },
     ],
   ])('has the whole bound %s', (_name, run) => {
-    const { outcome, shortened } = runModel({ ...run, model: slow(110), plan: { ...run.plan, hasOpenRecovery: true } })
+    const { outcome, shortened } = runModel({
+      ...run,
+      model: slow(110),
+      plan: { ...run.plan, end: { recovery: 'open' } },
+    })
     expect([outcome.outcome, shortened]).toEqual(['valid', undefined])
   })
 
   test('has it after a majority has not served', () => {
-    const plan = { examination: [away('followers-away', 'kill')], hasOpenRecovery: true }
+    const plan: Partial<Plan> = { examination: [away('followers-away', 'kill')], end: { recovery: 'open' } }
     expect(verdictOf({ plan, model: { ...slow(110), toCommit: 3 } })).toBe(noProgress)
   })
 
   test.each([true, false])('is reported with the time that it really had. Open recovery: %s', (hasOpenRecovery) => {
-    const plan = { faults: restart([catchUp]), hasOpenRecovery }
+    const plan: Partial<Plan> = { faults: restart([catchUp]), end: hasOpenRecovery ? { recovery: 'open' } : {} }
     const { evidence, history, outcome } = runModel({ model: slow(Infinity), plan })
     const seconds = outcome.recovery!.boundMs / 1000
     expect(outcome.cause).toContain(`${seconds} s after the last fault, some nodes`)

@@ -12,7 +12,6 @@ import { Schedule } from '../../../nemesis/schedule.ts'
 import { isAcknowledgedWrite } from '../../../nemesis/triggers.ts'
 import { History } from '../../../workloads/clients/history.ts'
 import { Clients } from './clients.ts'
-import type { EndPolicy } from './end-policy.ts'
 import { FinalReads } from './final-reads.ts'
 import { LivenessChecks } from './liveness-checks.ts'
 import { RecoveryCheck } from './recovery-check.ts'
@@ -38,7 +37,6 @@ export interface Startup {
 }
 
 export interface PartsOptions extends SessionOptions, Startup {
-  readonly policy: EndPolicy
   readonly random: Random
   readonly state: SessionState
   readonly leaders: LeaderTracker
@@ -71,7 +69,7 @@ export function createParts(options: PartsOptions): SessionParts {
     cues: clients.cues,
     scenarios: plan.scenarios && { ...plan.scenarios, durationMs: plan.durationMs },
     opening: openingOf(plan),
-    hasOpenPace: plan.hasOpenPace,
+    hasOpenPace: plan.end?.hasOpenPace,
     isInMemory: kind.audit && kind.audit.durable === false,
     rotation: plan.rotation,
     checkLiveness: (livenessCheck, aftermath) => livenessChecks.checkLiveness(livenessCheck, aftermath),
@@ -83,7 +81,7 @@ export function createParts(options: PartsOptions): SessionParts {
   })
   const probes = probesFor(options, baseline)
   const timeLimits = new TimeLimits({
-    ...options.policy,
+    ...options.ending,
     plan,
     isSimulated,
     startMs: options.startMs,

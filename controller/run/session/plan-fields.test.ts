@@ -65,7 +65,7 @@ test.each<[string, Failure, boolean]>([
     const { seconds } = runModel({
       audit,
       model: { electionMs: () => Infinity },
-      plan: { durationMs: 2000, hasOpenRecovery: true, hurriesAfterCrash },
+      plan: { durationMs: 2000, end: { recovery: hurriesAfterCrash ? 'open until crash' : 'open' } },
       onStart: (system, clock) =>
         clock.after(1e6, () => {
           system.emit({ type: 'node-dead', node: 'n1', wanted, how: 'exit 1' })
@@ -99,9 +99,7 @@ test.each([
       },
       plan: {
         durationMs: 5000,
-        hasOpenRecovery: true,
-        endsAtViolation: true,
-        ...(hurries && { endsSoonAfter: 'violation' }),
+        end: { recovery: 'open', atViolation: hurries ? 'hurry' : 'heal' },
       },
       onStart: (_system, clock) =>
         clock.after(3e6, () => {
@@ -119,6 +117,8 @@ test.each([
   [60_000, 'valid', 25],
 ])('a light load with %i ms of overtime is %s within %i s', (overtimeMs, expected, mostS) => {
   const workload = { name: 'register', options: { keys: 1, rate: 5 } }
-  const { outcome, seconds } = runModel({ plan: { clients: 1, workload, durationMs: 2000, faults: [], overtimeMs } })
+  const { outcome, seconds } = runModel({
+    plan: { clients: 1, workload, durationMs: 2000, faults: [], end: { overtimeMs } },
+  })
   expect([outcome.outcome, seconds < mostS]).toEqual([expected, true])
 })

@@ -52,7 +52,13 @@ function play(workload: Workload, answer: (call: Call) => Answer, given: Record<
   const clock = new Scheduler()
   const system = new ScriptedSystem({ nodes: ['n1'], scheduler: clock, answer })
   const options = workloadOptions(workload, { rate: 10, ...given })
-  const plan = { ...examplePlan, clients: 3, opTimeoutMs: 100, repeatShare: 0.15, workload: { name: '', options } }
+  const plan = {
+    ...examplePlan,
+    clients: 3,
+    opTimeoutMs: 100,
+    clientBehavior: { repeatShare: 0.15 },
+    workload: { name: '', options },
+  }
   const history: History = new History({ clock, startUs: 0, clients: 3, sink: (event) => clients.observe(event) })
   const [random, { leaders }] = [seededRandom(1), system]
   const clients = new Clients({ plan, system, clock, leaders, history, random, workload, exactlyOnce: true })

@@ -51,7 +51,7 @@ test.each([
   ['two leaders in one term', 1_000, 0],
   ['a leader in each of two terms', 1_001, undefined],
 ])('a plan that ends at a broken rule, with %s before its main phase', (_what, secondTerm, endUs) => {
-  const run = began({ durationMs: 200, faults: [] }, { endsAtBrokenRule: true })
+  const run = began({ durationMs: 200, faults: [] }, { end: { atBrokenRule: 'heal' } })
   for (const [node, term] of Object.entries({ n1: 1_000, n2: secondTerm }))
     run.emit({ type: 'trace', timeUs: 0, node, event: { type: 'role', role: 'leader', term } })
   expect(run.session.phase).toBe('start')

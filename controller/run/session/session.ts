@@ -18,7 +18,6 @@ import { withGuardedClients } from '../../../workloads/definition/guard.ts'
 import { atEveryNode } from '../../../workloads/generators/every-node.ts'
 import { fewOks } from '../judge/reasons.ts'
 import type { Alarm, SessionResult } from '../judge/session-result.ts'
-import { type EndPolicy, endPolicyOf } from './end-policy.ts'
 import { EventLog } from './event-log.ts'
 import type { FailFast } from './fail-fast.ts'
 import { FinalChecks } from './final-checks.ts'
@@ -31,7 +30,6 @@ import { type FirstFailure, Violations } from './violations.ts'
 
 export class Session {
   readonly leaders = new LeaderTracker()
-  readonly policy: EndPolicy
   readonly #options: SessionOptions
   readonly #state: SessionState
   readonly #log: EventLog
@@ -63,7 +61,6 @@ export class Session {
     })
     const plan = { ...options.plan, recoveryMs: recoveryMsOf(options.plan, options.kind) }
     this.#options = { ...options, plan, parts: { ...options.parts, workload } }
-    this.policy = endPolicyOf(plan, options.ending)
     this.#state = {
       phase: 'start',
       startUs: clock.monotonicUs(),
@@ -74,7 +71,6 @@ export class Session {
     this.#log = new EventLog(options.onSystem)
     this.#violations = new Violations({
       ...this.#options,
-      policy: this.policy,
       state: this.#state,
       events: this.#log.events,
       timeLimits: () => this.#parts?.timeLimits,
@@ -272,11 +268,11 @@ export class Session {
     const generator = parts.workload.generator(plan.workload.options, random.fork('workload'))
     const spread = plan.availability === undefined ? generator : atEveryNode(generator)
     clients.run(
-      { generator: spread, prefersLeader: plan.prefersLeader },
+      { generator: spread, prefersLeader: plan.clientBehavior?.prefersLeader },
       () => this.phase === 'main' && this.#leaveMain(),
     )
     if (!plan.scenarios?.endsMain)
-      state.cancelWait = schedule.after(plan.durationMs * 1000, () => this.#endMainWithin(this.policy.overtimeMs))
+      state.cancelWait = schedule.after(plan.durationMs * 1000, () => this.#endMainWithin())
     // The first election may have broken a rule already.
     this.#violations.checkReports()
   }
@@ -287,7 +283,6 @@ export class Session {
     this.#parts = createParts({
       ...shared,
       ...startup,
-      policy: this.policy,
       random,
       events: this.#log.events,
       onHistory: (event) => {
@@ -296,7 +291,7 @@ export class Session {
         this.#failFast?.observe(event)
       },
       onMistake: fail,
-      onPlayed: () => this.#shortened ?? this.#endMainWithin(this.policy.overtimeMs),
+      onPlayed: () => this.#shortened ?? this.#endMainWithin(),
       endMain: (reason) => this.shorten(reason, { isPlanned: true }),
     })
     this.#checks = new FinalChecks({
@@ -312,7 +307,7 @@ export class Session {
   }
 
   /** Ends the main phase as soon as enough ops have succeeded. */
-  #endMainWithin(leftMs: number): void {
+  #endMainWithin(leftMs = this.#options.plan.end?.overtimeMs ?? 0): void {
     const { clock, plan } = this.#options
     if (leftMs > 0 && (this.history?.counts().ok ?? 0) < fewOks)
       this.#state.cancelWait = clock.after(pollMs * 1000, () => this.#endMainWithin(leftMs - pollMs))
@@ -324,7 +319,7 @@ export class Session {
     this.#heal()
     this.#parts?.clients.endMain()
     if (this.#parts === undefined || this.#parts.recoveryCheck.needsClients) this.#leaveMain()
-    else if (this.policy.abandonsOps && this.#state.hasViolation) this.#parts.clients.abandon()
+    else if (this.#options.plan.end?.atViolation === 'hurry' && this.#state.hasViolation) this.#parts.clients.abandon()
     else this.#parts.clients.stop()
   }
 

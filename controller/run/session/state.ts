@@ -18,6 +18,8 @@ export interface SessionOptions extends FinalReadsOptions {
   readonly onSystem: (event: SystemEvent) => void
   readonly onPhase: (phase: Phase) => void
   readonly ending?: Ending | undefined
+  /** Looks for the first failure during the run, even if the plan does not end there. That changes nothing in the run. */
+  readonly isWatched?: boolean
   /** Listens to the messages of the system. The session passes the events on to it, and may end at a violation. */
   readonly audit?: MessageAudit | undefined
   readonly participants?: Participants | undefined

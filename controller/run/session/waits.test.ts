@@ -1,12 +1,15 @@
 /** @module-tag slow */
+
 import { describe, expect, test } from 'vitest'
 import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import type { Scheduler } from '../../../cluster/runtimes/sim/scheduler.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { ScriptedSystem } from '../../../workloads/fixtures/scripted-system.ts'
 import { waitText } from '../progress.ts'
 import { type ModelRun, runModel } from './model-cluster.fixture.ts'
 
-const long = { durationMs: 60_000, hasOpenRecovery: true }
+const long: Partial<Plan> = { durationMs: 60_000, end: { recovery: 'open' } }
+const healingSoon: Partial<Plan> = { ...long, end: { ...long.end, atBrokenRule: 'heal soon' } }
 /** The model has elected n1 in this term. */
 const secondLeaderAt =
   (timeUs: number) =>
@@ -14,20 +17,20 @@ const secondLeaderAt =
     void clock.after(timeUs, () => system.elect('n2', 1))
 
 describe('a broken rule', () => {
-  test.each<ModelRun['ending']>([{ atFailure: 'heal' }, { endsAfterRule: true }])('ends a run with %j', (ending) => {
-    const { isInterrupted, seconds, shortened } = runModel({ plan: long, ending, onStart: secondLeaderAt(5e6) })
+  test('ends a run whose plan says so', () => {
+    const { isInterrupted, seconds, shortened } = runModel({ plan: healingSoon, onStart: secondLeaderAt(5e6) })
     expect([shortened?.reason, isInterrupted]).toEqual(['the rule election-safety had been broken', false])
     expect(seconds).toBeLessThan(12)
-    expect(runModel({ plan: long, ending }).shortened).toBeUndefined()
+    expect(runModel({ plan: healingSoon }).shortened).toBeUndefined()
   })
 
-  test('does not end a run whose caller wants to see further failures', () => {
+  test('does not end a run whose plan wants to see further failures', () => {
     expect(runModel({ plan: long, onStart: secondLeaderAt(5e6) }).shortened).toBeUndefined()
   })
 
   test('ends a wait for the recovery that has already begun', () => {
     const model = { instead: ({ timeUs }: { timeUs: number }) => (timeUs > 59e6 ? 'silent' : undefined) } as const
-    const { seconds } = runModel({ model, plan: long, ending: { endsAfterRule: true }, onStart: secondLeaderAt(70e6) })
+    const { seconds } = runModel({ model, plan: healingSoon, onStart: secondLeaderAt(70e6) })
     expect(seconds).toBeLessThan(85)
   })
 
@@ -42,7 +45,7 @@ describe('a broken rule', () => {
     const onStart = (_system: ScriptedSystem, clock: Scheduler): void => {
       nowUs = () => clock.monotonicUs()
     }
-    const { shortened } = runModel({ plan: long, ending: { endsAfterRule: true }, audit, onStart })
+    const { shortened } = runModel({ plan: healingSoon, audit, onStart })
     expect(shortened && Math.round(shortened.timeUs / 1e6)).toBe(endS)
   })
 })
@@ -62,7 +65,7 @@ describe('the progress of a run', () => {
   test.each<[string, ModelRun]>([
     [
       'n2, n3 to accept a write without the others: 100 s of 120 s',
-      { model: { toElect: 3 }, plan: { examination, hasOpenRecovery: true } },
+      { model: { toElect: 3 }, plan: { examination, end: { recovery: 'open' } } },
     ],
     [
       'a write to succeed after the faults: 10 s of 15 s',

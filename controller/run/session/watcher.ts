@@ -9,7 +9,6 @@ import { guaranteeOf, keyValueModelOf } from '../../../workloads/definition/guar
 import { WorkloadError } from '../../../workloads/definition/guard.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import type { Alarm } from '../judge/session-result.ts'
-import type { Ending } from './end-policy.ts'
 
 /** Times are in µs. */
 export interface Watcher {
@@ -18,8 +17,8 @@ export interface Watcher {
 }
 
 /** Throws a `UsageError` if the run is to freeze at an anomaly, and its workload has no monitor. */
-export function requireWatcher(workload: Workload, plan: Plan, ending: Ending | undefined): void {
-  if (ending?.atFailure !== 'freeze' || watcherIfAny(workload, plan)) return
+export function requireWatcher(workload: Workload, plan: Plan): void {
+  if (plan.end?.atViolation !== 'freeze' || watcherIfAny(workload, plan)) return
   throw new UsageError({
     given: [setting('fail-fast'), ` with the workload '${workload.name}'`],
     expected: 'a workload for a key-value store or a log, which shows anomalies during the run',

@@ -15,7 +15,7 @@ test('a run that is out of time ends its faults, skips the sweep, and still gets
 
 test('it does not heal a stall that a liveness check is waiting for', () => {
   const livenessCheck = [{ task: 'leader-away', fault: 'partition', draw: 1 }] as const
-  const plan = { ...long, examination: livenessCheck, hasOpenRecovery: true } as const
+  const plan = { ...long, examination: livenessCheck, end: { recovery: 'open' } } as const
   const { outcome } = runModel({ plan, model: { toElect: 3 }, windDownAtUs: 10e6 })
   expect(outcome.problems?.map(({ name }) => name)).toEqual(['no progress'])
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { type Plan, withEnd } from '../../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import { auditPanel } from '../../../results/html/run/panels/audit.ts'
 import { violationLines } from '../../../results/text/run/audit.ts'
@@ -8,6 +8,7 @@ import { needsOf } from '../../investigate/verify/reproducer.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { simulate } from '../parallel/finished-run.ts'
+import { freezingIf } from '../session/end-policy.ts'
 import { runSimulated } from './simulate.ts'
 
 const options: PlanOptions = {
@@ -34,8 +35,8 @@ test('a bug that clients do not see is named from the messages, and the audit do
 })
 
 test('--fail-fast and the tries of a search end at the violation', { tags: ['slow'] }, async () => {
-  const frozen = await runSimulated(buggy, { ending: { atFailure: 'freeze' } })
-  const shortened = await runSimulated({ ...buggy, endsAtBrokenRule: true })
+  const frozen = await runSimulated(freezingIf(true, buggy))
+  const shortened = await runSimulated(withEnd(buggy, { atBrokenRule: 'heal' }))
   expect([frozen.outcome.outcome, shortened.outcome.outcome]).toEqual(['invariant', 'invariant'])
   expect(frozen.outcome.notes[0]).toMatch(/^--fail-fast: a message broke the rule leader-contradicts-itself at/)
   for (const timeUs of [frozen.frozen?.timeUs, shortened.shortened?.timeUs])
@@ -46,7 +47,7 @@ test('a run with an open pace ends two failovers after the violation', { tags: [
   const { outcome, shortened } = await runSimulated({
     ...buggy,
     durationMs: 60_000,
-    hasOpenPace: true,
+    end: { ...buggy.end, hasOpenPace: true },
     examination: [],
   })
   expect(shortened!.timeUs - outcome.invariant!.timeUs).toSatisfy((us: number) => us >= 2e6 && us < 3e6)

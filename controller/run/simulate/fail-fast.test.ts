@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest'
+import { withEnd } from '../../../nemesis/plan/plan.ts'
 import { workloads } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { judge } from '../judge/judge.ts'
 import type { SessionResult } from '../judge/session-result.ts'
+import { freezingIf } from '../session/end-policy.ts'
 import { runSimulated } from './simulate.ts'
 
 const buggy = planOf({ bug: 'leader-local-read', durationMs: 20_000, seed: '1', isSimulated: true })
@@ -11,7 +13,7 @@ test('a run of nodes with a bug is frozen within a second after the first violat
   tags: ['slow'],
 }, async () => {
   const whole = await runSimulated(buggy)
-  const { outcome, history, events, frozen } = await runSimulated(buggy, { ending: { atFailure: 'freeze' } })
+  const { outcome, history, events, frozen } = await runSimulated(freezingIf(true, buggy))
   expect([whole.outcome.outcome, outcome.outcome]).toEqual(['illegal', 'illegal'])
   const { alarm, timeUs } = frozen!
   expect(alarm).toMatchObject({ isExact: true, key: outcome.anomaly!.key })
@@ -37,7 +39,7 @@ test.each(['register', 'append'])(
   { tags: ['slow'] },
   async (workload) => {
     const plan = planOf({ workload, durationMs: 8_000, seed: 'v6-7', isSimulated: true })
-    const [plain, watched] = [await runSimulated(plan), await runSimulated(plan, { ending: { atFailure: 'freeze' } })]
+    const [plain, watched] = [await runSimulated(plan), await runSimulated(freezingIf(true, plan))]
     expect(watched.history).toEqual(plain.history)
     expect(watched.events).toEqual(plain.events)
     expect(watched.outcome.outcome).toBe(plain.outcome.outcome)
@@ -73,7 +75,7 @@ test('an alarm during a run whose history is valid after all is a failure of the
 })
 
 test('a plan that ends at its violation heals the faults and does the final reads', { tags: ['slow'] }, async () => {
-  const { outcome, frozen, recovery, seconds } = await runSimulated({ ...buggy, endsAtViolation: true })
+  const { outcome, frozen, recovery, seconds } = await runSimulated(withEnd(buggy, { atViolation: 'heal' }))
   expect([outcome.outcome, outcome.isInterrupted, frozen]).toEqual(['illegal', undefined, undefined])
   expect(recovery?.servedMs).toBeDefined()
   expect(seconds).toBeLessThan((await runSimulated(buggy)).seconds)
@@ -83,6 +85,6 @@ test('a plan that ends at its violation heals the faults and does the final read
 test('a plan that ends at a broken rule stops at the second leader of a term', async () => {
   const system = { system: 'raft-kv-blind', systemOptions: { bug: 'rpc-failure-counts-as-vote' } }
   const plan = planOf({ ...system, hasScenarios: true, seed: 'v6-2', isSimulated: true })
-  const { outcome, shortened } = await runSimulated({ ...plan, endsAtBrokenRule: true })
+  const { outcome, shortened } = await runSimulated(withEnd(plan, { atBrokenRule: 'heal' }))
   expect(outcome.invariant).toMatchObject({ name: 'election-safety', timeUs: shortened?.timeUs })
 })

@@ -11,7 +11,6 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { reasonOf } from '../../../results/store/disk.ts'
 import { readRun } from '../../../results/store/load.ts'
 import { type RunWithoutHistory, shortCommit } from '../../../results/store/run.ts'
-import { freezingIf } from '../session/end-policy.ts'
 import { differences, differenceText } from './differences.ts'
 import { type Archive, baseOf, mirrorOf } from './kept-code/archive.ts'
 import { isKept, keptAs } from './kept-code/cache.ts'
@@ -50,7 +49,7 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
   const source = sourceOf(run)
   if (source === undefined) return undefined
   const { name } = run.plan.system
-  const { cutoff, hasFailedFast } = run.environment
+  const { cutoff } = run.environment
   try {
     const archive = source.read()
     if (archive === undefined) return undefined
@@ -61,7 +60,6 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
     const planOf = (plan: Plan): Plan => ({ ...plan, system: { ...plan.system, name: copy } })
     const again = await runSimulated(planOf(run.plan), {
       repeats: 'never',
-      ending: freezingIf(hasFailedFast),
       cutoff,
       signal: options.signal,
     })

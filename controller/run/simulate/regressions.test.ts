@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { bugs } from '../../../cluster/systems/raft-kv.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { migratedPlan } from '../../../results/store/migrations/plan.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
 import { sampled } from '../../../scripts/case-count.ts'
 import { guaranteeOf } from '../../../workloads/definition/guarantee.ts'
@@ -27,7 +28,11 @@ interface Regression {
 /** Runs all plans in `regressions/`: plans that once failed, and one for each known bug that makes it visible. */
 const folder = new URL('../../../regressions/', import.meta.url)
 const files = readdirSync(folder).filter((file) => file.endsWith('.json'))
-const read = (file: string): Regression => JSON.parse(readFileSync(new URL(file, folder), 'utf8'))
+function read(file: string): Regression {
+  const stored: Regression = JSON.parse(readFileSync(new URL(file, folder), 'utf8'))
+  return { ...stored, plan: migratedPlan(stored.plan) }
+}
+
 const refusedIn = ({ nodes }: SimulatedRun): number =>
   nodes.reduce((sum, { counters }) => sum + (counters.appendsRefused ?? 0), 0)
 

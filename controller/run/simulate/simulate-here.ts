@@ -82,7 +82,7 @@ export interface SimulateOptions extends Observers {
   /** Record the messages, and keep them also if the run is valid. Default: false. */
   readonly keepsMessages?: boolean | undefined
   readonly ending?: Ending | undefined
-  /** Gets a line on the first failure when it occurs. The plan or `ending` says which failures are looked for. */
+  /** Gets a line on the first failure when it occurs. */
   readonly onFailure?: ((text: string) => void) | undefined
   /** The run will not be stored, so it needs no messages and no logs. They take a sixth of its time. Default: false. */
   readonly isDiscarded?: boolean | undefined
@@ -129,7 +129,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   } = options
   const parts = partsOf(plan)
   const { system: kind, workload } = parts
-  requireWatcher(workload, plan, ending)
+  requireWatcher(workload, plan)
   const hash = hashes ? new Digest() : undefined
   const { seed = plan.seed, branches, ...world } = plan.world ?? {}
   let historyMs = (): number => -1
@@ -175,6 +175,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     audit,
     participants,
     isSimulated: true,
+    isWatched: onFailure !== undefined,
     ending,
     random: randomOf(plan.seed),
     onHistory: () => undefined,
@@ -184,7 +185,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
       result = ended
     },
   })
-  const { stallCpuMs } = session.policy
+  const { stallCpuMs } = ending ?? {}
   const isStallCostly = stallCpuMs === undefined ? undefined : watchStall(session, stallCpuMs)
   historyMs = () => (session.startUs === undefined ? -1 : (clock.monotonicUs() - session.startUs) / 1000)
   const act = locates === 'start' ? undefined : locates

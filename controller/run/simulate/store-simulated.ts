@@ -20,7 +20,6 @@ import { createDirectory, createHistory, type DirectoryOptions } from '../direct
 import { describeEnvironment } from '../environment.ts'
 import { WaitInterrupted } from '../project-turn.ts'
 import { revisionOf } from '../revision.ts'
-import { freezingIf } from '../session/end-policy.ts'
 import { needsStacks } from './isolated.ts'
 import { archiveOfLoaded, isMovable } from './kept-code/archive.ts'
 import { keep } from './kept-code/cache.ts'
@@ -41,7 +40,7 @@ export async function storeSimulated(
 ): Promise<TextReport & { dir: string }> {
   // No seed draws an early end, so only the stored plan repeats such a run. Only `replay` knows where a signal has ended it.
   const needsReplay = run.isUnrepeated === true && run.cutoff !== undefined
-  const wholeRepeat = plan.endsSoonAfter && !options.repeatsPlanFile ? options.repeat : undefined
+  const wholeRepeat = plan.end?.atViolation === 'hurry' && !options.repeatsPlanFile ? options.repeat : undefined
   const repeat = wholeRepeat ? undefined : options.repeat
   const { repeatsPlanFile = repeat === undefined } = options
   const { system, workload } = partsOf(plan)
@@ -55,7 +54,6 @@ export async function storeSimulated(
     ...(definition && { definition }),
     repeatsPlanFile,
     ...(wholeRepeat && { wholeRepeat }),
-    ...(run.frozen && { hasFailedFast: true }),
     ...(run.cutoff && { cutoff: run.cutoff }),
     ...(run.logs && { fingerprint: run.digest }),
     ...(run.cpuSeconds && { speed: Number((run.seconds / run.cpuSeconds).toPrecision(2)) }),
@@ -112,12 +110,12 @@ async function recordedAgain(
   run: SimulatedRun,
   { signal }: StoreOptions,
 ): Promise<Pick<SimulatedRun, 'messages' | 'outcome'>> {
-  const { outcome, events, startUs, frozen } = run
+  const { outcome, events, startUs } = run
   // An interrupted run has no time left for that, and a costly storm is played only once.
   if (outcome.outcome === 'valid' || run.isUnrepeated || signal?.aborted) return run
   const keepsMessagesAt = failureTimes(outcome, events, endOfRun(run)).map((timeUs) => startUs + timeUs)
   try {
-    const again = await runSimulated(plan, { keepsMessagesAt, ending: freezingIf(frozen !== undefined), signal })
+    const again = await runSimulated(plan, { keepsMessagesAt, signal })
     const { reproducer } = outcome
     return { ...again, outcome: { ...again.outcome, ...(reproducer && { reproducer }) } }
   } catch (error) {

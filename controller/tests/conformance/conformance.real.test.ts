@@ -14,12 +14,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 function run(planOptions: PlanOptions, { failFast = false } = {}): Promise<EndedRun> {
   const signal = new AbortController().signal
-  return runReal(planOf(planOptions), {
-    root,
-    repeat: 'test',
-    signal,
-    ending: freezingIf(failFast),
-  })
+  return runReal(freezingIf(failFast, planOf(planOptions)), { root, repeat: 'test', signal })
 }
 
 const faultSets: Record<keyof typeof kvWorkloads, readonly string[]> = {

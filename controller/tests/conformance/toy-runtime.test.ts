@@ -112,7 +112,7 @@ test.each(['v6-1', '1'])(
     for (let at = 0; at < runs.count; at++) {
       const { plan, outcome } = await simulate(runs.at(at))
       expect(faultsOf(plan).filter(({ fault }) => fault !== 'kill' && fault !== 'pause')).toEqual([])
-      expect([plan.leftOut?.partition, outcome.outcome]).toEqual([lacksControl, 'valid'])
+      expect([plan.planning?.leftOut?.partition, outcome.outcome]).toEqual([lacksControl, 'valid'])
     }
   },
 )

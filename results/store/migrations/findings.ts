@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import { type Causes, oneForEachCause, type StoredFinding, type StoredSighting } from './duplicates.ts'
 import { withCurrentRepeat, withoutOldFingerprints } from './fields.ts'
+import { migratedPlan } from './plan.ts'
 
 interface FindingsFile<Found> extends Causes<Found> {
   readonly version: number
@@ -17,9 +18,13 @@ export function migratedFindings<Found extends StoredFinding>(
     withCurrentRepeat(example, example.run && join(file.root, example.run))
   return (file.version === 1 ? oneForEachCause(findings.map(fromVersion1), file) : findings).map((finding) => ({
     ...finding,
-    example: repeated(finding.example),
+    example: withCurrentPlan(repeated(finding.example)),
     ...(finding.recent && { recent: finding.recent.map(repeated) }),
   }))
+}
+
+function withCurrentPlan<Example extends object>(example: Example): Example {
+  return 'plan' in example ? { ...example, plan: migratedPlan(example.plan) } : example
 }
 
 function fromVersion1<Found extends StoredFinding>(finding: Found): Found {

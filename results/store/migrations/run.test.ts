@@ -8,7 +8,7 @@ import type { Outcome } from '../outcome.ts'
 import type { Environment } from '../run.ts'
 import { migratedRun } from './campaign.ts'
 import { migratedOutcome, type StoredOutcome } from './outcome.ts'
-import { migratedEnvironment, migratedEvent, migratedEvidence } from './run.ts'
+import { migratedEvent, migratedEvidence, migratedSetup } from './run.ts'
 
 const { environment } = validRun()
 const log = 'panic - It did not lead, 12 ops were answered: it had been cut off from the answering node'
@@ -124,8 +124,19 @@ test('the clues that no run has any longer become notes, once', () => {
 })
 
 function migrated(fields: Partial<Environment>): Environment {
-  return migratedEnvironment({ ...environment, ...fields }, { dir: 'runs/a', outcome: undefined })
+  const setup = { plan: {}, environment: { ...environment, ...fields } }
+  return migratedSetup(setup, { dir: 'runs/a', outcome: undefined }).environment
 }
+
+test.each([
+  [{ hasFailedFast: true }, [], 'freeze'],
+  [{}, ['--fail-fast: the nodes were frozen'], 'freeze'],
+  [{}, [], 'heal'],
+])('--fail-fast of a simulation becomes the end of its plan: %j %j', (fields, notes, atViolation) => {
+  const plan = { end: { atViolation: 'heal', overtimeMs: 1 } }
+  const setup = { plan, environment: { ...environment, mode: 'sim' as const, ...fields } }
+  expect(migratedSetup(setup, { dir: 'runs/a', outcome: { notes } }).plan.end).toEqual({ atViolation, overtimeMs: 1 })
+})
 
 test.each([
   ['npx faultline simulate --bug no-sync --seed v2-7', 'npx faultline simulate --plan runs/a/plan.json'],

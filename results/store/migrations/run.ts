@@ -27,6 +27,7 @@ interface StoredEnvironment {
   readonly repeat: string
   readonly repeatsPlanFile?: boolean
   readonly wholeRepeat?: string
+  readonly hasFailedFast?: boolean
 }
 
 interface OtherFiles {
@@ -34,20 +35,31 @@ interface OtherFiles {
   readonly outcome: { readonly notes: readonly string[] } | undefined
 }
 
-export function migratedEnvironment<Stored extends StoredEnvironment>(
-  stored: Stored,
-  { dir, outcome }: OtherFiles,
-): Stored {
+interface Setup {
+  /** In the current version. */
+  readonly plan: { readonly end?: object }
+  readonly environment: StoredEnvironment
+}
+
+export function migratedSetup<Stored extends Setup>(setup: Stored, { dir, outcome }: OtherFiles): Stored {
+  const { environment, plan } = setup
+  // Releases up to 0.10.0 kept `--fail-fast` out of the plan. Those up to 0.2.0 recorded it only in a note.
+  const hasNote = environment.mode === 'sim' && outcome?.notes.some((note) => /^--fail-fast: /.test(note))
+  return {
+    ...setup,
+    ...((environment.hasFailedFast || hasNote) && { plan: { ...plan, end: { ...plan.end, atViolation: 'freeze' } } }),
+    environment: migratedEnvironment(environment, dir),
+  }
+}
+
+function migratedEnvironment(stored: StoredEnvironment, dir: string): object {
   const environment = withCurrentRepeat(withoutOldFingerprints(stored), dir)
   const { mode, repeat, repeatsPlanFile, wholeRepeat = '' } = environment
   const namesPlanFile = repeat !== stored.repeat || (repeatsPlanFile === undefined && repeat.includes(' --plan '))
-  // Releases up to 0.2.0 recorded only in a note that `--fail-fast` had ended a simulation.
-  const hasFailedFast = mode === 'sim' && outcome?.notes.some((note) => /^--fail-fast: /.test(note))
   return {
     ...environment,
     ...(hasOtherSeed(wholeRepeat) && { wholeRepeat: undefined }),
     ...(mode === 'sim' && namesPlanFile && { repeatsPlanFile: true }),
-    ...(hasFailedFast && { hasFailedFast }),
   }
 }
 

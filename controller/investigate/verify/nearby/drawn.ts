@@ -7,7 +7,7 @@ import type { Random } from '../../../../cluster/base/random.ts'
 import { UsageError } from '../../../../cluster/base/usage.ts'
 import { killsNodes } from '../../../../cluster/interfaces/fault.ts'
 import type { Mode } from '../../../../cluster/interfaces/runtime.ts'
-import { faultsOf, type Plan, payloadsOf, withPayloads } from '../../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan, payloadsOf, withEnd, withPayloads, withPlanning } from '../../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
 import { builtInFaults, changes, diskHarmOf, restartFaults, traitsOf } from '../../../../nemesis/registry.ts'
 import type { Layer } from '../../../../results/findings/relation.ts'
@@ -66,19 +66,20 @@ export function drawnPlan(reproducer: Reproduced, random: Random, scope: Scope):
   )
   const list = (aimed.length > 0 ? aimed : dealt).map((each, at) => ({ ...each, id: `s${at + 1}` }))
   if (drawn?.scenarios === undefined || list.length === 0) return undefined
-  const { durationMs, hasDrawnFaults, hasOpenPace, hasOpenRecovery, openSettings, recoveryMs, scenarios, without } =
-    originalOf(reproducer)
+  const {
+    durationMs,
+    end: { hasOpenPace, recovery } = {},
+    planning = {},
+    recoveryMs,
+    scenarios,
+  } = originalOf(reproducer)
+  const { hasDrawnFaults, openSettings, without } = planning
   const { calmMs, failoverMs } = scenarios ?? drawn.scenarios
-  const { hasDrawnFaults: _hasDrawnFaults, openSettings: _openSettings, ...plan } = withOwnPayloads(drawn, reproducer)
+  const plan = withPlanning(withOwnPayloads(drawn, reproducer), { hasDrawnFaults, openSettings, without })
   return {
-    ...plan,
+    ...withEnd(plan, { ...(hasOpenPace && { hasOpenPace }), ...(recovery && { recovery: 'open' }) }),
     durationMs: Math.max(shortestMs[reproducer.mode], durationMs),
     recoveryMs,
-    ...(hasDrawnFaults && { hasDrawnFaults }),
-    ...(openSettings && { openSettings }),
-    ...(hasOpenPace && { hasOpenPace }),
-    ...(hasOpenRecovery && { hasOpenRecovery }),
-    ...(without && { without }),
     faults: [],
     scenarios: { ...drawn.scenarios, failoverMs, ...(calmMs !== undefined && { calmMs }), list },
   }
@@ -104,7 +105,7 @@ function drawWithOwnFaults(reproducer: Reproduced, random: Random, scope: Scope)
     const [without, ownFaults] = unwantedFaults(reproducer, random, scope)
     const options: Omit<PlanOptions, 'seed'> = {
       ...settingsFor(reproducer, random, scope),
-      without: [...without, ...(originalOf(reproducer).without ?? [])],
+      without: [...without, ...(originalOf(reproducer).planning?.without ?? [])],
       hasChanges: needed.some((kind) => Object.hasOwn({ ...changes, ...restartFaults }, kind)),
       hasAllScenarios: true,
       durationMs: dealtMs,
@@ -125,10 +126,11 @@ function drawWithOwnFaults(reproducer: Reproduced, random: Random, scope: Scope)
 /** The settings that the user has given stay. The planner draws the others. */
 function settingsFor(reproducer: Reproduced, random: Random, scope: Scope): Omit<PlanOptions, 'seed'> {
   const original = originalOf(reproducer)
-  const { availability, clients, isAudited, opTimeoutMs, prefersLeader, sessionTtl = 0, system, workload } = original
+  const { availability, clients, isAudited, opTimeoutMs, system, workload } = original
+  const { prefersLeader, sessionTtl = 0 } = original.clientBehavior ?? {}
   const { keys: _keys, rate: _rate, ...chosen } = workload.options
-  const { openSettings: open = [] } = original
-  const load = original.hasDrawnFaults
+  const { hasDrawnFaults, openSettings: open = [] } = original.planning ?? {}
+  const load = hasDrawnFaults
     ? {
         ...((scope === 'aimed' || !open.includes('workload')) && {
           workload: workload.name,
@@ -165,7 +167,7 @@ function unwantedFaults(reproducer: Reproduced, random: Random, scope: Scope): [
     return harm === 'delay' || harm === 'separation' || (harm === 'death' && used.some(isDeath))
   }
   const milder = isOwnCluster ? Object.keys(known).filter(isMilder) : []
-  const isOpen = isOwnCluster && originalOf(reproducer).hasDrawnFaults === true
+  const isOpen = isOwnCluster && originalOf(reproducer).planning?.hasDrawnFaults === true
   const isWorse = (kind: string): boolean => !isOpen && ![...used, ...milder].includes(kind)
   // These faults overlap the steps of other scenarios, which then rarely reach their aim.
   const noisyTrait = hasDeaths(plan) ? random.chance(0.5) && 'killsRepeatedly' : 'followsDiskWork'

@@ -10,7 +10,7 @@ import { drawTarget } from '../../../../cluster/interfaces/fault.ts'
 import { reportsLeaders } from '../../../../cluster/interfaces/system-kind.ts'
 import { type DrawFaultsOptions, drawFaults } from '../../../../nemesis/draw.ts'
 import { weather } from '../../../../nemesis/faults/link-faults.ts'
-import { nodeNames, type Plan, type PlannedFault } from '../../../../nemesis/plan/plan.ts'
+import { nodeNames, type Plan, type PlannedFault, withPlanning } from '../../../../nemesis/plan/plan.ts'
 import { isExtra, isMembership, nameIn, parseFault } from '../../../../nemesis/registry.ts'
 import { workloadFor } from '../../inputs/parts.ts'
 import { leftOutOf, refuseUnsupported, supportOf, unsupportedTargets, type WhyNot } from '../../inputs/subject.ts'
@@ -46,12 +46,8 @@ const requestFaults = ['weather:reordering', 'weather:duplicating']
  */
 const msPerKind = 6_000
 
-/** Throws a `UsageError` if the run cannot have a fault that it must have. */
-export function drawNemesis(
-  ranges: Ranges,
-  { hasChanges, pick, random }: Draw,
-  plan: Plan,
-): Pick<Plan, 'faults' | 'scenarios' | 'hasDrawnFaults' | 'leftOut' | 'sweep'> {
+/** Adds the faults to a plan. Throws a `UsageError` if the run cannot have a fault that it must have. */
+export function drawNemesis(ranges: Ranges, { hasChanges, pick, random }: Draw, plan: Plan): Plan {
   const { given, subject } = ranges
   const menu = checkedMenu(ranges, plan)
   const { wanted, whyNot } = menu
@@ -85,10 +81,13 @@ export function drawNemesis(
   const nemesis = chosen.faults.length + added.length === 0 ? { faults: [] } : draw(options)
   // The sweep kills nodes.
   const maySweep = ranges.search !== undefined || supported(wanted.names, whyNot).includes('kill')
-  return {
-    ...nemesis,
+  const planning = {
     ...(given.faults === undefined && wanted.subset !== 'all' && { hasDrawnFaults: true }),
     ...leftOutOf(wanted.names, whyNot),
+  }
+  return {
+    ...withPlanning(plan, planning),
+    ...nemesis,
     ...(maySweep && pick('sweep', ranges.sweeps) && { sweep: true }),
   }
 }

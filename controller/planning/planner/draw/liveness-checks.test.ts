@@ -71,8 +71,8 @@ test.each<[string, Partial<PlanOptions>, string, boolean]>([
 test('times that the user has given hold', () => {
   const [open] = plansOf({})
   const [given] = plansOf({ recoveryMs: 3000, durationMs: 9000 })
-  expect([open?.hasOpenRecovery, open?.hasOpenPace]).toEqual([true, true])
-  expect([given?.hasOpenRecovery, given?.hasOpenPace]).toEqual([undefined, undefined])
+  expect([open?.end?.recovery, open?.end?.hasOpenPace]).toEqual(['open', true])
+  expect([given?.end?.recovery, given?.end?.hasOpenPace]).toEqual([undefined, undefined])
 })
 
 test('a plan without a kind of fault has it in no liveness check', () => {

@@ -8,7 +8,7 @@ import {
 } from '../../../../cluster/base/random.ts'
 import { promisedProgress } from '../../../../cluster/interfaces/system-kind.ts'
 import type { FaultTask, LivenessCheck, Task } from '../../../../nemesis/plan/liveness-check.ts'
-import { faultsOf, type Plan, type PlannedFault, tasksOf } from '../../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan, type PlannedFault, tasksOf, withEnd } from '../../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
 import { withoutLongChecks, withTasks } from '../../inputs/fewer-faults.ts'
 import { workloadFor } from '../../inputs/parts.ts'
@@ -72,14 +72,11 @@ export function withLivenessChecks(plan: Plan, ranges: Ranges, { isVaried }: See
   // On real processes, a run that takes many times longer than announced would be a surprise.
   const hasOpenPace = simulatesPrograms(subject) && times.every((each) => each === undefined)
   const random = seededRandom(plan.seed).fork('examinations')
-  return {
-    ...withDrawnTasks(isVaried && isPromised && given.calmMs === undefined ? withoutCalm(plan) : plan, {
-      faults,
-      random,
-    }),
-    ...(hasOpenRecovery && { hasOpenRecovery }),
+  const busy = isVaried && isPromised && given.calmMs === undefined ? withoutCalm(plan) : plan
+  return withEnd(withDrawnTasks(busy, { faults, random }), {
+    ...(hasOpenRecovery && { recovery: 'open' }),
     ...(hasOpenPace && { hasOpenPace }),
-  }
+  })
 }
 
 /** Lets each `catch-up` after faults make a follower necessary for a majority. The built-in store reports its lag itself. */
@@ -106,7 +103,7 @@ export function withFewerChecks(plan: Plan, { subject }: Ranges, { isVaried, num
   if (!isVaried || !simulatesPrograms(subject) || isThorough) return plan
   const { examination: _opening, sweep: _sweep, ...rest } = plan
   const { examination } = withoutLongChecks(plan)
-  return { ...rest, ...(examination && { examination, hasBriefWaits: true }) }
+  return examination ? withEnd({ ...rest, examination }, { hasBriefWaits: true }) : rest
 }
 
 function allowedFaults(plan: Plan, ranges: Ranges): string[] {

@@ -1,7 +1,7 @@
 /** Draws the settings of a run from the ranges: the cluster, the workload and the clients. */
 
 import type { Picker, Random } from '../../../../cluster/base/random.ts'
-import type { Plan } from '../../../../nemesis/plan/plan.ts'
+import { type Plan, withClientBehavior } from '../../../../nemesis/plan/plan.ts'
 import { workloadFor } from '../../inputs/parts.ts'
 import { planWithoutFaults } from '../../inputs/validate.ts'
 import { changesMembers, fewestNodes, fits, highestNamedNode, type OpenFaults, wantedFaults } from '../ranges/needs.ts'
@@ -59,22 +59,27 @@ export function drawSettings(ranges: Ranges, { hasChanges, pick, random, seed }:
 }
 
 /**
- * The clients of a run with a profile. A given timeout holds for all clients, and a given number of clients leaves no
+ * Adds the clients of a run with a profile. A given timeout holds for all clients, and a given number of clients leaves no
  * room for extra readers.
  */
 export function drawClients(
   { backlogBytes, given, isDrill, subject: { kind } }: Ranges,
-  { availability, opTimeoutMs }: Plan,
+  plan: Plan,
   pick: Picker,
-): Pick<Plan, 'backlogBytes' | 'patienceMs' | 'readBackShare' | 'repeatShare'> {
-  if (availability !== undefined) return {}
-  return {
-    ...(backlogBytes !== undefined && { backlogBytes }),
-    ...(given.opTimeoutMs === undefined && opTimeoutMs < longWriteTimeoutMs && { patienceMs: longWriteTimeoutMs }),
-    ...(given.clients === undefined && { readBackShare: pick('read back', [0.1, 0.3]) }),
-    // A write that is repeated during a silence would leave the chosen candidate with a stale log.
-    ...(kind.promises?.exactlyOnce && !isDrill && pick('repeats', [true, true, true, false]) && { repeatShare: 0.15 }),
-  }
+): Plan {
+  const { availability, opTimeoutMs } = plan
+  if (availability !== undefined) return plan
+  return withClientBehavior(
+    { ...plan, ...(backlogBytes !== undefined && { backlogBytes }) },
+    {
+      ...(given.opTimeoutMs === undefined && opTimeoutMs < longWriteTimeoutMs && { patienceMs: longWriteTimeoutMs }),
+      ...(given.clients === undefined && { readBackShare: pick('read back', [0.1, 0.3]) }),
+      // A write that is repeated during a silence would leave the chosen candidate with a stale log.
+      ...(kind.promises?.exactlyOnce &&
+        !isDrill &&
+        pick('repeats', [true, true, true, false]) && { repeatShare: 0.15 }),
+    },
+  )
 }
 
 /** Returns one of the values, or `undefined` in `others` runs for each round of them. */
