@@ -15,7 +15,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 /** The name of the run's failure without its system, or else its outcome. */
 async function resultOfPlan(plan: Plan): Promise<string> {
-  const { outcome } = await runSimulated(plan, { repeats: 'never', isDiscarded: true })
+  const { outcome } = await runSimulated(plan)
   return failuresOf('store', outcome)[0]?.signature.replace(/^[^/]*\//, '') ?? outcome.outcome
 }
 

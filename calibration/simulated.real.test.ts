@@ -6,6 +6,6 @@ import { cases, expectedOutcomeOf, isAlsoSimulated } from './cases.ts'
 
 test.each(cases.filter(isAlsoSimulated))('in simulation: $options', { tags: ['slow'] }, async (each) => {
   const [plan] = plansOfCommand(['simulate', ...each.options.split(' '), '--seed', 'v6-plain-1'])
-  const { outcome } = await runSimulated(plan!, { repeats: 'never' })
+  const { outcome } = await runSimulated(plan!)
   expect([outcome.outcome, outcome.invariant?.name], outcome.cause).toEqual([expectedOutcomeOf(each), each.rule])
 })

@@ -27,12 +27,7 @@ function play(store: readonly string[], scenario: string, seed = 'v6-plain-1') {
 async function playOnce(plan: Plan) {
   // The scenario is played once. The rest of the run has the operations for a verdict.
   const scenarios = { ...plan.scenarios!, healthyWrites: 3, calmMs: plan.durationMs }
-  return (
-    await runSimulated(
-      withTasks({ ...plan, scenarios }, () => []),
-      { repeats: 'never' },
-    )
-  ).outcome
+  return (await runSimulated(withTasks({ ...plan, scenarios }, () => []))).outcome
 }
 
 const cases = Object.entries(stores).flatMap(([name, store]) =>

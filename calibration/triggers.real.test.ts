@@ -51,7 +51,6 @@ test.for(stores)(title, { tags: ['long'] }, async (store) => {
   }
   const caught = new Set<HeldMessage>()
   const { outcome } = await runSimulated(checkedPlan(plan, { mode: 'sim' }), {
-    repeats: 'never',
     onSystem: (event) => {
       if (event.type === 'message-held') caught.add(event.message)
     },

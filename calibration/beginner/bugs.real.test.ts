@@ -15,7 +15,7 @@ test('the fixed example passes, and fails with its first bug', { tags: ['slow'] 
   const outcomeOf = async (bug: string) => {
     const flags = `--set bug=${bug} --seed v6-plain-1 --scenario sleeper --time 8 --clients 3 --with rate=5`
     const [plan] = plansOfCommand(['simulate', '--system', system, ...flags.split(' ')])
-    return (await runSimulated(plan!, { repeats: 'never' })).outcome.outcome
+    return (await runSimulated(plan!)).outcome.outcome
   }
   expect([await outcomeOf('none'), await outcomeOf('reads-at-any-leader')]).toEqual(['valid', 'illegal'])
 })

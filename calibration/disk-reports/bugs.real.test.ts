@@ -23,7 +23,7 @@ async function outcomeOf(name: string, form: Form): Promise<string> {
   const { outcome } =
     name === 'bad-checksum-ends-log'
       ? await runReal(checkedPlan(plan, { mode: 'real' }), { root, signal: new AbortController().signal })
-      : await runSimulated(checkedPlan(plan, { mode: 'sim' }), { repeats: 'never' })
+      : await runSimulated(checkedPlan(plan, { mode: 'sim' }))
   return outcome.outcome
 }
 

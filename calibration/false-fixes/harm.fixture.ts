@@ -8,7 +8,7 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import { type Bug, definition, type Harm } from './project.ts'
 
 export function simulateHarm(bug: Bug, run: Harm['run'], project: string): Promise<SimulatedRun> {
-  return runSimulated(planOf(bug, run, join(project, definition)), { repeats: 'never', isDiscarded: true })
+  return runSimulated(planOf(bug, run, join(project, definition)))
 }
 
 function planOf(bug: Bug, run: Harm['run'], name: string): Plan {

@@ -40,7 +40,7 @@ test.for(bugs)('the plan of bug %# fails with it, and passes without it', { tags
   const outcomeWith = async (names: readonly string[]) => {
     const system = { ...plan.system, name: plant(bug.store, names, copies) }
     const complete = checkedPlan({ ...plan, system }, { mode: 'sim' })
-    return (await runSimulated(complete, { repeats: 'never', isDiscarded: true })).outcome.outcome
+    return (await runSimulated(complete)).outcome.outcome
   }
   expect([await outcomeWith([bug.name]), await outcomeWith([])]).toEqual([bug.outcome, 'valid'])
 })

@@ -35,7 +35,7 @@ async function simulate(directory: string, options: Partial<PlanOptions>) {
   const short = { seed: 'v6-plain-1', clients: 5, durationMs: 10_000, faultLengthMs: 2500, calmMs: 1000 }
   const system = join(directory, 'my-raft.yaml')
   const plan = planOf({ ...short, system, isSimulated: true, workloadOptions: { rate: 20 }, ...options })
-  return (await runSimulated(plan, { repeats: 'never' })).outcome
+  return (await runSimulated(plan)).outcome
 }
 
 test.for([

@@ -21,7 +21,7 @@ test('an assertion turns a bug that harms no client into a finding', { tags: ['l
   const outcomeOf = async (folder: string, bug: string) => {
     const flags = `--seed v6-plain-1 --clients 3 --with rate=10 --time 6 --scenario split-vote --set bug=${bug}`
     const [plan] = plansOfCommand(['simulate', '--system', join(folder, 'kv.yaml'), ...flags.split(' ')])
-    return (await runSimulated(plan!, { repeats: 'never' })).outcome
+    return (await runSimulated(plan!)).outcome
   }
   expect((await outcomeOf(import.meta.dirname, 'same-term-clears-vote')).outcome).toBe('valid')
   expect((await outcomeOf(copy, 'none')).outcome).toBe('valid')

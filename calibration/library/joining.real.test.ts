@@ -8,7 +8,7 @@ import { storedPlan } from '../../controller/tests/fixtures/stored-plans.ts'
 async function simulated(words: string) {
   const system = join(import.meta.dirname, 'joining.yaml')
   const [plan] = plansOfCommand(['simulate', '--system', system, ...words.split(' ')])
-  return runSimulated(plan!, { repeats: 'never' })
+  return runSimulated(plan!)
 }
 
 const changes = '--nodes 3 --clients 3 --with rate=5 --time 20 --fault-length 5 --calm 1 --seed v6-plain-1'
@@ -25,7 +25,7 @@ test.each([
 test('a predecessor that a late request has added again does not keep the new node out', {
   tags: ['long'],
 }, async () => {
-  const { events, outcome } = await runSimulated(storedPlan('rare/late-add'), { repeats: 'never' })
+  const { events, outcome } = await runSimulated(storedPlan('rare/late-add'))
   const reasons = events.flatMap((event) => (event.type === 'member' ? event.why : []))
   expect([outcome.outcome, reasons]).toEqual(['valid', expect.arrayContaining([expect.stringContaining('a new id')])])
 })
@@ -38,7 +38,7 @@ test.each([
   { tags: ['long'] },
   async (bug, expected) => {
     const plan = storedPlan('rare/snapshot-sets-term', { joinedBug: bug })
-    const { outcome } = await runSimulated(plan, { repeats: 'never' })
+    const { outcome } = await runSimulated(plan)
     expect(outcome.outcome).toBe(expected)
   },
 )

@@ -38,5 +38,5 @@ test('a store that needs four of five nodes fails without any promise', { tags: 
 async function outcomeOf(definition: string, flags: string) {
   const words = `--seed v6-plain-1 --clients 5 --with rate=5 --fault-length 2 ${flags}`.split(' ')
   const [plan] = plansOfCommand(['simulate', '--system', definition, ...words])
-  return (await runSimulated(plan!, { repeats: 'never' })).outcome
+  return (await runSimulated(plan!)).outcome
 }

@@ -15,7 +15,7 @@ test.for([
     const options = { ...plan.system.options, bug }
     const system = { ...plan.system, name: join(import.meta.dirname, 'load.yaml'), options }
     const complete = checkedPlan({ ...plan, system }, { mode: 'sim' })
-    return (await runSimulated(complete, { repeats: 'never' })).outcome.outcome
+    return (await runSimulated(complete)).outcome.outcome
   }
   expect([await outcomeWith(name), await outcomeWith('none')]).toEqual([failure, 'valid'])
 })

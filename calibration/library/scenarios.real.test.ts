@@ -26,14 +26,14 @@ test.for([
   const outcomeWith = async (bug = 'none') => {
     const words = `${flags} ${more} --scenario ${scenario} --set bug=${bug}`.split(' ')
     const [plan] = plansOfCommand(['simulate', '--system', system, ...words])
-    return (await runSimulated(plan!, { repeats: 'never' })).outcome.outcome
+    return (await runSimulated(plan!)).outcome.outcome
   }
   expect([await outcomeWith(bug), await outcomeWith()]).toEqual([failure, 'valid'])
 })
 
 test('a death between the two writes of a vote shows vote-and-term-apart', { tags: ['long'] }, async () => {
   const outcomeWith = async (bug: string) =>
-    (await runSimulated(storedPlan('rare/vote-and-term-apart', { bug }), { repeats: 'never' })).outcome.outcome
+    (await runSimulated(storedPlan('rare/vote-and-term-apart', { bug }))).outcome.outcome
   expect([await outcomeWith('vote-and-term-apart'), await outcomeWith('none')]).toEqual(['invariant', 'valid'])
 })
 
@@ -44,7 +44,7 @@ test('split-vote gives a hint for same-term-clears-vote, and none for the correc
   const hintsWith = async (bug: string) => {
     const words = `${flags} --time 6 --scenario split-vote --set bug=${bug}`.split(' ')
     const [plan] = plansOfCommand(['simulate', '--system', system, ...words])
-    const { outcome } = await runSimulated(plan!, { repeats: 'never' })
+    const { outcome } = await runSimulated(plan!)
     return [outcome.outcome, ...(outcome.readings ?? []).map(({ name }) => name)]
   }
   expect(await hintsWith('same-term-clears-vote')).toEqual(['valid', 'candidate-voted-for-another'])
@@ -54,7 +54,7 @@ test('split-vote gives a hint for same-term-clears-vote, and none for the correc
 test('an append that was applied twice is shown as repeated', { tags: ['long'] }, async () => {
   const more = '--workload append --faults kill:all --time 8 --with opsPerKey=100 --set bug=sessions-not-in-snapshot'
   const [plan] = plansOfCommand(['simulate', '--system', system, ...`${flags} ${more}`.split(' ')])
-  const { outcome } = await runSimulated(withClientBehavior(plan!, { repeatShare: 0.5 }), { repeats: 'never' })
+  const { outcome } = await runSimulated(withClientBehavior(plan!, { repeatShare: 0.5 }))
   expect(outcome.cause).toMatch(/double apply.* was sent again with the same client id and serial/)
   expect(outcome.repeatedWrites).toBeGreaterThan(0)
 })

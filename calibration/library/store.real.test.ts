@@ -29,7 +29,7 @@ test('the benchmark refuses an unknown set, and lists the known ones', { tags: [
 test('the correct store survives the loss of its leader', { tags: ['long'] }, async () => {
   const system = join(import.meta.dirname, 'kv.yaml')
   const [plan] = plansOfCommand(['simulate', '--system', system, '--seed', 'v6-plain-1', ...flags.split(' ')])
-  const { outcome } = await runSimulated(plan!, { repeats: 'never' })
+  const { outcome } = await runSimulated(plan!)
   expect(outcome.outcome, outcome.cause).toBe('valid')
 })
 

@@ -17,7 +17,7 @@ async function outcomeOf(scenario: string, write: (project: string) => void) {
   write(project)
   const flags = `--seed v6-plain-1 --nodes 3 --clients 3 --with rate=10 --time 12 --scenario ${scenario}`
   const [plan] = plansOfCommand(['simulate', '--system', join(project, definition), ...flags.split(' ')])
-  const { outcome, cause } = (await runSimulated(endingSoon(plan!), { repeats: 'never' })).outcome
+  const { outcome, cause } = (await runSimulated(endingSoon(plan!))).outcome
   return `${outcome}: ${cause}`
 }
 

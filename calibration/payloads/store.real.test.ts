@@ -16,7 +16,7 @@ import { type Plan, withEnd, withPayloads } from '../../nemesis/plan/plan.ts'
 const system = join(import.meta.dirname, 'kv.yaml')
 const planWith = (systemOptions: Record<string, string>): Plan =>
   withEnd(planOf({ system, seed: 'v6-3', isSimulated: true, systemOptions }), { atViolation: 'hurry' })
-const outcomeOf = async (plan: Plan) => (await runSimulated(plan, { repeats: 'never', isDiscarded: true })).outcome
+const outcomeOf = async (plan: Plan) => (await runSimulated(plan)).outcome
 
 test.for([
   ['any', /^the clients wrote payloads \(letters, unicode, quotes, newlines, empty, large\)/],
@@ -56,7 +56,7 @@ test('the suite builds that backlog before its large values are used up', { tags
 })
 
 test('numbers hide such a bug, and need no probe', async () => {
-  const run = await runSimulated(withPayloads(planWith({ bug: 'raw-newline' }), 'none'), { isDiscarded: true })
+  const run = await runSimulated(withPayloads(planWith({ bug: 'raw-newline' }), 'none'))
   expect([run.outcome.outcome, run.acceptedPayloads]).toEqual(['valid', undefined])
 })
 

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { checkedPlan } from '../../controller/planning/inputs/read-plan.ts'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
+import { simulateToStore } from '../../controller/run/simulate/explain.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { headlineOf } from '../../results/headline/headline.ts'
@@ -37,7 +38,7 @@ async function comparePlan(name: string): Promise<void> {
     const options = { ...plan.system.options, bug }
     const system = { ...plan.system, name: join(import.meta.dirname, 'kv.yaml'), options }
     const complete = checkedPlan({ ...plan, system }, { mode: 'sim' })
-    return (await runSimulated(complete, { repeats: 'never' })).outcome.outcome
+    return (await runSimulated(complete)).outcome.outcome
   }
   expect(await outcomeWith(name)).toBeOneOf(['illegal', 'stuck', 'node-crash', 'invariant'])
   expect(await outcomeWith('none')).toBe('valid')
@@ -46,7 +47,7 @@ async function comparePlan(name: string): Promise<void> {
 test('a failure names its disk event, and says that its plan passes without the fault', async () => {
   const plan = planOf('failed-sync-repeated')
   const system = { ...plan.system, name: join(import.meta.dirname, 'kv.yaml') }
-  const { outcome } = await runSimulated(checkedPlan({ ...plan, system }, { mode: 'sim' }))
+  const { outcome } = await simulateToStore(checkedPlan({ ...plan, system }, { mode: 'sim' }))
   const { clues, trail } = headlineOf(outcome)
   expect(clues).toContainEqual({ text: 'The same plan passes without its disk faults (disk:sync).' })
   expect(trailLines(trail).slice(1, 4)).toEqual([
@@ -59,7 +60,7 @@ test('a failure names its disk event, and says that its plan passes without the 
 test('a message that arrives after the end of a run does not crash the simulation', { tags: ['long'] }, async () => {
   const system = join(import.meta.dirname, 'kv.yaml')
   const [plan] = plansOfCommand(['simulate', '--system', system, '--seed', 'v6-20679'])
-  expect((await runSimulated(plan!, { repeats: 'never' })).outcome.outcome).toBe('valid')
+  expect((await runSimulated(plan!)).outcome.outcome).toBe('valid')
 })
 
 test.for([
@@ -69,7 +70,7 @@ test.for([
   const outcomeWith = async (name = 'none') => {
     const words = `${more} --nodes 3 --time 20 --scenario ${scenario} --set bug=${name}`.split(' ')
     const [plan] = plansOfCommand(['simulate', '--system', join(import.meta.dirname, 'kv.yaml'), ...words])
-    return (await runSimulated(plan!, { repeats: 'never' })).outcome.outcome
+    return (await runSimulated(plan!)).outcome.outcome
   }
   expect([await outcomeWith(bug), await outcomeWith()]).toEqual([failure, 'valid'])
 })

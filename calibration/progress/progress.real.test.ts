@@ -43,10 +43,7 @@ test.each(['--audit', '--no-audit'])(
   async (flag) => {
     const [plan] = plansOf(`kv.yaml --set traits=spares --nodes 5 --faults none --time 2 --seed v6-plain-1 ${flag}`)
     const examination = [{ task: 'followers-away', fault: 'kill', draw: 0, nodes: ['n2', 'n3'] }] as const
-    const { outcome } = await runSimulated(withEnd({ ...plan!, examination }, { hasBriefWaits: true }), {
-      repeats: 'never',
-      isDiscarded: true,
-    })
+    const { outcome } = await runSimulated(withEnd({ ...plan!, examination }, { hasBriefWaits: true }))
     expect(outcome.problems).toEqual([])
     expect(outcome.examinations?.[0]?.absences[0]?.excuse?.text).toContain('n4, n5 never exchanged a message of Raft')
   },
@@ -56,7 +53,7 @@ test('a leader without heartbeats gives a hint', { tags: ['long'] }, async () =>
   const [plan] = plansOf(
     'kv.yaml --set traits=no-heartbeats --nodes 3 --faults pause:follower --time 5 --seed v6-plain-1',
   )
-  const { outcome } = await runSimulated({ ...plan!, examination: [{ task: 'idle' }] }, { repeats: 'never' })
+  const { outcome } = await runSimulated({ ...plan!, examination: [{ task: 'idle' }] })
   expect(explanationOf(outcome)).toContain('a leader that sends no heartbeats')
 })
 
@@ -67,5 +64,5 @@ function plansOf(options: string) {
 
 async function outcomeOf(options: string) {
   const [plan] = plansOf(options)
-  return (await runSimulated(plan!, { repeats: 'never', isDiscarded: true })).outcome
+  return (await runSimulated(plan!)).outcome
 }

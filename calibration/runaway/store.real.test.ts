@@ -6,6 +6,7 @@ import { execa } from 'execa'
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
 import type { PlanOptions } from '../../controller/planning/inputs/options.ts'
 import { planOf } from '../../controller/planning/planner/planner.ts'
+import { simulateToStore } from '../../controller/run/simulate/explain.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 
@@ -68,9 +69,8 @@ describe('a store that runs wild', () => {
       // Each measurement of these leaks visits millions of objects. The other leaks test the usual limit.
       const isCostly = bug === 'leak' || bug === 'leak-small-buffers'
       const lower = isCostly && { system: join(copy({ fields: 'workBudget: 0.3' }), 'store.yaml') }
-      const { outcome } = await runSimulated(
+      const { outcome } = await (tag ? simulateToStore : runSimulated)(
         planFor({ systemOptions: { bug }, ...long, ...lower }),
-        tag ? {} : { repeats: 'never' },
       )
       expect(failuresOf(system, outcome).map(({ signature }) => signature)).toEqual([`store/runaway/${name}`])
       if (name.startsWith('message')) {
@@ -85,9 +85,7 @@ describe('a store that runs wild', () => {
   test('names the active faults, and keeps the anomalies before it', { tags: ['long'] }, async () => {
     const code = (text: string) => withWrongReads(text).replace('log.length >= 10', 'process.uptime() > 5')
     const options = { system: join(copy({ code }), 'store.yaml'), faults: ['pause:n3'], faultLengthMs: 6000 }
-    const { outcome } = await runSimulated(planFor({ ...options, systemOptions: { bug: 'timers' } }), {
-      repeats: 'never',
-    })
+    const { outcome } = await runSimulated(planFor({ ...options, systemOptions: { bug: 'timers' } }))
     expect(outcome.outcome).toBe('illegal')
     expect(outcome.problems?.at(-1)).toMatchObject({
       outcome: 'runaway',
@@ -97,7 +95,7 @@ describe('a store that runs wild', () => {
 
   test('in a loop that has begun to wait for a fault fails if the loop outlasts it', { tags: ['long'] }, async () => {
     const systemOptions = { habit: 'asks-again', bug: 'asks-for-ever' }
-    const { outcome } = await runSimulated(planFor({ ...longPause, systemOptions }), { repeats: 'never' })
+    const { outcome } = await runSimulated(planFor({ ...longPause, systemOptions }))
     expect(outcome.cause).toMatch(/^n2 kept sending `POST \/lease` to n3.* went on when no fault was active/)
   })
 
@@ -105,7 +103,7 @@ describe('a store that runs wild', () => {
     const code = (text: string) =>
       text.replace("isWild('flood') ? 500 : 1", 'process.uptime() > 4 && backup === backups[0] ? 900 : 1')
     const options = { system: join(copy({ code }), 'store.yaml'), faults: ['partition:n2'], faultLengthMs: 6000 }
-    const { outcome } = await runSimulated(planFor(options), { repeats: 'never' })
+    const { outcome } = await runSimulated(planFor(options))
     expect(outcome.cause).toMatch(/^n1 kept sending requests for new connections to n2.*Active faults: partition/)
   })
 
@@ -114,13 +112,13 @@ describe('a store that runs wild', () => {
     const slowStart = 'if (isPrimary) for (let at = 0, sum = 0; at < 3e8; at++) sum = (sum + at) % 7'
     const code = (text: string) => `${text}${slowStart}\nif (isPrimary) setTimeout(() => { for (;;); }, 2000)\n`
     const plan = planFor({ system: join(copy({ code }), 'store.yaml') })
-    const { outcome } = await runSimulated(plan)
+    const { outcome } = await simulateToStore(plan)
     expect([outcome.outcome, outcome.counts.ok > 0]).toEqual(['runaway', true])
   })
 
   test('in its first callback fails too, and is no error in the setup', { tags: ['slow'] }, async () => {
     const directory = copy({ code: (text) => `${text}for (;;) setTimeout(poll, 1)\n` })
-    const { outcome } = await runSimulated(planFor({ system: join(directory, 'store.yaml') }), { repeats: 'never' })
+    const { outcome } = await runSimulated(planFor({ system: join(directory, 'store.yaml') }))
     expect([outcome.outcome, outcome.cause]).toEqual(['runaway', expect.stringContaining('kept scheduling callbacks')])
   })
 
@@ -132,7 +130,7 @@ describe('a store that runs wild', () => {
 
   test('gets as much work as `workBudget` says', { tags: ['slow'] }, async () => {
     const small = join(copy({ fields: 'workBudget: 0.001' }), 'store.yaml')
-    const { outcome } = await runSimulated(planFor({ system: small }), { repeats: 'never' })
+    const { outcome } = await runSimulated(planFor({ system: small }))
     expect(outcome.outcome).toBe('runaway')
   })
 
@@ -202,7 +200,7 @@ describe('the advice of a report raises its limit', () => {
     vi.stubEnv('FAULTLINE_LOOP_LIMIT', '100')
     const outcomeWith = async (fields: string) => {
       const system = join(copy({ code: (text) => `${text}${allocate}\n`, fields }), 'store.yaml')
-      return (await runSimulated(planFor({ system, durationMs: 2000 }))).outcome
+      return (await simulateToStore(planFor({ system, durationMs: 2000 }))).outcome
     }
     const { cause } = await outcomeWith('')
     expect(cause).toContain('kept allocating memory. The limit is 1,200 MB of new memory in one callback')
@@ -217,7 +215,7 @@ describe('the advice of a report raises its limit', () => {
       writeFileSync(join(directory, name), `${readFileSync(system, 'utf8')}${fields}\n`)
       const long = systemOptions.bug === 'leak-buffers' && { durationMs: 20_000 }
       const plan = planFor({ system: join(directory, name), systemOptions, ...long })
-      return (await runSimulated(plan, { repeats: 'never' })).outcome.cause
+      return (await runSimulated(plan)).outcome.cause
     }
     const before = await causeWith('before.yaml', 'workBudget: 0.1')
     const [, variable, value] = /set the variable `(\w+)=(.*?)`/.exec(before) ?? []
@@ -228,7 +226,7 @@ describe('the advice of a report raises its limit', () => {
 
 describe('a correct store passes', () => {
   test('without a warning once its cache is full', { tags: ['long'] }, async () => {
-    const { outcome } = await runSimulated(planFor({ systemOptions: { habit: 'cache-200' } }))
+    const { outcome } = await simulateToStore(planFor({ systemOptions: { habit: 'cache-200' } }))
     expect([outcome.outcome, outcome.warnings]).toEqual(['valid', undefined])
   })
 
@@ -257,7 +255,7 @@ describe('a correct store passes', () => {
   ] as const) {
     test(`with the habit ${habit} and ${JSON.stringify(options)}`, { tags: tag ? [tag] : [] }, async () => {
       if (habit === 'large-saves') vi.stubEnv('FAULTLINE_LOOP_LIMIT', '3')
-      const { outcome } = await runSimulated(planFor({ ...options, systemOptions: { habit } }))
+      const { outcome } = await simulateToStore(planFor({ ...options, systemOptions: { habit } }))
       expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual(['valid', true])
       if (note === undefined) return
       expect(outcome.notes.join('\n')).toContain(note)

@@ -12,7 +12,7 @@ const slowFollower = 'pause:follower,disk:slow:follower'
 
 async function outcomeOf(plan: Plan, bug: string): Promise<string> {
   const changed = { ...plan, system: { ...plan.system, name: system, options: { bug } } }
-  return (await runSimulated(checkedPlan(changed, { mode: 'sim' }), { repeats: 'never' })).outcome.outcome
+  return (await runSimulated(checkedPlan(changed, { mode: 'sim' }))).outcome.outcome
 }
 
 test('the store implements every bug of the tables', () => {

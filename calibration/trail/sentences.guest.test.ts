@@ -63,7 +63,7 @@ test.for(mutants)(
 async function firstFailing(system: string): Promise<Plan | undefined> {
   for (let seed = 1; seed <= seedsPerMutant; seed++) {
     const plan = planOf({ system, seed: `v6-${seed}`, isSimulated: true, durationMs: 10_000, nodes: 3 })
-    const { cutoff, outcome } = await runSimulated(plan, { repeats: 'never', isDiscarded: true })
+    const { cutoff, outcome } = await runSimulated(plan)
     if (outcomes[outcome.outcome].exitCode === 1 && outcome.outcome !== 'runaway' && !cutoff) return plan
   }
   return undefined

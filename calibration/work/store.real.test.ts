@@ -16,7 +16,7 @@ function planOfTest(name: string, bug: string): Plan {
   return runsFor(suite, tests, '1')[0]!.plan
 }
 
-const outcomeOf = async (plan: Plan) => (await runSimulated(plan, { repeats: 'never', isDiscarded: true })).outcome
+const outcomeOf = async (plan: Plan) => (await runSimulated(plan)).outcome
 
 test.for([
   ['long-run', 'drops-late-writes'],

@@ -86,16 +86,16 @@ test('an anomaly is printed before its run ends, and the printed plan repeats th
   expect(out).toMatch(/^ +[\d.]+ +n1 responds +\[.*store.cjs:\d+\]$/m)
   expect(stored.outcome?.recovery?.servedMs).toBeDefined()
   const plan = readPlan(/repeat +npx faultline simulate --plan (\S+)/.exec(out)![1]!, { mode: 'sim', set: {} })
-  expect((await runSimulated(plan, { repeats: 'never' })).digest).toBe(stored.environment.fingerprint)
-  expect((await runSimulated(runningToEnd(plan), { repeats: 'never' })).crashes).not.toEqual([])
+  expect((await runSimulated(plan)).digest).toBe(stored.environment.fingerprint)
+  expect((await runSimulated(runningToEnd(plan))).crashes).not.toEqual([])
 })
 
 test('a run that a signal has cut is repeated with replay, because its plan would go on', async () => {
   const plan = endingSoon(planOf(optionsWith('lies')))
-  const { steps } = await runSimulated(plan, { repeats: 'never' })
-  const run = await runSimulated(plan, { repeats: 'never', cutoff: { step: steps - 5 } })
+  const { steps } = await runSimulated(plan)
+  const run = await runSimulated(plan, { cutoff: { step: steps - 5 } })
   const root = mkdtempSync(join(project, 'runs-'))
-  const { dir } = await storeSimulated(plan, { ...run, isUnrepeated: true }, { root, repeat: 'the whole seed' })
+  const { dir } = storeSimulated(plan, { ...run, isCutShort: true }, { root, repeat: 'the whole seed' })
   expect(readWithoutHistory(dir).environment.repeat).toMatch(/^npx faultline replay \S+ --root /)
 })
 
@@ -127,7 +127,7 @@ test('a run that passes keeps its plan and its fingerprint', async () => {
 test('looking for a failure does not change a run that has one', async () => {
   const plan = planOf(optionsWith('lies'))
   const onFailure = vi.fn()
-  const watched = await runSimulated(plan, { onFailure, repeats: 'never' })
+  const watched = await runSimulated(plan, { onFailure })
   expect(onFailure).toHaveBeenCalledOnce()
-  expect(watched.digest).toBe((await runSimulated(plan, { repeats: 'never' })).digest)
+  expect(watched.digest).toBe((await runSimulated(plan)).digest)
 })

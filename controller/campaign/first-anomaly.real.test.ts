@@ -74,20 +74,20 @@ test.for([
 
 test('the report of a doubted run has the doubt, and the probe changes no run', { tags: ['slow'] }, async () => {
   const plan = planOf({ ...optionsOf('drops'), seed: 'v6-plain-3' })
-  const simulated = await runSimulated(plan, { repeats: 'never' })
+  const simulated = await runSimulated(plan)
   const { digest, outcome } = simulated
-  const run = await storeSimulated(plan, simulated, { root })
+  const run = storeSimulated(plan, simulated, { root })
   const tests = new ResponseTests()
   expect(await tests.discredits({ plan, outcome, run }, 'sim')).toBe(true)
   expect(tests.mistake?.text).toMatch(/n2 acknowledged a write, but it had no effect.*this is a bug in the store/s)
   for (const file of ['report.txt', 'report.html', 'summary.json'])
     expect(readFileSync(join(run.dir, file), 'utf8')).toContain('In a test, n2 acknowledged a write')
-  expect((await runSimulated(plan, { repeats: 'never' })).digest).toBe(digest)
+  expect((await runSimulated(plan)).digest).toBe(digest)
 })
 
 test('an anomaly counts if the probe has no doubt', { tags: ['slow'] }, async () => {
   const plan = planOf(optionsOf('garbles'))
-  const { outcome } = await runSimulated(plan, { repeats: 'never' })
+  const { outcome } = await runSimulated(plan)
   expect([outcome.outcome, await new ResponseTests().discredits({ plan, outcome }, 'sim')]).toEqual(['illegal', false])
 })
 
@@ -97,7 +97,7 @@ test('real processes show the misread refusal too', { tags: ['slow'] }, async ()
 })
 
 test('a malformed response is an anomaly that quotes it', { tags: ['slow'] }, async () => {
-  const judged = async (quirk: string) => (await runSimulated(planOf(optionsOf(quirk)), { repeats: 'never' })).outcome
+  const judged = async (quirk: string) => (await runSimulated(planOf(optionsOf(quirk)))).outcome
   expect((await judged('none')).outcome).toBe('valid')
   expect(await judged('garbles')).toMatchObject({
     outcome: 'illegal',

@@ -64,7 +64,7 @@ test('only the run that a task has found before the storing is stored, and descr
     // A campaign that is killed now leaves the plan.
     expect([listRuns(root), readFindings(root)[0]?.example.plan?.seed]).toEqual([[], 'v6-plain-1'])
     const { plan } = planned.at(1)
-    const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })
+    const { dir } = storeSimulated(plan, await runSimulated(plan), { root })
     return [{ type: 'reproduced', signature, example: { ...example, plan, run: basename(dir) } }]
   })
   const { closing, finding, root, types } = await campaignWith(policy)

@@ -77,6 +77,7 @@ class PartRuns {
   readonly #budget: Budget
   /** Interrupts the runs beside the one that has ended this part. They do not count. */
   readonly #answered = new AbortController()
+  readonly #signal: AbortSignal
   /** The runs in progress, by their ids. */
   readonly #running = new Map<string, Attempt>()
   /** The runs during which the store has changed. Their plans come next. */
@@ -94,6 +95,7 @@ class PartRuns {
     this.#campaign = campaign
     this.#part = part
     this.#shared = shared
+    this.#signal = AbortSignal.any([campaign.options.signal, this.#answered.signal])
     // A listed run counts as done, so it must be whole. A worker may begin its run much later.
     const cutsRuns = planned.mode === 'real' && !Number.isFinite(planned.count) && !campaign.options.doRuns
     this.#budget = new Budget({ ...planned, cutsRuns }, forMs, () => nowOf(campaign.options))
@@ -136,7 +138,7 @@ class PartRuns {
       await doRuns({
         mode: this.#part.planned.mode,
         root,
-        signal: AbortSignal.any([options.signal, this.#answered.signal]),
+        signal: this.#signal,
         jobs,
         removesInterrupted: !policy.keepsValid,
         ...(consent && { consent }),
@@ -205,12 +207,13 @@ class PartRuns {
     return { atFailure: ends ? 'end' : 'announce', ...planned, ending: { stallCpuMs } }
   }
 
-  async #take(finished: FinishedRun): Promise<void> {
-    const { files, options, results, validExamples } = this.#campaign
+  async #take(played: FinishedRun): Promise<void> {
+    const { failedRuns, files, options, results, validExamples } = this.#campaign
     const { emit, queue, waits } = this.#shared
     const { planned } = this.#part
+    if (this.#isOutdated(played)) return emit({ type: 'run outdated', run: played.run })
+    const finished = await failedRuns.explained(played, { signal: this.#signal })
     const { run } = finished
-    if (this.#isOutdated(finished)) return emit({ type: 'run outdated', run })
     if (!(await this.#counts(finished))) return emit({ type: 'run dropped', run })
     const hasFailed = isFailure(run.outcome)
     this.#ended++

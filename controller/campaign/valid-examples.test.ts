@@ -42,7 +42,7 @@ test('`latest` stays on the run that was stored before the example of a hint', a
   onTestFinished(() => rmSync(root, { recursive: true }))
   const planned = simulatedRuns({ faults: [], durationMs: 300, seed: 'v6-plain-9' }, 2)
   const { plan } = planned.at(1)
-  const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })
+  const { dir } = storeSimulated(plan, await runSimulated(plan), { root })
   const finished = await simulate(planned.at(0))
   const run = { ...finished.run, hints: [{ name: 'commit-lags', text: 'n1 lags.' }] }
   const tally = new HintTally()

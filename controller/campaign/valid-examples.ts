@@ -65,9 +65,9 @@ export class ValidExamples {
   /** Returns the directory of the run, unless it was interrupted. */
   async #stored(plan: Plan, repeat: string | undefined, signal: AbortSignal): Promise<string | undefined> {
     try {
-      const run = await runSimulated(plan, { signal })
+      const run = await runSimulated(plan, { signal, isStored: true })
       // After a campaign, `replay latest` and `shrink latest` must get its failure.
-      return (await storeSimulated(plan, run, { root: this.#root, keepsLatest: true, ...(repeat && { repeat }) })).dir
+      return storeSimulated(plan, run, { root: this.#root, keepsLatest: true, ...(repeat && { repeat }) }).dir
     } catch (error) {
       if (error instanceof Interrupted) return undefined
       throw error

@@ -24,6 +24,7 @@ import { definitionOf, systemNamed } from '../planning/inputs/parts.ts'
 import { relocated } from '../planning/inputs/relocate.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
 import { asWord } from '../run/parallel/planned-run.ts'
+import { isInterrupted } from '../terminal/interrupt.ts'
 
 /** Collects the new findings that the tries of another one show. */
 export class OtherFindings {
@@ -45,7 +46,7 @@ export class OtherFindings {
   async store(campaign: string): Promise<void> {
     const root = this.#root
     for (const other of this.#found.splice(0)) {
-      const example = await exampleFrom(root, other)
+      const example = await exampleOfTry(root, other)
       if (example !== undefined) storeExample(other, example, { root, campaign })
     }
   }
@@ -125,7 +126,7 @@ async function storeNewest(root: string, finished: FinishedRun, signature: strin
   const { dir, mode = 'real' } = run
   const example =
     dir === undefined
-      ? await exampleFrom(root, { finished, failure })
+      ? await exampleOfTry(root, { finished, failure })
       : exampleOf({ ...finished, mode, dir }, soughtOf(failure))
   if (example) record(root, shownBy(finding, example, root))
 }
@@ -145,11 +146,16 @@ async function storeOthers(root: string, found: readonly Found[], { plan }: Repr
   const findings: Finding[] = []
   for (const other of found) {
     const finding = stored.find((each) => each.sightings.at(-1)?.campaign === by.name && isSame(other.failure, each))
-    const example = finding && finding.example.run === undefined && (await exampleFrom(root, other))
+    const example = finding && finding.example.run === undefined && (await exampleOfTry(root, other))
     if (example) record(root, { type: 'reproduced', signature: finding.signature, example })
     if (finding) findings.push(finding)
   }
   return findings
+}
+
+/** After Ctrl-C, the try is stored at once. */
+function exampleOfTry(root: string, found: Found): Promise<Example | undefined> {
+  return exampleFrom(root, found, isInterrupted() ? AbortSignal.abort() : new AbortController().signal)
 }
 
 function verifyName(): string {

@@ -22,7 +22,7 @@ import type { DirectoryOptions } from '../run/directory.ts'
 import { WaitInterrupted } from '../run/project-turn.ts'
 import { type EndedRun, runReal } from '../run/run.ts'
 import { endingAfterRule, freezingIf } from '../run/session/end-policy.ts'
-import { runSimulated } from '../run/simulate/simulate.ts'
+import { simulateToStore } from '../run/simulate/explain.ts'
 import { storeSimulated } from '../run/simulate/store-simulated.ts'
 import { type CheckedOptions, checkedOptions, inOptions, type RunOptions } from './options.ts'
 
@@ -102,8 +102,8 @@ function refuseObjects({ inline }: Named): void {
 }
 
 async function simulated(plan: Plan, place: DirectoryOptions): Promise<RunResult> {
-  const ended = await runSimulated(plan)
-  const { dir, text } = await storeSimulated(plan, ended, place)
+  const ended = await simulateToStore(plan)
+  const { dir, text } = storeSimulated(plan, ended, place)
   return { ...readSummary(dir), outcome: ended.outcome.outcome, dir, text }
 }
 

@@ -30,8 +30,9 @@ test.each<[string, Run, Run | undefined, boolean, string]>([
     if (facts) {
       const [codeFingerprint, day, lacksTrail] = facts
       const own = { ...environment, codeFingerprint, startedAt: `2027-01-0${day}T00:00:00.000Z` }
+      const clues = { quoted: [], sources: [], ...(!lacksTrail && { trail: [] }) }
       mkdirSync(join(root, run))
-      writeFileSync(join(root, run, files.outcome), JSON.stringify({ ...outcome, lacksTrail }))
+      writeFileSync(join(root, run, files.outcome), JSON.stringify({ ...outcome, clues }))
       writeFileSync(join(root, run, files.plan), JSON.stringify(plan))
       writeFileSync(join(root, run, files.environment), JSON.stringify(own))
     }

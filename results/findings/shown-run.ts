@@ -15,7 +15,8 @@ export function shownRunOf({ example, recent = [], sightings }: Finding, root: s
   const { codeFingerprint: code, startedAt } = own.environment
   const isLater = startedAt > other.environment.startedAt
   if (code !== undefined && code === other.environment.codeFingerprint) {
-    if (own.outcome?.lacksTrail !== other.outcome?.lacksTrail) return own.outcome?.lacksTrail ? newest : example
+    const [hasOwnTrail, hasOtherTrail] = [own, other].map(({ outcome }) => outcome?.clues?.trail !== undefined)
+    if (hasOwnTrail !== hasOtherTrail) return hasOwnTrail ? example : newest
     return example.isShrunk || isLater ? example : newest
   }
   // `verify` may have made the reproducer later, but with the kept code.

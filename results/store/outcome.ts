@@ -283,8 +283,6 @@ export interface Outcome extends AuditResult {
   readonly diskNeed?: { readonly faults: readonly string[]; readonly passesWithout: boolean }
   /** Present if a search has chosen this run as a reproducer. */
   readonly reproducer?: ReproducerFacts
-  /** The simulation was played only once. A second play adds its trail. */
-  readonly lacksTrail?: true
   /** The nodes' own status at the end of the run. */
   readonly nodes: readonly NodeStatus[]
   readonly faults: FaultCounts

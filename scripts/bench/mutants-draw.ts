@@ -85,7 +85,7 @@ async function isValid(usual: Plan): Promise<boolean> {
   const onProgress = (): void => {
     if (cpuSeconds() > untilS) storm.abort()
   }
-  const options = { repeats: 'never', isDiscarded: true, signal: storm.signal, onProgress } as const
+  const options = { signal: storm.signal, onProgress }
   try {
     return (await runSimulated(plan, options)).outcome.outcome === 'valid'
   } catch (error) {

@@ -7,6 +7,7 @@ import { tryPayloads } from '../../../controller/commands/check-system/payloads.
 import { checkedPlan } from '../../../controller/planning/inputs/read-plan.ts'
 import { planOf } from '../../../controller/planning/planner/planner.ts'
 import { newlyRefused, withProbedPayloads } from '../../../controller/run/payload-probe.ts'
+import { simulateToStore } from '../../../controller/run/simulate/explain.ts'
 import { probers } from '../../../controller/run/simulate/probers.ts'
 import { planAsRun, runSimulated } from '../../../controller/run/simulate/simulate.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
@@ -14,7 +15,6 @@ import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { payloadLines } from '../../../results/headline/payloads.ts'
 
 const options = { prober: probers.sim }
-const tried = { repeats: 'never', isDiscarded: true } as const
 
 function planWith(on: string, effect: string, system = join(import.meta.dirname, 'kv.yaml')): Plan {
   const settings = { systemOptions: { on, effect }, workloadOptions: { payloads: 'all' }, recoveryMs: 2000 }
@@ -37,19 +37,19 @@ test.for([
 ] as const)(
   '%s values that make a node %s fail the run, until its line limits them',
   async ([on, effect, name, line]) => {
-    const run = await runSimulated(planWith(on, effect), tried)
+    const run = await runSimulated(planWith(on, effect))
     const lines = payloadLines(run.outcome)
     expect([run.outcome.outcome, lines.at(-1)]).toEqual([name, line])
     expect(lines.join(' ')).not.toContain('passes with numbers')
     const limited = planWith(on, effect, definitionWith(line))
     for (const plan of [limited, planAsRun(limited, run)])
-      expect((await runSimulated(plan, tried)).outcome.outcome).toBe('valid')
+      expect((await runSimulated(plan)).outcome.outcome).toBe('valid')
     expect(await newlyRefused(planAsRun(limited, run), options)).toBeDefined()
   },
 )
 
 test('a failure that the probe cannot see says which kind it needs', async () => {
-  const { outcome } = await runSimulated(planWith('quotes', 'forget'))
+  const { outcome } = await simulateToStore(planWith('quotes', 'forget'))
   expect(payloadLines(outcome)).toEqual([
     expect.stringMatching(/^The same plan passes with numbers\. .*\(kind quotes\)\.$/),
     expect.stringContaining('kv.yaml'),
@@ -60,7 +60,7 @@ test('a failure that the probe cannot see says which kind it needs', async () =>
 test.for(['letters', 'large'])('an error in place of a crash on %s values is a fix', async (on) => {
   const crashed = await withProbedPayloads(planWith(on, 'crash'), options)
   const fixed = checkedPlan(crashed, { mode: 'sim', set: { effect: 'refuse' } })
-  expect((await runSimulated(fixed, tried)).outcome.outcome).toBe('valid')
+  expect((await runSimulated(fixed)).outcome.outcome).toBe('valid')
   expect(await newlyRefused(fixed, options)).toBeUndefined()
 })
 

@@ -13,7 +13,7 @@ test('a run arrives with its files', { tags: ['slow'] }, async () => {
   try {
     const plan = planOf({ system: 'stale-replica', faults: [], durationMs: 2_000, seed: '1' })
     const worker = join(root, 'worker')
-    const { dir } = await storeSimulated(plan, await runSimulated(plan), { root: worker, repeat: 'run' })
+    const { dir } = storeSimulated(plan, await runSimulated(plan), { root: worker, repeat: 'run' })
     const runs = join(root, 'runs')
     const received = receiveRun(runs, packRun(dir))
     expect({ ...readRun(received), dir, name: basename(dir) }).toEqual(readRun(dir))

@@ -102,7 +102,7 @@ async function resultOf(
   const startMs = performance.now()
   try {
     const next = (): PlannedRun | undefined => (signal.aborted ? undefined : left.shift())
-    const onFinished = (one: FinishedRun): void => void finished.push(one)
+    const onFinished = ({ simulated: _tooLarge, ...one }: FinishedRun): void => void finished.push(one)
     await doRuns({ mode, next, isTimeOver: () => false, onFinished, root: place, signal }, threads)
     const ms = performance.now() - startMs
     if (root !== undefined) return { finished, ms }

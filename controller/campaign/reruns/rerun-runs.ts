@@ -32,6 +32,7 @@ export class RerunRuns implements TestRuns {
     const [id, rerun] = [...this.#all][this.#given] ?? []
     // The first run is the most likely to fail, so it gets the machine to itself.
     if (id === undefined || rerun === undefined || (this.#given === 1 && this.done.length === 0)) return undefined
+    this.#given++
     const { kind, mode, plan } = rerun
     return {
       id,
@@ -39,7 +40,6 @@ export class RerunRuns implements TestRuns {
       group: asWord(plan.workload.name),
       plan: this.#hasKnownIssues ? withUsualEnd(plan) : plan,
       isRerun: true,
-      isLikelyToFail: this.#given++ === 0,
       // A stored simulation already says how it ends, and then repeats exactly.
       ...(kind === 'stored plan' && mode === 'sim' && { atFailure: 'announce' }),
     }

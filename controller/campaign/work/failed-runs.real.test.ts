@@ -19,7 +19,7 @@ test('a finding keeps its first play, or else its plan, if the simulation that s
   )
   const system = join(projectWith({ 'forgetful.mjs': code, 'kv.yaml': read('forgetful.yaml') }), 'kv.yaml')
   const seeds = simulatedRuns({ system, seed: 'v6-plain-1', durationMs: 1_000, faults: [] }, 1)
-  const { firstPlay, ...finished } = await simulate({ ...seeds.at(0), isTry: true })
+  const { simulated, ...finished } = await simulate({ ...seeds.at(0), isTry: true })
   const [root, failed, stop] = [projectWith({}), new FailedRuns(), new AbortController()]
   failed.add(finished)
   const campaign = { name: 'night', runs: [finished.run], finished: 1 }
@@ -34,9 +34,12 @@ test('a finding keeps its first play, or else its plan, if the simulation that s
   expect(listRuns(root)).toEqual([whole?.run])
 
   const local = new FailedRuns()
-  local.add({ ...finished, firstPlay: firstPlay! })
+  local.add({ ...finished, simulated: simulated! })
   const once = await local.storedAsItIs(finding, { root, signal: stop.signal })
-  expect(readWithoutHistory(join(root, once!.run!)).outcome).toMatchObject({ outcome: 'illegal', lacksTrail: true })
+  expect(readWithoutHistory(join(root, once!.run!)).outcome).toMatchObject({
+    outcome: 'illegal',
+    notes: expect.arrayContaining([expect.stringContaining('played only once')]),
+  })
 
   // The time of a search ends before its best plan is played again.
   const limit = new AbortController()
@@ -47,8 +50,8 @@ test('a finding keeps its first play, or else its plan, if the simulation that s
     soughtOf(finished.run.failures[0]!),
     search,
   )
-  expect([limit.signal.aborted, readWithoutHistory(join(root, shrunk!.run!)).outcome?.lacksTrail]).toEqual([
+  expect([limit.signal.aborted, readWithoutHistory(join(root, shrunk!.run!)).outcome?.clues?.trail]).toEqual([
     true,
-    undefined,
+    expect.anything(),
   ])
 })

@@ -1,4 +1,4 @@
-/** The failed runs of a campaign from which its findings get their reproducers. */
+/** The failed runs of a campaign from which its findings get their reproducers. Each of them is explained once. */
 
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
@@ -8,10 +8,10 @@ import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { exampleIn } from '../../../results/findings/findings.ts'
 import { isNamedAfter } from '../../../results/findings/grouping.ts'
 import { hasName } from '../../../results/findings/relation.ts'
-import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import { explainFinished, type FinishedRun } from '../../run/parallel/finished-run.ts'
 import { WaitInterrupted } from '../../run/project-turn.ts'
-import { playedAgain } from '../../run/simulate/late-trail.ts'
-import { Interrupted, isIsolated, runSimulated } from '../../run/simulate/simulate.ts'
+import { type ExplainOptions, explain } from '../../run/simulate/explain.ts'
+import { Interrupted, isIsolated } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 
 export interface FailedRun extends FinishedRun {
@@ -20,7 +20,7 @@ export interface FailedRun extends FinishedRun {
 
 interface Place {
   readonly root: string
-  /** Ends the simulations that storing a run needs. */
+  /** Ends the explanation of a run, which is then stored without it. */
   readonly signal: AbortSignal
 }
 
@@ -31,6 +31,28 @@ export class FailedRuns {
   readonly #firstWithKind = new Map<string, FinishedRun>()
   /** The directories that simulated runs have got. */
   readonly #stored = new Map<string, string>()
+  /** The signatures of the failures that have been explained. Further failures of these kinds are only counted. */
+  readonly #explained = new Set<string>()
+  #explaining: Promise<unknown> = Promise.resolve()
+
+  /**
+   * Explains a simulation of the user's programs if it has a new kind of failure, and returns other runs as they are. Call
+   * this before the run counts, because a failure that does not repeat is no finding. Rejects as `explain` does.
+   */
+  async explained(finished: FinishedRun, options: ExplainOptions): Promise<FinishedRun> {
+    const isNew = (): boolean => signaturesOf(finished).some((each) => !this.#explained.has(each))
+    if (finished.run.mode !== 'sim' || !isNew() || !isIsolated(finished.plan.system.name)) return finished
+    // Runs end side by side, often with the same failure.
+    const turn = this.#explaining.then(async () => {
+      if (!isNew()) return finished
+      const explained = (await unlessInterrupted(explainFinished(finished, options))) ?? finished
+      if (explained.simulated?.isExplained)
+        for (const signature of signaturesOf(explained)) this.#explained.add(signature)
+      return explained
+    })
+    this.#explaining = Promise.allSettled([turn])
+    return turn
+  }
 
   /** Returns whether the run is the first with one of its signatures. */
   add(finished: FinishedRun): boolean {
@@ -71,23 +93,29 @@ export class FailedRuns {
     return first && this.#store(first, place)
   }
 
-  /** A simulated run may have to be repeated for its files. */
-  async #store({ run, plan, firstPlay, recorded }: FinishedRun, place: Place): Promise<string | undefined> {
+  /** A simulated run has no files yet. It is explained now, unless `explained` has done that. */
+  async #store(finished: FinishedRun, { root, signal }: Place): Promise<string | undefined> {
+    const { plan, run, simulated: first = finished } = finished
     const { id, mode, repeat, dir = this.#stored.get(id) } = run
     if (mode !== 'sim' || (dir !== undefined && existsSync(dir))) return dir && basename(dir)
-    // A built-in store is simulated in a moment, so its run is always stored.
-    const signal = isIsolated(plan.system.name) ? place.signal : undefined
-    if (signal?.aborted && !recorded && !firstPlay) return undefined
-    try {
-      const again = { takesStacks: true, signal }
-      const simulated =
-        recorded ?? (await (firstPlay ? playedAgain(plan, firstPlay, again) : runSimulated(plan, again)))
-      const stored = await storeSimulated(plan, simulated, { root: place.root, repeat, signal })
-      this.#stored.set(id, stored.dir)
-      return basename(stored.dir)
-    } catch (error) {
-      if (error instanceof Interrupted || error instanceof WaitInterrupted) return undefined
-      throw error
-    }
+    const explained = await unlessInterrupted(explain(plan, first, { signal }))
+    if (explained === undefined) return undefined
+    const stored = storeSimulated(plan, explained, { root, repeat })
+    this.#stored.set(id, stored.dir)
+    return basename(stored.dir)
+  }
+}
+
+function signaturesOf({ run }: FinishedRun): string[] {
+  return kindsOf(run.failures).map(({ signature }) => signature)
+}
+
+/** The run of a worker cannot be stored without a play on this machine. */
+async function unlessInterrupted<Result>(work: Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await work
+  } catch (error) {
+    if (error instanceof Interrupted || error instanceof WaitInterrupted) return undefined
+    throw error
   }
 }

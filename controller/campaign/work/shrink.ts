@@ -30,12 +30,12 @@ export const shrink: Task = {
 }
 
 async function fromSimulated(
-  { plan, run: { repeat }, failure, recorded }: FailedRun,
+  { plan, run: { repeat }, failure, simulated }: FailedRun,
   finding: Finding,
   turn: Turn,
 ): Promise<Example | undefined> {
   const { trials, leftMs } = turn
-  const example = await simulatedExample({ plan, repeat, recorded }, soughtFor(failure, finding, turn), {
+  const example = await simulatedExample({ plan, repeat, simulated }, soughtFor(failure, finding, turn), {
     ...searchIn(turn),
     // Real runs can regroup the simulated failures into a new finding, so this may be the real part.
     trials: { ...trials, mode: 'sim' },

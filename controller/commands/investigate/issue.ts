@@ -20,9 +20,7 @@ import { defaultRoot, readRun } from '../../../results/store/store.ts'
 import { issueText } from '../../../results/text/issue.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { readJudged } from '../../run/judge/judge-interrupted.ts'
-import { mayAddTrail } from '../../run/simulate/late-trail.ts'
 import { safeJson } from '../../terminal/safe-output.ts'
-import { replayForTrail } from './replay.ts'
 
 export function issueCommand(): Command {
   return new Command('issue')
@@ -96,9 +94,8 @@ function forget(root: string, given: string): void {
   console.log(`${signature} is deleted. A campaign that sees it again reports it as new.`)
 }
 
-async function print(finding: Finding | undefined, stored: LoadedRun, named?: Wanted): Promise<void> {
-  const whole = mayAddTrail(stored) ? await replayForTrail(stored) : stored
-  const run = named ? headedBy(named, whole) : whole
+function print(finding: Finding | undefined, stored: LoadedRun, named?: Wanted): void {
+  const run = named ? headedBy(named, stored) : stored
   const { name, options } = run.plan.system
   // Loading a definition would execute it, so only a built-in system has its options explained.
   const text = issueText(finding, run, Object.hasOwn(systems, name) ? systemNamed(name).options : {})

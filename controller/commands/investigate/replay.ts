@@ -11,7 +11,6 @@ import pc from 'picocolors'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { warn } from '../../../cluster/base/warnings.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { editStep } from '../../../results/findings/advice.ts'
 import { withProblemNamed } from '../../../results/findings/failures.ts'
@@ -36,7 +35,14 @@ import {
   worstOf,
 } from '../../../results/store/outcome.ts'
 import type { LoadedRun, RunWithoutHistory } from '../../../results/store/run.ts'
-import { defaultRoot, files, readRun, readWithoutHistory } from '../../../results/store/store.ts'
+import {
+  defaultRoot,
+  files,
+  readRun,
+  readWithoutHistory,
+  writeMessages,
+  writeOutcome,
+} from '../../../results/store/store.ts'
 import { exitCodeOfRuns } from '../../campaign/verdict.ts'
 import { storeMeasurement } from '../../investigate/ledger/rates.ts'
 import { focusedTries } from '../../investigate/shrink/focus.ts'
@@ -62,8 +68,8 @@ import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import { version } from '../../run/environment.ts'
 import { doRuns } from '../../run/parallel/do-runs.ts'
 import { differences, differenceText } from '../../run/simulate/differences.ts'
+import { explain, needsStacks, simulateToStore } from '../../run/simulate/explain.ts'
 import { printedCode, withCode } from '../../run/simulate/kept-code/excerpts.ts'
-import { addTrail } from '../../run/simulate/late-trail.ts'
 import { checkNodeSupport, runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated, writeLogs } from '../../run/simulate/store-simulated.ts'
 import { endOfRunText, showProgress } from '../../terminal/display.ts'
@@ -134,19 +140,6 @@ export function replayCommand(): Command {
     })
 }
 
-/** Adds the trail to a run that this machine has played only once. Otherwise the run stays as it is. */
-export async function replayForTrail(run: LoadedRun): Promise<LoadedRun> {
-  warn(`Repeating ${run.name} for its trail.`)
-  const again = await simulatedAgain(relocated(run), { takesStacks: true }).catch((error: unknown) => {
-    if (!(error instanceof UsageError)) throw error
-    warn(error.message)
-  })
-  if (again && differences(run, again).length === 0) addTrail(run, again)
-  else
-    warn(`The run does not repeat, so it gets no trail. ${releaseChange(run) ?? 'The store may have changed since.'}`)
-  return readRun(run.dir)
-}
-
 interface Replayed {
   readonly run: RunWithoutHistory
   /** The finding that was given instead of the run. */
@@ -187,9 +180,8 @@ function refuseUnusedOptions(
 /** Repeats a simulated run and prints any difference. The store or faultline has then changed. */
 async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: Wanted): Promise<number> {
   const simulate = (more?: SimulateOptions): Promise<SimulatedRun> => simulatedAgain(run, more)
-  const addsTrail = run.outcome?.lacksTrail === true && options.inspect === undefined
   const again = await (options.inspect === undefined
-    ? simulate({ takesStacks: addsTrail })
+    ? simulate()
     : simulateInDebugger({ run, named, simulate }, options))
   const { faultline, fingerprint, git, node } = run.environment
   const different = differences(run, again)
@@ -215,10 +207,7 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
     }
     return outcomes.harness.exitCode
   }
-  if (addsTrail && isWritable(run.dir)) {
-    addTrail(run, again)
-    writeReport(run.dir, undefined, named)
-  }
+  const stored = options.inspect === undefined ? await withTrail(run, again, named) : run.outcome
   const { outcome } = again.outcome
   const { history, events, evidence } = run
   const judged = run.outcome ? 'and the outcome' : 'but no outcome was recorded'
@@ -228,7 +217,7 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
   if (fingerprint && fingerprint !== again.digest)
     console.log('The nodes sent other bytes than in the stored run, without an effect on these events.')
   // A replay records no tape, so the trail is that of the stored run.
-  const whole = run.outcome?.clues?.trail && run.outcome.cause === again.outcome.cause ? run.outcome : again.outcome
+  const whole = stored?.clues?.trail && stored.cause === again.outcome.cause ? stored : again.outcome
   const shown = named ? withProblemNamed(labelOf(run.plan), whole, named) : whole
   const lines = [
     ...explanationOf(shown).split('\n'),
@@ -238,6 +227,20 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
   ]
   console.log(`${outcomeWord(outcome)}: ${lines.map(visible).join('\n')}`)
   return outcomes[outcome].exitCode
+}
+
+/** Explains a failure of the user's programs that was stored without its trail. Returns the outcome of the run. */
+async function withTrail(run: LoadedRun, replayed: SimulatedRun, named?: Wanted): Promise<Outcome | undefined> {
+  const { dir, outcome, plan } = run
+  if (!replayed.logs || !outcome || outcome.clues?.trail || !needsStacks(outcome)) return outcome
+  const { messages = [], outcome: explained } = await explain(plan, replayed)
+  if (!explained.clues?.trail) return outcome
+  if (isWritable(dir)) {
+    if (messages.length > 0) writeMessages(dir, messages)
+    writeOutcome(dir, { ...explained, ...(outcome.reproducer && { reproducer: outcome.reproducer }) })
+    writeReport(dir, undefined, named)
+  }
+  return explained
 }
 
 function isWritable(dir: string): boolean {
@@ -250,7 +253,7 @@ function isWritable(dir: string): boolean {
 }
 
 function simulatedAgain({ environment, plan }: LoadedRun, more: SimulateOptions = {}): Promise<SimulatedRun> {
-  return runSimulated(plan, { repeats: 'never', cutoff: environment.cutoff, ...more })
+  return runSimulated(plan, { isStored: true, cutoff: environment.cutoff, ...more })
 }
 
 /** Returns `undefined` if this release has recorded the run. */
@@ -262,9 +265,9 @@ function releaseChange({ environment }: LoadedRun): string | undefined {
 /** Other options move the whole schedule, so the run cannot be compared with the stored one. */
 async function simulateChanged({ run, changes }: Replayed, { root }: ReplayOptions): Promise<number> {
   const plan = runnablePlan(run.plan, 'sim', changes)
-  const simulated = await runSimulated(plan)
+  const simulated = await simulateToStore(plan)
   const { outcome } = simulated.outcome
-  const stored = await storeSimulated(plan, simulated, { root })
+  const stored = storeSimulated(plan, simulated, { root })
   console.log(endOfRunText(withCode(stored, simulated.outcome.clues), outcome))
   if (outcome === 'valid' && run.outcome && isFailure(run.outcome.outcome)) printVerifyHint(run, changes, root)
   return outcomes[outcome].exitCode
@@ -374,8 +377,8 @@ async function searchSimulation(replayed: Replayed, { runs, jobs, root }: Replay
     return worstOf([exitCodeOfRuns('drawn', seen), ...(isCutShort ? [outcomes.vacuous.exitCode] : [])])
   }
   const { plan } = first
-  const simulated = await runSimulated(plan)
-  const { text } = await storeSimulated(plan, simulated, { root })
+  const simulated = await explain(plan, first.simulated ?? first, { signal })
+  const { text } = storeSimulated(plan, simulated, { root })
   console.log(`${text}\nreproduced in simulation: ${wanted}, after ${plural(Number(first.run.id), 'run')}`)
   return outcomes[simulated.outcome.outcome].exitCode
 }

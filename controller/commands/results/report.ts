@@ -17,10 +17,8 @@ import { textReportOf } from '../../../results/text/run/text.ts'
 import { editedSince } from '../../run/edited-since.ts'
 import { readJudged } from '../../run/judge/judge-interrupted.ts'
 import { withCode } from '../../run/simulate/kept-code/excerpts.ts'
-import { mayAddTrail } from '../../run/simulate/late-trail.ts'
 import { coloured } from '../../terminal/display.ts'
 import { withJson } from '../../terminal/json-output.ts'
-import { replayForTrail } from '../investigate/replay.ts'
 import { jsonOption } from '../options.ts'
 
 export function reportCommand(): Command {
@@ -39,10 +37,9 @@ export function reportCommand(): Command {
 
 async function report(given: string, root: string): Promise<RunSummary & { readonly dir: string }> {
   const { dir, finding, isListed, named } = resolveShown(root, given)
-  const loaded = readJudged(dir)
+  const stored = readJudged(dir)
   const mayWrite = isWritable(dir)
   if (!mayWrite) warn(`${dir} is read-only, so the files of its report stay as they are`)
-  const stored = mayWrite && mayAddTrail(loaded) ? await replayForTrail(loaded) : loaded
   const owner = (finding ? [finding] : readFindingsIfWhole(root)).find(({ example }) => example.run === stored.name)
   const run = owner ? withRates(stored, owner.example) : finding && !isListed ? withoutRates(stored) : stored
   const shown = named ? headedBy(named, run) : run

@@ -20,14 +20,9 @@ import { parseSeed, plainSeed, seedAfter, seedText } from '../../planning/inputs
 import { planOf } from '../../planning/planner/planner.ts'
 import { type RunProgress, waitText } from '../../run/progress.ts'
 import { freezingIf } from '../../run/session/end-policy.ts'
+import { simulateToStore } from '../../run/simulate/explain.ts'
 import { withCode } from '../../run/simulate/kept-code/excerpts.ts'
-import {
-  checkSimulable,
-  Interrupted,
-  isIsolated,
-  runSimulated,
-  type SimulatedRun,
-} from '../../run/simulate/simulate.ts'
+import { checkSimulable, Interrupted, isIsolated, type SimulatedRun } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { traceTable } from '../../run/simulate/trace-table.ts'
 import { annotateRun, endOfRunText, showProgress } from '../../terminal/display.ts'
@@ -210,10 +205,10 @@ async function simulateOne(options: SimulateOptions): Promise<Ended> {
   const isChanged = Object.keys(set).length > 0
   const repeat = file === undefined ? repeatCommand(planOptions) : isChanged ? undefined : repeatPlan('sim', file)
   const labelled = withLabel(plan, claimLabel(root, plan.system.name))
-  const { dir, paragraphs } = await storeSimulated(labelled, run, { root, repeat, repeatsPlanFile: file !== undefined })
+  const { dir, paragraphs } = storeSimulated(labelled, run, { root, repeat, repeatsPlanFile: file !== undefined })
   const tests = new ResponseTests(signal)
   if (
-    !run.isUnrepeated &&
+    !signal?.aborted &&
     (await tests.discredits({ plan, outcome: run.outcome, run: { dir } }, 'sim')) &&
     tests.mistake
   ) {
@@ -235,7 +230,7 @@ async function simulateOne(options: SimulateOptions): Promise<Ended> {
 
 /** A run of the user's programs shows its progress, and keeps what it has seen until Ctrl-C. Returns nothing if that fails. */
 async function watchedRun(plan: Plan, signal?: AbortSignal): Promise<SimulatedRun | undefined> {
-  if (!isIsolated(plan.system.name)) return runSimulated(plan, { hashes: true, keepsMessages: true })
+  if (!isIsolated(plan.system.name)) return simulateToStore(plan, { hashes: true, keepsMessages: true })
   let latest: RunProgress = { nowUs: 0 }
   const at = (): string => `at ${simulatedText(latest.nowUs / 1e6)}`
   const progress = showProgress(() => [at(), waitText(latest)].filter(Boolean).join(', '))
@@ -243,7 +238,7 @@ async function watchedRun(plan: Plan, signal?: AbortSignal): Promise<SimulatedRu
     latest = now
   }
   try {
-    return await runSimulated(plan, {
+    return await simulateToStore(plan, {
       signal,
       keepsInterrupted: true,
       keepsMessages: true,

@@ -21,7 +21,7 @@ async function simulate(program: string, options: Partial<PlanOptions> = {}, tak
   const system = join(projectWith({ ...files, 'my-raft.mts': program }), 'my-raft.yaml')
   const short = { seed: 'v6-plain-1', clients: 3, durationMs: 8000, faultLengthMs: 1500, calmMs: 1500 }
   const plan = planOf({ ...short, system, isSimulated: true, workloadOptions: { rate: 15 }, ...options })
-  return (await runSimulated(plan, { repeats: 'never', takesStacks })).outcome
+  return (await runSimulated(plan, { takesStacks })).outcome
 }
 
 /** `options` and `node` replace fields of the usual program. */

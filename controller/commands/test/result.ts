@@ -9,17 +9,14 @@ import { described } from '../../../results/findings/described.ts'
 import type { FindingName } from '../../../results/findings/finding.ts'
 import { statusOf } from '../../../results/findings/findings.ts'
 import { cluesOf, detailsOf, type FindingRow, shownDir } from '../../../results/findings/rows.ts'
-import { storedRun } from '../../../results/findings/shown-run.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { visible } from '../../../results/format/html.ts'
 import { commandOn } from '../../../results/format/shell.ts'
 import { sourceLine } from '../../../results/headline/clues.ts'
 import { siteFiles } from '../../../results/html/campaign/files.ts'
-import { writeReport } from '../../../results/html/write-report.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
-import { readRun } from '../../../results/store/store.ts'
 import { decidedIn } from '../../../results/store/trail.ts'
 import { blindSpotGaps, gapsBesideBlindSpots, uncheckedRulesOf } from '../../../results/text/campaign/gaps.ts'
 import { overviewOf } from '../../../results/text/campaign/overview.ts'
@@ -27,10 +24,8 @@ import { payloadGap } from '../../../results/text/payload-gap.ts'
 import type { Standing } from '../../campaign/reruns/standings.ts'
 import type { Covered, TestFailure, TestResult } from '../../campaign/test-result.ts'
 import { typedCommand } from '../../run/environment.ts'
-import { mayAddTrail } from '../../run/simulate/late-trail.ts'
 import { wrapped } from '../../terminal/display.ts'
-import { isInterrupted, unlessInterrupted } from '../../terminal/interrupt.ts'
-import { replayForTrail } from '../investigate/replay.ts'
+import { isInterrupted } from '../../terminal/interrupt.ts'
 import { closingText, openFindingsIn, type View } from '../run/screen/closing.ts'
 import { failureView, passLines, standingLine, type Tested, unreachedLines } from './screen.ts'
 import type { Setup } from './setup.ts'
@@ -79,7 +74,6 @@ export async function resultOf(asked: Asked, setup: Setup, result: Tested): Prom
   // The lines of the earlier findings say more than these caveats.
   const { stillOpen: _open, setAside: _aside, ...summary } = closing.summary
   const [first, ...others] = openFindingsIn(summary).filter(({ outcome }) => outcomes[outcome].exitCode === 1)
-  if (first) await unlessInterrupted(() => addMissingTrail(first))
   const verdict = verdictOf(asked, setup, { ...result, first })
   const covered = verdict.outcome === 'passed' ? coveredIn(result, setup) : undefined
   const { tests = [] } = summary
@@ -108,15 +102,6 @@ export async function resultOf(asked: Asked, setup: Setup, result: Tested): Prom
     page: join(closing.dir, siteFiles.index),
     text: stripVTControlCharacters(screen({ showsCode: false })).trim(),
   }
-}
-
-/** A simulation that the time limit has interrupted is stored without a trail. A storm is too costly to play again. */
-async function addMissingTrail(row: FindingRow): Promise<void> {
-  const dir = shownDir(row)
-  const outcome = dir === undefined ? undefined : storedRun(dir)?.outcome
-  if (dir === undefined || !outcome?.lacksTrail || outcome.outcome === 'runaway') return
-  const run = readRun(dir)
-  if (mayAddTrail(run)) writeReport(dir, await replayForTrail(run), row)
 }
 
 function factsOf(

@@ -17,7 +17,7 @@ import type { RunWithoutHistory } from '../../../results/store/run.ts'
 import { linkLatest, writeAtomically, writeOutcome } from '../../../results/store/store.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
-import { playedAgain, withoutTrail } from '../../run/simulate/late-trail.ts'
+import { explain } from '../../run/simulate/explain.ts'
 import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { newSeedPrefix, type Rates, storeMeasurement } from '../ledger/rates.ts'
@@ -30,9 +30,6 @@ import { type ShrinkSearch, type Shrunk, shrink } from './shrink.ts'
 /** The time to write the report of a real reproducer again. */
 const reportMs = 3_000
 
-/** Storing a result simulates it twice, once in a new process. */
-const storingRuns = 2
-
 const unshrunk: Shrunk = { experiments: [], measured: [] }
 
 /** A plan and the command that runs it. */
@@ -42,8 +39,8 @@ export interface FailedPlan {
   readonly repeat: string | undefined
   /** The plan from which it was made. Default: none. */
   readonly original?: Plan | undefined
-  /** A run of it that can be stored. Without time for a search, it spares a simulation. */
-  readonly recorded?: SimulatedRun | undefined
+  /** Its failed run, which spares a simulation. */
+  readonly simulated?: SimulatedRun | undefined
   /** The records of its stored run. They guide the search, so the plan is repeated only up to its failure. */
   readonly records?: FailedRun | undefined
 }
@@ -51,45 +48,37 @@ export interface FailedPlan {
 /**
  * Shrinks a plan that failed in simulation, and stores a run of the smallest one. Throws a `StoreError` if it cannot be
  * stored. Returns `undefined` if the plan does not fail again, which is a bug in the simulation.
- * `signal` ends the run before the search, which then rejects with `Interrupted`. The best plan is played again for its
- * trail even after the time is over. Only the signal of the trials, such as Ctrl-C, stores it without one.
+ * `signal` ends the run before the search, which then rejects with `Interrupted`. The best plan is explained
+ * even after the time is over. Only the signal of the trials, such as Ctrl-C, stores it unexplained.
  */
 export async function simulatedExample(
-  { plan, original = plan, repeat, recorded, records }: FailedPlan,
+  { plan, original = plan, repeat, simulated, records }: FailedPlan,
   sought: Sought,
   { signal, ...search }: ShrinkSearch & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
   const { trials } = search
   const startMs = nowOf(trials)
   const cut = records && (await cutAtFailure(plan, sought, signal))
-  const cutMs = nowOf(trials) - startMs
-  const first =
-    cut?.run ??
-    (search.forMs > 0 ? undefined : recorded) ??
-    (await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal }))
+  const first = cut?.run ?? simulated ?? (await runSimulated(plan, { signal }))
   if (!hasFailure(plan, first.outcome, sought)) return undefined
   const spentMs = nowOf(trials) - startMs
-  // Storing a smaller plan takes about as long as the cut run, which has started a process too.
-  const forMs = search.forMs - spentMs - (cut ? cutMs : storingRuns * (spentMs - cutMs))
+  // Explaining the result takes about as long as the first play.
+  const forMs = search.forMs - spentMs - Math.max(spentMs, 1000 * (first.cpuSeconds ?? 0))
   const shrunk: Shrunk =
     forMs > 0 ? await shrinkAgain({ ...(cut ? records : first), plan }, sought, { ...search, forMs }) : unshrunk
   // Hits that cannot be the reproducer may have needed the whole plan.
   const fallback = shrunk.hit || hasRecurred(shrunk) ? undefined : cut
   const smallest = shrunk.hit?.plan ?? fallback?.plan ?? plan
-  const played = shrunk.hit ? shrunk.hit.firstPlay : (fallback?.run ?? (cut ? undefined : first))
-  const replayed = (): Promise<SimulatedRun> =>
-    played || shrunk.hit ? playedAgain(smallest, played, { signal: trials.signal }) : runSimulated(smallest, { signal })
-  const run = search.forMs > 0 ? await replayed() : first
+  const played = shrunk.hit
+    ? (shrunk.hit.simulated ?? shrunk.hit)
+    : (fallback?.run ?? (cut ? await runSimulated(plan, { signal }) : first))
+  const run = await explain(smallest, played, { signal: trials.signal })
   if (!hasFailure(smallest, run.outcome, sought)) return undefined
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
   const measured = { finding: sought.finding, mode: 'sim', plan: smallest, keepsSeed: false } as const
   const facts = factsOf(shrunk, storeMeasurement(trials.root, measured, shrunk.measured))
   const outcome = withFacts(run.outcome, facts)
-  const { dir } = await storeSimulated(
-    smallest,
-    { ...run, outcome },
-    { root: trials.root, finding: sought.finding, ...own },
-  )
+  const { dir } = storeSimulated(smallest, { ...run, outcome }, { root: trials.root, finding: sought.finding, ...own })
   for (const [file, { plan: tried }] of shrunk.kept ?? [])
     writeAtomically(dir, file, `${JSON.stringify(tried, undefined, 2)}\n`)
   if (smallest !== plan || original !== plan) writeOriginal(dir, original)
@@ -145,7 +134,7 @@ async function cutAtFailure(
 ): Promise<{ readonly plan: Plan; readonly run: SimulatedRun } | undefined> {
   if (whole.end?.atViolation || isStall(sought.failure)) return undefined
   const ending = endingAt(sought.failure, whole)
-  const run = await runSimulated(ending, { repeats: 'never', signal })
+  const run = await runSimulated(ending, { signal })
   const isShown = failuresOf(labelOf(ending), run.outcome).some((each, _at, all) => reproduces(each, sought, all))
   return isShown ? { plan: ending, run } : undefined
 }
@@ -199,11 +188,14 @@ export interface Found {
   readonly failure: RunFailure
 }
 
-/** Makes a failed try a reproducer as it is. A simulation of the user's programs gets its trail when a command asks for it. */
-export async function exampleFrom(root: string, { finished, failure }: Found): Promise<Example | undefined> {
-  const { plan, run } = finished
-  const asItIs = { trials: { mode: run.mode ?? 'real', root, signal: new AbortController().signal }, forMs: 0 }
+/** Makes a failed try a reproducer as it is. After the signal, a simulation is stored unexplained. */
+export async function exampleFrom(
+  root: string,
+  { finished, failure }: Found,
+  signal: AbortSignal,
+): Promise<Example | undefined> {
+  const { plan, run, simulated } = finished
+  const asItIs = { trials: { mode: run.mode ?? 'real', root, signal }, forMs: 0 }
   if (run.dir !== undefined) return realExample(readWithoutHistory(run.dir), soughtOf(failure), asItIs)
-  const recorded = finished.firstPlay && withoutTrail(finished.firstPlay)
-  return simulatedExample({ plan, repeat: undefined, recorded }, soughtOf(failure), asItIs)
+  return simulatedExample({ plan, repeat: undefined, simulated }, soughtOf(failure), asItIs)
 }

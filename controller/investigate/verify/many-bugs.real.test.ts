@@ -107,7 +107,7 @@ test('a failure that has moved gets another reproducer, and the old one still co
   expect(await typed(`verify ${term} --for 10m`)).toEqual(said(1, /^still failing: /m))
 })
 
-test('another failure gets its trail when a report asks for it, and all open findings are verified', slow, async () => {
+test('another failure is stored with its trail, and all open findings are verified', slow, async () => {
   const { typed, edit, root } = project('two-bugs')
   await typed(`${twoBugs.replace('--time 6', '--time 3')} --workload register`)
   expect(await typed('verify')).toEqual(said(1, new RegExp(`^still failing: ${termOrWorse}$`, 'm')))
@@ -116,17 +116,10 @@ test('another failure gets its trail when a report asks for it, and all open fin
     said(1, new RegExp(`^undecided: ${termOrWorse}$.*^also found: ${writes} .report: `, 'ms')),
   )
   const run = join(root, findingNamed(readFindings(root), writes)!.example.run!)
-  expect(readWithoutHistory(run)).toMatchObject({ outcome: { lacksTrail: true }, environment: { keepsCode: true } })
-
-  // A run that has been received is executed only by `replay`.
-  const received = join(root, 'received')
-  fs.cpSync(run, received, { recursive: true })
-  await typed('report received')
-  expect(readWithoutHistory(received).outcome?.lacksTrail).toBe(true)
-  await typed('replay received')
-  await typed(`report ${writes}`)
-  for (const { outcome } of [run, received].map((each) => readWithoutHistory(each)))
-    expect([outcome?.lacksTrail, outcome?.clues?.trail]).toEqual([undefined, expect.anything()])
+  expect(readWithoutHistory(run)).toMatchObject({
+    outcome: { clues: { trail: expect.anything() } },
+    environment: { keepsCode: true },
+  })
 })
 
 test('a definition that no longer checks the rule is no fix', slow, async () => {

@@ -1,7 +1,7 @@
 /** `verify`: asks `next` for a step, and runs its tries, until there is an answer or the time is over. */
 
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
-import { playedAgain } from '../../run/simulate/late-trail.ts'
+import { explain } from '../../run/simulate/explain.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { writeOriginal } from '../shrink/original.ts'
 import { hurryFor } from '../stalls.ts'
@@ -84,9 +84,7 @@ async function stored(
   signal: AbortSignal,
 ): Promise<FinishedRun | undefined> {
   if (finished?.run.mode !== 'sim') return finished
-  const { firstPlay, plan, run } = finished
-  const { dir } = await storeSimulated(plan, await playedAgain(plan, firstPlay, { takesStacks: true, signal }), {
-    root,
-  })
+  const { plan, run, simulated = finished } = finished
+  const { dir } = storeSimulated(plan, await explain(plan, simulated, { signal }), { root })
   return { ...finished, run: { ...run, dir } }
 }

@@ -31,7 +31,7 @@ async function compared(plan: Plan) {
   const run = await runSimulated(plan)
   const { anomaly, verdict } = run.outcome
   if (verdict !== 'illegal') return undefined
-  const { dir } = await storeSimulated(plan, run, { root })
+  const { dir } = storeSimulated(plan, run, { root })
   const file = join(root, 'copy.jsonl')
   copyFileSync(join(dir, 'history.jsonl'), file)
   // The run chooses its example by its faults, which the history does not have.

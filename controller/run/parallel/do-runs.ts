@@ -6,7 +6,6 @@ import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import { warn } from '../../../cluster/base/warnings.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import { outcomes } from '../../../results/store/outcome.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
 import { closeIdleProcesses, Interrupted, isIsolated } from '../simulate/simulate.ts'
 import { type FinishedRun, simulate } from './finished-run.ts'
@@ -138,8 +137,7 @@ async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate
       const finished = await doOne(at, planned)
       ended++
       lastEnded = Math.max(lastEnded, place)
-      const isCutShort = finished.recorded?.isUnrepeated && outcomes[finished.run.outcome].exitCode !== 1
-      if (isCutShort) onCutShort?.(finished)
+      if (finished.isCutShort) onCutShort?.(finished)
       else if (!dropped.signal.aborted) await onFinished(finished)
       if (ended === lastEnded && isIsolated(planned.plan.system.name) && isAnswered?.()) dropped.abort()
       idle.unshift(at)

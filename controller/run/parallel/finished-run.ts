@@ -4,7 +4,7 @@ import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../../nemesis/plan/plan.ts'
 import { coveragePointsOf } from '../../../results/analysis/coverage/of-run.ts'
 import { tallyOf } from '../../../results/analysis/coverage/tally.ts'
-import { failuresOf, kindsOf } from '../../../results/findings/failures.ts'
+import { failuresOf } from '../../../results/findings/failures.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { explanationOf, storedHeadlineOf } from '../../../results/headline/headline.ts'
@@ -18,6 +18,7 @@ import type { SessionResult } from '../judge/session-result.ts'
 import { newlyRefused } from '../payload-probe.ts'
 import type { ProbeOptions } from '../probe.ts'
 import { endingSoon } from '../session/end-policy.ts'
+import { type ExplainOptions, explain } from '../simulate/explain.ts'
 import { probers } from '../simulate/probers.ts'
 import { planAsRun, runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
 import { asWord, type PlannedRun } from './planned-run.ts'
@@ -34,54 +35,47 @@ export interface FinishedRun {
   readonly evidence?: readonly FaultEvidence[]
   /** The length of the main phase, if it ended early. */
   readonly mainMs?: number
-  /** The signal or the time limit has ended a real run before it had a result. It does not count, and a resumed campaign repeats it. */
+  /** The signal or the time limit has ended the run before it had a result. It does not count, and a resumed campaign repeats it. */
   readonly isCutShort?: true
   /** See `SimulatedRun`. */
   readonly unrepeatedFailure?: string
   readonly functions?: SimulatedRun['functions']
-  /** A simulated run that can be stored without another simulation. Only the first failure of a kind has it. */
-  readonly recorded?: SimulatedRun
-  /** A failed simulation of the user's programs on this machine. It can be stored too, but without messages and trail. */
-  readonly firstPlay?: SimulatedRun
+  /** A failed simulation of the user's programs on this machine. It can be stored as it is, if there is no time to explain it. */
+  readonly simulated?: SimulatedRun
 }
 
-/** The signatures of the failures that have repeated in a new process. Further ones of these kinds are only counted. */
-const repeated = new Set<string>()
-
-/** Rejects with `Interrupted` if the signal ends the run, unless `keepsInterrupted` is set. */
+/** Plays a run once. Rejects with `Interrupted` if the signal ends it, unless `keepsInterrupted` is set. */
 export async function simulate(
   planned: PlannedRun,
   options: Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'onProgress' | 'onFailure'> = {},
 ): Promise<FinishedRun> {
-  const { isTry } = planned
   const refusal = await refusalIn(planned, options)
-  const signaturesOf = (outcome: Outcome): string[] =>
-    kindsOf(failuresOf(labelOf(planned.plan), outcome)).map(({ signature }) => signature)
-  const repeats = (outcome: Outcome): boolean => signaturesOf(outcome).some((each) => !repeated.has(each))
-  const { plan, run } = await simulateWithEnding(planned, {
-    ...options,
-    repeats: isTry ? 'never' : repeats,
-    isDiscarded: true,
-    coversFunctions: !isTry,
-    ...(planned.isLikelyToFail && { repeats: 'never', isDiscarded: false, takesStacks: true }),
-  })
-  for (const each of isTry ? [] : signaturesOf(run.outcome)) repeated.add(each)
-  const coveragePoints = coveragePointsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
-  const finished = finishedRun({ ...planned, plan: planAsRun(plan, run) }, run.outcome, {
-    seconds: run.seconds,
-    ...(run.codeFingerprint && { codeFingerprint: run.codeFingerprint }),
-    situations: coveragePoints,
+  const { plan, run } = await simulateWithEnding(planned, { ...options, coversFunctions: !planned.isTry })
+  const isCutShort = run.isCutShort && outcomes[run.outcome.outcome].exitCode !== 1
+  return { ...finishedSimulation({ ...planned, plan }, run), ...refusal, ...(isCutShort && { isCutShort }) }
+}
+
+/** A failed simulation with the result of `explain`, which may be a pass. */
+export async function explainFinished(finished: FinishedRun, options: ExplainOptions): Promise<FinishedRun> {
+  const { plan, run, simulated = finished } = finished
+  const planned = { ...run, mode: 'sim', plan, ...(run.isSteered && { hasAddedOptions: true }) } as const
+  return { ...finished, ...finishedSimulation(planned, await explain(plan, simulated, options)) }
+}
+
+function finishedSimulation(planned: PlannedRun, run: SimulatedRun): FinishedRun {
+  const { plan } = planned
+  const { codeFingerprint, functions, outcome, seconds, unrepeatedFailure } = run
+  const finished = finishedRun({ ...planned, plan: planAsRun(plan, run) }, outcome, {
+    seconds,
+    ...(codeFingerprint && { codeFingerprint }),
+    situations: coveragePointsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) }),
     tally: tallyOf({ ...run, plan }, allScenarios),
   })
-  const { functions, unrepeatedFailure } = run
-  const isRecorded = options.keepsInterrupted && (run.messages !== undefined || run.isUnrepeated)
   return {
     ...withFaults(finished, run),
-    ...refusal,
     ...(unrepeatedFailure && { unrepeatedFailure }),
     ...(functions && { functions }),
-    ...(isRecorded && { recorded: run }),
-    ...((isTry || options.keepsInterrupted) && run.logs && { firstPlay: run }),
+    ...(run.logs && isFailure(outcome.outcome) && { simulated: run }),
   }
 }
 
@@ -94,7 +88,7 @@ async function simulateWithEnding(
   const plan = endingSoon(whole)
   const run = await runSimulated(plan, { ...options, ending })
   if (!run.hasNoticedFailure) return { plan: whole, run }
-  if (outcomes[run.outcome.outcome].exitCode === 1 || run.isUnrepeated) return { plan, run }
+  if (outcomes[run.outcome.outcome].exitCode === 1 || run.isCutShort) return { plan, run }
   // The judge has not upheld the failure, so the rest of the plan has yet to be tested.
   return { plan: whole, run: await runSimulated(whole, { ...options, ending, onFailure: undefined }) }
 }

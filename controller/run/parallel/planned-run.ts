@@ -10,10 +10,8 @@ import type { Ending } from '../session/end-policy.ts'
 
 /** One run, ready to be done on any machine. */
 export interface PlannedRun {
-  /** A try of a search or of `verify`. Its failure is repeated in a new process only when its run is stored. */
+  /** A try of a search or of `verify`. It needs no coverage of functions. */
   readonly isTry?: boolean
-  /** A simulation takes its stacks in its first play, as a replay does, and its failure is not repeated. Default: false. */
-  readonly isLikelyToFail?: boolean
   /** The code may have changed since the plan got its `acceptedPayloads`. Default: false. */
   readonly repeatsProbe?: boolean
   /** Unique in the campaign, as in `register partition+kill 3`, `seed 7` and `real suite run 2`. */

@@ -20,7 +20,7 @@ function planFor(system: string, flags: string): Plan {
   return plansOfCommand(['simulate', '--system', system, ...`${light} ${flags}`.split(' ')])[0]!
 }
 
-const simulate = (system: string, flags: string) => runSimulated(planFor(system, flags), { repeats: 'never' })
+const simulate = (system: string, flags: string) => runSimulated(planFor(system, flags))
 
 /** Returns the definition of a copy of the library store that logs what it has applied, and lags after each start. */
 function laggingStore(): string {
@@ -55,7 +55,7 @@ test('a node is wiped only when all have caught up, and no fault begins until it
     laggingStore(),
     '--faults wipe,kill --time 5 --set snapshotEvery=10',
   )
-  const run = await runSimulated({ ...plan, faults }, { repeats: 'never' })
+  const run = await runSimulated({ ...plan, faults })
   expect(run.outcome.outcome, run.outcome.cause).toBe('valid')
   const nodes = ['n1', 'n2', 'n3']
   const begun = run.evidence.flatMap(({ beganUs, endedUs = Infinity, planned }) =>
@@ -162,7 +162,7 @@ test('the built-in store, simulated as an ordinary program, shows a bug of membe
   const flags = '--nodes 5 --clients 5 --with rate=10 --time 10 --scenario purge --seed v6-plain-1'.split(' ')
   const outcomeWith = async (...more: string[]) => {
     const [plan] = plansOfCommand(['simulate', '--system', system, ...flags, ...more])
-    return (await runSimulated(plan!, { repeats: 'never' })).outcome.outcome
+    return (await runSimulated(plan!)).outcome.outcome
   }
   expect([await outcomeWith('--set', 'bug=overlapping-changes'), await outcomeWith()]).toEqual(['illegal', 'valid'])
 })

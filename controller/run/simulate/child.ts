@@ -1,4 +1,4 @@
-/** A process that simulates one plan at a time for `isolated.ts`. It has no other work, so its reads and writes block. */
+/** A process that simulates one plan at a time for `simulate.ts`. It has no other work, so its reads and writes block. */
 import { readSync, writeSync } from 'node:fs'
 import module from 'node:module'
 import { format } from 'node:util'

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { planOf } from '../../planning/planner/planner.ts'
+import { simulateToStore } from './explain.ts'
 import { runSimulated } from './simulate.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-stall-'))
@@ -40,8 +41,8 @@ const planWith = (bug: string) => planOf({ ...options, systemOptions: { bug }, w
 
 test('an illegal run stops in a costly stall, with the beginning of its history, and repeats exactly', async () => {
   const plan = planWith('drops')
-  const whole = await runSimulated(plan, { ending: { stallCpuMs: Infinity }, repeats: 'never' })
-  const stopped = await runSimulated(plan, { ending: { stallCpuMs: 0 }, repeats: 'always' })
+  const whole = await runSimulated(plan, { ending: { stallCpuMs: Infinity } })
+  const stopped = await simulateToStore(plan, { ending: { stallCpuMs: 0 } })
   expect([whole.outcome.outcome, whole.cutoff], whole.outcome.cause).toEqual(['illegal', undefined])
   expect([stopped.outcome.outcome, stopped.cutoff?.isInStall]).toEqual(['illegal', true])
   expect(stopped.outcome.notes).toContainEqual(expect.stringContaining('did not wait out a stall'))
@@ -50,6 +51,6 @@ test('an illegal run stops in a costly stall, with the beginning of its history,
 })
 
 test('a stall is waited out if nothing else has failed', async () => {
-  const { cutoff, outcome } = await runSimulated(planWith('none'), { ending: { stallCpuMs: 0 }, repeats: 'never' })
+  const { cutoff, outcome } = await runSimulated(planWith('none'), { ending: { stallCpuMs: 0 } })
   expect([outcome.outcome, cutoff]).toEqual(['stuck', undefined])
 })

@@ -1,27 +1,33 @@
 /** The messages between the tester and its simulating process. Each is a length, followed by a serialized value. */
 import { deserialize, serialize } from 'node:v8'
 import type { UsageFacts } from '../../../cluster/base/usage.ts'
-import type { Cutoff, EndlessLoop, Inspection, Refusal } from '../../../cluster/interfaces/runtime.ts'
+import type { EndlessLoop, Refusal } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { RunWait } from '../../../nemesis/recovery/run-wait.ts'
 import type { Experiment, ProbeFacts } from '../probe/facts.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 
-export interface Job {
+/** The options of a simulation that are plain data. */
+type Settings = Pick<
+  SimulateOptions,
+  | 'ending'
+  | 'cutoff'
+  | 'isStored'
+  | 'keepsMessages'
+  | 'keepsMessagesAt'
+  | 'takesStacks'
+  | 'coversFunctions'
+  | 'inspect'
+  | 'locates'
+>
+
+export interface Job extends Settings {
   readonly plan: Plan
-  readonly ending: SimulateOptions['ending']
   /** Whether a `Notice` of a failure may precede the response. */
-  readonly announcesFailure?: boolean
-  readonly isDiscarded: boolean | undefined
-  readonly keepsMessages: boolean | undefined
-  readonly takesStacks: boolean | undefined
-  readonly coversFunctions: boolean
+  readonly announcesFailure: boolean
   /** Whether the response has `observed`. */
   readonly isObserved: boolean
-  readonly inspect: Inspection | undefined
-  readonly locates?: SimulateOptions['locates']
-  readonly cutoff: Cutoff | undefined
   /** The endless loops that earlier runs have found. */
   readonly knownLoops: readonly EndlessLoop[]
 }

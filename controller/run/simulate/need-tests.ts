@@ -3,19 +3,13 @@
  * its disk faults.
  */
 import type { PayloadKind } from '../../../cluster/interfaces/payloads.ts'
-import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan, withPayloads } from '../../../nemesis/plan/plan.ts'
 import { diskHarmOf } from '../../../nemesis/registry.ts'
 import { type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { withoutKind } from '../../planning/inputs/fewer-faults.ts'
-import { Interrupted, simulateIsolated } from './isolated.ts'
-import type { SimulateOptions } from './simulate-here.ts'
-
-interface Failed {
-  readonly plan: Plan
-  readonly flags: readonly string[]
-  readonly codeFingerprint: string | undefined
-}
+import { NotSimulated } from '../../planning/inputs/parts.ts'
+import { WaitInterrupted } from '../project-turn.ts'
+import { Interrupted, isIsolated, runSimulated, type SimulateOptions } from './simulate.ts'
 
 /** Simulates another plan, as the failed one was. */
 type Try = (plan: Plan) => Promise<Outcome>
@@ -23,30 +17,21 @@ type Try = (plan: Plan) => Promise<Outcome>
 /** The fields that the tests have decided. `undefined` removes one. */
 type Needs = { [Field in 'payloadNeed' | 'diskNeed']?: Outcome[Field] | undefined }
 
-/** By code and plan, because a failed run is simulated again when it is stored. */
-const results = new Map<string, Needs>()
-
-/** Tests only the runs that are repeated too. Tries, and further failures of a known kind, are only counted. */
-export async function withNeedTests(outcome: Outcome, failed: Failed, options: SimulateOptions): Promise<Outcome> {
-  if (outcome.payloadNeed === undefined && !showsFailedCall(outcome)) return outcome
-  const { ending, inspect, locates, repeats = 'always', signal } = options
-  const { codeFingerprint, flags, plan } = failed
-  const isWanted = (typeof repeats === 'string' ? repeats === 'always' : repeats(outcome)) && !inspect && !locates
-  const key = JSON.stringify([codeFingerprint, plan])
-  const tried: Try = async (other) =>
-    (await simulateIsolated({ plan: other, flags }, { ending, signal, repeats: 'never', isDiscarded: true })).outcome
+/** A run with a stall gets no tests, because each of them could wait out that stall again. */
+export async function withNeedTests(plan: Plan, outcome: Outcome, options: SimulateOptions): Promise<Outcome> {
+  const hasStall = outcome.problems.some(({ name, type }) => type === 'recovery' || name === 'no progress')
+  if (hasStall || !isIsolated(plan.system.name)) return outcome
+  const tried: Try = async (other) => (await runSimulated(other, options)).outcome
   try {
-    if (isWanted && !results.has(key))
-      results.set(key, {
-        ...(await payloadTests(outcome, plan, tried)),
-        ...(await diskTest(outcome, plan, tried)),
-      })
+    const needs = { ...(await payloadTests(outcome, plan, tried)), ...(await diskTest(outcome, plan, tried)) }
+    const { payloadNeed, diskNeed, ...others } = { ...outcome, ...needs }
+    return { ...others, ...(payloadNeed && { payloadNeed }), ...(diskNeed && { diskNeed }) }
   } catch (error) {
     // A test that cannot run must not cost the finding.
-    if (!(error instanceof Interrupted || error instanceof SimulationRefused)) throw error
+    if (error instanceof Interrupted || error instanceof WaitInterrupted || error instanceof NotSimulated)
+      return outcome
+    throw error
   }
-  const { payloadNeed, diskNeed, ...others } = { ...outcome, ...results.get(key) }
-  return { ...others, ...(payloadNeed && { payloadNeed }), ...(diskNeed && { diskNeed }) }
 }
 
 async function payloadTests(outcome: Outcome, plan: Plan, tried: Try): Promise<Needs> {

@@ -7,7 +7,7 @@ import { projectWith } from '../../../cluster/definitions/project/project.fixtur
 import { run } from '../../library/run.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { launch } from '../../tests/fixtures/launch.ts'
-import { runSimulated } from './simulate.ts'
+import { simulateToStore } from './explain.ts'
 import { trialOf } from './trial.ts'
 
 afterEach(() => void vi.unstubAllEnvs())
@@ -38,7 +38,7 @@ const loss = 'if (value === undefined && Math.random() < 0.3) data.delete(key)'
 const newMethod = onRequest('socket._handle.newMethod()')
 
 test('a program that reads the real clock is blamed, and its failure is kept', async () => {
-  await expect(runSimulated(planOf({ ...short, system: storeWith(`${loss}; ${leak}`) }))).rejects.toMatchObject({
+  await expect(simulateToStore(planOf({ ...short, system: storeWith(`${loss}; ${leak}`) }))).rejects.toMatchObject({
     refusal: { why: expect.stringMatching(/^seed v6-plain-1 gives another run each time/), unrepeatedFailure },
   })
 })
@@ -73,9 +73,9 @@ test('a replay that differs blames such a Node.js, and not an edit', async () =>
 })
 
 test('a failure that only a used process shows is named in the run of the new ones', async () => {
-  await runSimulated(planOf({ ...short, system: storeWith('Array.prototype.flat.isUsed = true') }))
+  await simulateToStore(planOf({ ...short, system: storeWith('Array.prototype.flat.isUsed = true') }))
   const system = storeWith(`if (Array.prototype.flat.isUsed) ${loss}`)
-  expect(await runSimulated(planOf({ ...short, system }))).toMatchObject({
+  expect(await simulateToStore(planOf({ ...short, system }))).toMatchObject({
     outcome: { outcome: 'valid' },
     unrepeatedFailure,
   })

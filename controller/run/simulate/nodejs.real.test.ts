@@ -9,6 +9,7 @@ import { tryPlans } from '../../investigate/try-plans.ts'
 import { run } from '../../library/run.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { explain, simulateToStore } from './explain.ts'
 import { runSimulated } from './simulate.ts'
 import { trialOf } from './trial.ts'
 
@@ -20,10 +21,8 @@ afterEach(() => void vi.unstubAllEnvs())
 const short = { seed: 'v6-plain-3', clients: 3, durationMs: 10_000, workloadOptions: { rate: 10 } }
 
 function simulate(system: string, options: Partial<PlanOptions>, isRepeated = false) {
-  return runSimulated(
-    planOf({ ...short, system, isSimulated: true, ...options }),
-    isRepeated ? {} : { repeats: 'never' },
-  )
+  const plan = planOf({ ...short, system, isSimulated: true, ...options })
+  return isRepeated ? simulateToStore(plan) : runSimulated(plan, { isStored: true })
 }
 
 /** Returns the definition of a copy of the store `primary`, whose code is changed. */
@@ -121,7 +120,7 @@ test.each([
 ])('the gRPC store of %s with the bug %s is %s, and repeats', { tags: ['long'] }, async (file, bug, expected) => {
   const options = { ...short, system: join(stores, file), isSimulated: true, durationMs: 5000 }
   const plan = planOf({ ...options, faults: ['partition'], systemOptions: { bug } })
-  expect((await runSimulated(plan, { repeats: 'always' })).outcome.outcome).toBe(expected)
+  expect((await explain(plan, await runSimulated(plan))).outcome.outcome).toBe(expected)
 })
 
 // Not in a guest test: HTTP/2 turns the real event loop, whose callbacks would then belong to the program.
@@ -206,7 +205,7 @@ test('a store that takes each chunk for one message fails only if segments are s
   )
   const plan = planOf({ ...short, system, isSimulated: true, faults: [], durationMs: 4000 })
   expect((await runSimulated(plan)).outcome.outcome).toBe('valid')
-  const { outcome } = await runSimulated({ ...plan, world: { splitsSegments: true } }, { repeats: 'never' })
+  const { outcome } = await runSimulated({ ...plan, world: { splitsSegments: true } })
   expect([outcome.outcome, outcome.notes]).toEqual([
     'node-crash',
     expect.arrayContaining([expect.stringContaining('split TCP segments')]),

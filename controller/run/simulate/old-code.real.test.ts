@@ -36,8 +36,8 @@ function project() {
   async function failedRun() {
     const settings = { faults: ['kill'], durationMs: 4_000, clients: 3, workloadOptions: { rate: 20 } }
     const plan = planOf({ ...settings, system: join(cwd, 'journal.yaml'), seed: 'v6-plain-1', isSimulated: true })
-    const simulated = await runSimulated(plan, { repeats: 'never' })
-    return readWithoutHistory((await storeSimulated(plan, simulated, { root: join(cwd, 'runs') })).dir)
+    const simulated = await runSimulated(plan)
+    return readWithoutHistory(storeSimulated(plan, simulated, { root: join(cwd, 'runs') }).dir)
   }
   const breakSource = () => fs.writeFileSync(join(cwd, 'journal.mjs'), 'throw new Error("edited")')
   return { cwd, edit, failedRun, breakSource }

@@ -59,7 +59,6 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
     const copy = join(mirror, basename(name))
     const planOf = (plan: Plan): Plan => ({ ...plan, system: { ...plan.system, name: copy } })
     const again = await runSimulated(planOf(run.plan), {
-      repeats: 'never',
       cutoff,
       signal: options.signal,
     })

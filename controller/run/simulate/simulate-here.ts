@@ -12,7 +12,7 @@ import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { RunWait } from '../../../nemesis/recovery/run-wait.ts'
 import { setupOf } from '../../../nemesis/setup.ts'
-import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
+import type { Outcome } from '../../../results/store/outcome.ts'
 import { partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { onUncaught } from '../../terminal/uncaught.ts'
 import { judge } from '../judge/judge.ts'
@@ -59,8 +59,10 @@ export interface SimulatedRun extends SessionResult {
   readonly cutoff?: Cutoff
   /** The session has noticed a failure before the judge, and may have ended early for it. */
   readonly hasNoticedFailure?: boolean
-  /** The signal has cut the run short, or there was no time to repeat its failure in a new process. */
-  readonly isUnrepeated?: boolean
+  /** The signal has ended the run at its `cutoff`. */
+  readonly isCutShort?: true
+  /** `explain` has returned this run. */
+  readonly isExplained?: true
   /** The callback that began the action of `locates`, on the simulation's clock. */
   readonly located?: Callback
   /** The run has stopped for a debugger. */
@@ -74,20 +76,17 @@ export interface SimulateOptions extends Observers {
   readonly onSystem?: (event: SystemEvent) => void
   /** Compute `digest`, which makes the run a little slower. */
   readonly hashes?: boolean
-  /**
-   * Record the messages, above all those around these times of the simulation's clock. The user's programs are recorded
-   * without it. Built-in nodes are so fast that it is cheaper to repeat the few runs that are stored.
-   */
-  readonly keepsMessagesAt?: readonly number[]
+  /** The run will be stored, so the user's programs get their messages recorded, for a sixth more time. Default: false. */
+  readonly isStored?: boolean | undefined
+  /** Record the messages, above all those around these times of the history's clock. */
+  readonly keepsMessagesAt?: readonly number[] | undefined
   /** Record the messages, and keep them also if the run is valid. Default: false. */
   readonly keepsMessages?: boolean | undefined
   readonly ending?: Ending | undefined
   /** Gets a line on the first failure when it occurs. */
   readonly onFailure?: ((text: string) => void) | undefined
-  /** The run will not be stored, so it needs no messages and no logs. They take a sixth of its time. Default: false. */
-  readonly isDiscarded?: boolean | undefined
-  /** When a run of the user's programs is repeated in a new process, and compared. Default: if it fails. */
-  readonly repeats?: 'always' | 'never' | ((outcome: Outcome) => boolean) | undefined
+  /** The user's programs get a process that has simulated nothing before. Default: false. */
+  readonly inNewProcess?: boolean | undefined
   /** Ends a run of the user's programs, which may take minutes. Other simulations always finish. */
   readonly signal?: AbortSignal | undefined
   /** After the signal, return what the run has seen so far. Default: reject with `Interrupted`. */
@@ -114,14 +113,14 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     hashes = false,
     ending,
     onFailure,
-    repeats,
+    inNewProcess,
     signal,
     keepsInterrupted,
     onProgress,
     cutoff: knownCutoff,
     onAbandoned,
     onWait,
-    isDiscarded,
+    isStored,
     keepsMessagesAt,
     keepsMessages,
     locates,
@@ -142,10 +141,10 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   const audit = auditOf(plan, kind)
   const participants = participantsOf(plan, kind, audit)
   const listener = audit ?? participants
-  const isRecorded = !isDiscarded && (keepsMessages || keepsMessagesAt !== undefined || runtime.isolation !== undefined)
+  const isAskedFor = keepsMessages || keepsMessagesAt !== undefined || observers.takesStacks
+  const isRecorded = isAskedFor || (isStored && runtime.isolation !== undefined)
   const isTaped = runtime.isolation ? observers.takesStacks : isRecorded
   const traffic = isRecorded ? new RunWire(kind, listener, isTaped ? { isSimulated: true } : undefined) : undefined
-  for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', timeUs)
   const simulation: Simulation = await runtime.create({
     ...setupOf(plan, workload, parts.faults),
     seed,
@@ -180,7 +179,10 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     random: randomOf(plan.seed),
     onHistory: () => undefined,
     onSystem: (event) => onSystem?.(event),
-    onPhase: () => undefined,
+    onPhase: (phase) => {
+      if (phase !== 'main') return
+      for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', clock.monotonicUs() + timeUs)
+    },
     done: (ended) => {
       result = ended
     },
@@ -243,7 +245,6 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
       ...loops,
       ...shared,
     ]
-    const keepsLogs = !isDiscarded || isFailure(outcome.outcome)
     const noted = {
       ...outcome,
       ...logErrorsOf(simulatedLines(logs), ended),
@@ -267,7 +268,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
       ...(simulation.wasInspected?.() && { wasInspected: true }),
       ...(simulation.functions && { functions: simulation.functions() }),
       ...(traffic && { messages: traffic.messagesOf(outcome, ended, startUs ?? 0, { keepsMessages }) }),
-      ...(keepsLogs && logs && { logs, openedFiles: simulation.openedFiles?.() ?? [] }),
+      ...(logs && { logs, openedFiles: simulation.openedFiles?.() ?? [] }),
     }
   }
   try {

@@ -1,17 +1,21 @@
-/** Simulates a plan: in this thread, or in a child process if its runtime changes Node.js itself. */
+/**
+ * Plays a plan once: in this thread, or in a child process if its runtime changes Node.js itself. Only `explain.ts` repeats a
+ * play.
+ */
 import { type Refusal, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import { whyNodeIsUnsupported } from '../../../cluster/runtimes/nodejs/self-test/self-test.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
 import { asSimulationUsage, asUsage, NotSimulated, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
 import { codeFingerprintOf, fingerprintOfRun } from '../code-fingerprint.ts'
 import { withProbedPayloads } from '../payload-probe.ts'
 import { inProjectTurn, WaitInterrupted } from '../project-turn.ts'
-import { Interrupted, simulateIsolated } from './isolated.ts'
-import { withNeedTests } from './need-tests.ts'
+import { judgedFailureText } from './early-failure.ts'
 import { probers } from './probers.ts'
 import { type SimulatedRun, type SimulateOptions, simulateHere } from './simulate-here.ts'
+import { Interrupted, Simulator, takeSimulator } from './simulator.ts'
 
-export { closeIdleProcesses, Interrupted } from './isolated.ts'
+export { closeIdleProcesses, Interrupted } from './simulator.ts'
 export type { SimulatedRun, SimulateOptions }
 
 /** Whether the system is simulated in child processes, because its nodes are the user's programs. */
@@ -38,7 +42,10 @@ export async function checkNodeSupport(
   if (obstacle) throw new NotSimulated(name, obstacle.why, { ...refusal, ...obstacle, isOfPlatform: true })
 }
 
-/** Runs a plan to its end. Equal plans give equal runs, to the last event. */
+/**
+ * Runs a plan to its end. Equal plans give equal runs, to the last event. Rejects with `NotSimulated` if a program leaves the
+ * simulation, and with `Interrupted` after the signal, unless `keepsInterrupted` is set and the run responds.
+ */
 export async function runSimulated(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
   try {
     return await inProjectTurn(plan, options, () => simulateNow(plan, options))
@@ -59,19 +66,15 @@ async function simulateNow(given: Plan, options: SimulateOptions): Promise<Simul
   const plan = await withProbedPayloads(given, { prober: probers.sim, signal: options.signal })
   const atStart = codeFingerprintOf(plan.system, 'sim')
   try {
-    const run = await (isolation
-      ? simulateIsolated({ plan, flags: isolation.flags }, options)
-      : simulateHere(plan, options))
+    const run = await (isolation ? simulateInChild(plan, isolation.flags, options) : simulateHere(plan, options))
     // A changed internal can also crash each node, or fail each request, in a way that repeats.
     if (isolation && !run.history.some(({ type }) => type === 'ok')) await checkNodeSupport(plan, options)
     const codeFingerprint = fingerprintOfRun(atStart, codeFingerprintOf(plan.system, 'sim'))
     const { acceptedPayloads } = plan
-    const outcome = isolation
-      ? await withNeedTests(run.outcome, { plan, flags: isolation.flags, codeFingerprint }, options)
-      : run.outcome
+    if (outcomes[run.outcome.outcome].exitCode === 1 && !run.hasNoticedFailure)
+      options.onFailure?.(judgedFailureText(run.outcome))
     return {
       ...run,
-      outcome,
       ...(codeFingerprint && { codeFingerprint }),
       ...(acceptedPayloads && { acceptedPayloads }),
     }
@@ -80,4 +83,22 @@ async function simulateNow(given: Plan, options: SimulateOptions): Promise<Simul
       await checkNodeSupport(plan, { signal: options.signal, refusal: error.refusal })
     throw isolation ? asSimulationUsage(name, error) : error
   }
+}
+
+async function simulateInChild(plan: Plan, flags: readonly string[], options: SimulateOptions): Promise<SimulatedRun> {
+  const { onTrace, onSystem, onFailure, onProgress, signal, keepsInterrupted, inNewProcess, ...settings } = options
+  const { onMessage: _onMessage, wire: _wire, ...data } = settings
+  if (signal?.aborted) throw new Interrupted()
+  const isShared = !inNewProcess && data.inspect === undefined
+  const simulator = isShared ? takeSimulator(flags, data) : new Simulator(flags)
+  const isObserved = onTrace !== undefined || onSystem !== undefined
+  const job = { ...data, plan, isObserved, announcesFailure: onFailure !== undefined }
+  const { run, observed } = await simulator.simulate(job, { onFailure, onProgress, signal, keepsInterrupted })
+  if (isShared) simulator.release()
+  else simulator.close()
+  for (const each of observed) {
+    if ('trace' in each) onTrace?.(...each.trace)
+    else onSystem?.(each.event)
+  }
+  return signal?.aborted && run.cutoff ? { ...run, isCutShort: true } : run
 }

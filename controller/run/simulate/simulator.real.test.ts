@@ -24,7 +24,7 @@ test('a process above its memory limit returns its run, and is then replaced', {
   appendFileSync(join(project, 'primary.mjs'), "if (quirk === 'leak') Math.leaked ??= Buffer.alloc(420e6, 1)\n")
   const system = join(project, 'primary.yaml')
   const settings = { system, seed: 'v6-plain-1', faults: [], durationMs: 1000, clients: 2, isSimulated: true }
-  const run = (quirk: string) => runSimulated(planOf({ ...settings, systemOptions: { quirk } }), { repeats: 'never' })
+  const run = (quirk: string) => runSimulated(planOf({ ...settings, systemOptions: { quirk } }))
   const first = takeSimulator(runtimeOf(system, systemNamed(system), 'sim').isolation!.flags)
   first.release()
 

@@ -45,7 +45,10 @@ const knownLoops = new Map<string, EndlessLoop>()
 let idle: Simulator[] = []
 
 /** Returns a process that waits, or else a new one. V8 misses the calls of code that it compiled before its coverage began. */
-export function takeSimulator(flags: readonly string[], { coversFunctions = false } = {}): Simulator {
+export function takeSimulator(
+  flags: readonly string[],
+  { coversFunctions }: Pick<SimulateOptions, 'coversFunctions'> = {},
+): Simulator {
   const key = keyOf(flags)
   for (const each of idle) if (each.key !== key || (coversFunctions && !each.hasCoverage)) each.close()
   idle = idle.filter(({ isOpen }) => isOpen)

@@ -18,7 +18,7 @@ test.for([
     const [delay, opTimeoutMs, expected] = row
     const options = { system, systemOptions: { delay }, opTimeoutMs, durationMs: 20 * delay, faults: [] }
     const plan = planOf({ ...options, seed: 'v6-plain-1', clients: 3, isSimulated: true })
-    const { outcome } = await runSimulated(plan, { repeats: 'never' })
+    const { outcome } = await runSimulated(plan)
     expect(`${outcome.outcome} ${outcome.cause}`).toMatch(expected)
   },
 )
@@ -38,7 +38,7 @@ test.each([0, 10])(
   async (sessionTtl) => {
     const options = { opTimeoutMs: 0.01, durationMs: 500, clients: 2, faults: [], sessionTtl }
     const plan = planOf({ ...options, seed: 'v6-plain-1', isSimulated: true })
-    const { outcome } = await runSimulated(plan, { repeats: 'never' })
+    const { outcome } = await runSimulated(plan)
     expect(outcome.outcome, outcome.cause).toBe('vacuous')
   },
 )

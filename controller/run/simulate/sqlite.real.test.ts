@@ -17,6 +17,6 @@ test.for([
   const [api, synchronous, fault, expected] = given
   const faultLengthMs = fault.startsWith('disk-step') ? 7000 : 1200
   const options = { faults: [fault], systemOptions: { api, synchronous }, durationMs: 10_000, faultLengthMs }
-  const { outcome } = await runSimulated(planOf({ ...short, ...options }), { repeats: 'never' })
+  const { outcome } = await runSimulated(planOf({ ...short, ...options }))
   expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual([expected, true])
 })

@@ -10,6 +10,7 @@ import { trailLines } from '../../../results/headline/trail.ts'
 import { readRun } from '../../../results/store/load.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { explain } from './explain.ts'
 import { printedCode } from './kept-code/excerpts.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 import { storeSimulated } from './store-simulated.ts'
@@ -69,7 +70,7 @@ function planFor(system: string, options: Partial<PlanOptions> = {}) {
 }
 
 const withStacks = (system: string, options?: Partial<PlanOptions>): Promise<SimulatedRun> =>
-  runSimulated(planFor(system, options), { repeats: 'never', takesStacks: true })
+  runSimulated(planFor(system, options), { takesStacks: true })
 
 /** The places in the code, without directories and times. */
 function clues({ outcome }: SimulatedRun): string[] {
@@ -95,7 +96,8 @@ test.each(Object.entries(tells))('a message has the line that sent it with %s', 
 
 test('the repetition of a failure takes the stack of the wrong response, and stays the same run', async () => {
   const plan = planFor(project({ 'store.mjs': store({ onWrite: tells.fetch }) }))
-  const [plain, repeated] = [await runSimulated(plan, { repeats: 'never' }), await runSimulated(plan)]
+  const plain = await runSimulated(plan)
+  const repeated = await explain(plan, plain)
   expect(clues(plain)).toEqual([])
   expect(clues(repeated)[0]).toMatch(
     /^The response of n\d to the \w+ was sent from reply \(store.mjs:11\) ← serve \(store.mjs:1[69]\)$/,
@@ -113,7 +115,7 @@ test('the code beside a failure begins after the helpers that all kinds of messa
     .replace(/reply\(response, \{/g, 'send(response, {')
   const system = project({ 'store.mjs': code })
   const run = await withStacks(system)
-  const stored = await storeSimulated(planFor(system), run, { root: join(system, '../runs') })
+  const stored = storeSimulated(planFor(system), run, { root: join(system, '../runs') })
   expect(clues(run)[0]).toMatch(/ was decided in serve /)
   expect(printedCode(stored.dir, run.outcome.clues, true)[0]).toMatch(/^❯ serve /)
 })
@@ -142,7 +144,7 @@ test.each(['tsx', 'a built bundle'])(
     const run = await withStacks(system)
     expect(clues(run)[0]).toMatch(/ was sent from reply \(src\/store.mts:14\) ← serve \(src\/store.mts:(19|22)\)$/)
     expect(run.messages?.[0]?.stack?.[0]).toMatchObject({ name: 'onWrite', line: 15 })
-    const stored = await storeSimulated(planFor(system), run, { root: join(dir, 'runs') })
+    const stored = storeSimulated(planFor(system), run, { root: join(dir, 'runs') })
     expect(printedCode(stored.dir, run.outcome.clues, true)[1]).toMatch(/> 14 │ function reply/)
   },
 )
@@ -157,7 +159,7 @@ test('the frames of a bundle with `webpack://` sources are those of the source, 
   const build = { bundle: true, minifyWhitespace: true, platform: 'node', sourcemap: true, outfile }
   esbuild.buildSync({ ...build, entryPoints: [join(system, '../src/store.mjs')] })
   writeFileSync(`${outfile}.map`, readFileSync(`${outfile}.map`, 'utf8').replace('"../src/', '"webpack://kv/./src/'))
-  const { outcome } = await runSimulated(planFor(system), { repeats: 'never' })
+  const { outcome } = await runSimulated(planFor(system))
   expect(JSON.stringify(outcome.problems)).toMatch(/scheduling callbacks at onWrite \(\S*src\/store.mjs:12\)/)
 })
 

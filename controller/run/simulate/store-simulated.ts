@@ -1,4 +1,4 @@
-/** Writes the directory of a simulated run. */
+/** Writes the directory of a simulated run. It simulates nothing: a failure gets its trail from `explain`. */
 
 import { join } from 'node:path'
 import { makeDirectory } from '../../../cluster/base/make-directory.ts'
@@ -8,38 +8,30 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { FindingName } from '../../../results/findings/finding.ts'
 import { stacksOf } from '../../../results/headline/code.ts'
 import { writeReport } from '../../../results/html/write-report.ts'
-import { failureTimes } from '../../../results/store/messages.ts'
 import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
 import type { Environment } from '../../../results/store/run.ts'
-import { endOfRun } from '../../../results/store/run.ts'
 import { writeAtomically } from '../../../results/store/store.ts'
 import type { TextReport } from '../../../results/text/run/text.ts'
 import { definitionOf, partsOf } from '../../planning/inputs/parts.ts'
 import { storeCodeOf } from '../code-fingerprint.ts'
 import { createDirectory, createHistory, type DirectoryOptions } from '../directory.ts'
 import { describeEnvironment } from '../environment.ts'
-import { WaitInterrupted } from '../project-turn.ts'
 import { revisionOf } from '../revision.ts'
-import { needsStacks } from './isolated.ts'
 import { archiveOfLoaded, isMovable } from './kept-code/archive.ts'
 import { keep } from './kept-code/cache.ts'
-import { allowLateTrail } from './late-trail.ts'
-import { Interrupted, planAsRun, runSimulated, type SimulatedRun } from './simulate.ts'
+import { planAsRun, type SimulatedRun } from './simulate.ts'
 
 interface StoreOptions extends DirectoryOptions, Pick<Environment, 'repeatsPlanFile'> {
   /** The report opens with the failure of this finding. Default: with the worst one. */
   readonly finding?: FindingName
-  /** Ends the repetition that records the messages. The run is then stored without them. */
-  readonly signal?: AbortSignal | undefined
 }
 
-export async function storeSimulated(
-  plan: Plan,
-  run: SimulatedRun,
-  options: StoreOptions,
-): Promise<TextReport & { dir: string }> {
+const unexplainedNote = 'this run was played only once. `replay` repeats it, and adds its trail'
+
+/** Throws a `StoreError`. */
+export function storeSimulated(plan: Plan, run: SimulatedRun, options: StoreOptions): TextReport & { dir: string } {
   // No seed draws an early end, so only the stored plan repeats such a run. Only `replay` knows where a signal has ended it.
-  const needsReplay = run.isUnrepeated === true && run.cutoff !== undefined
+  const needsReplay = run.isCutShort === true
   const wholeRepeat = plan.end?.atViolation === 'hurry' && !options.repeatsPlanFile ? options.repeat : undefined
   const repeat = wholeRepeat ? undefined : options.repeat
   const { repeatsPlanFile = repeat === undefined } = options
@@ -68,11 +60,9 @@ export async function storeSimulated(
   for (const event of run.events) events.add(event)
   events.close()
   stored.writeEvidence(run.evidence)
-  const lacksTrail = run.isUnrepeated && needsStacks(run.outcome) && !run.outcome.clues?.trail
-  stored.writeOutcome({ ...run.outcome, ...(lacksTrail && { lacksTrail }) })
-  if (lacksTrail) allowLateTrail(stored.dir)
-  const { messages = [], outcome } = run.messages ? run : await recordedAgain(plan, run, options)
-  if (outcome !== run.outcome) stored.writeOutcome(outcome)
+  const { messages = [], outcome } = run
+  const isUnexplained = run.logs !== undefined && isFailure(outcome.outcome) && !run.isExplained
+  stored.writeOutcome(isUnexplained ? { ...outcome, notes: [...outcome.notes, unexplainedNote] } : outcome)
   if (messages.length > 0) stored.writeMessages(messages)
   if (isFailure(run.outcome.outcome)) writeRegression(stored.dir, plan, run.outcome)
   return { dir: stored.dir, ...writeReport(stored.dir, undefined, options.finding) }
@@ -102,24 +92,4 @@ function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }:
   const expect = plan.system.bug === undefined ? { outcome: 'valid' } : failure
   const regression = { note: `${outcome} with seed ${plan.seed}: ${cause}`, plan, expect }
   writeAtomically(dir, 'regression.json', `${JSON.stringify(regression, undefined, 2)}\n`)
-}
-
-/** Repeats a run that has not recorded its messages. They may add to its cause. */
-async function recordedAgain(
-  plan: Plan,
-  run: SimulatedRun,
-  { signal }: StoreOptions,
-): Promise<Pick<SimulatedRun, 'messages' | 'outcome'>> {
-  const { outcome, events, startUs } = run
-  // An interrupted run has no time left for that, and a costly storm is played only once.
-  if (outcome.outcome === 'valid' || run.isUnrepeated || signal?.aborted) return run
-  const keepsMessagesAt = failureTimes(outcome, events, endOfRun(run)).map((timeUs) => startUs + timeUs)
-  try {
-    const again = await runSimulated(plan, { keepsMessagesAt, signal })
-    const { reproducer } = outcome
-    return { ...again, outcome: { ...again.outcome, ...(reproducer && { reproducer }) } }
-  } catch (error) {
-    if (error instanceof Interrupted || error instanceof WaitInterrupted) return run
-    throw error
-  }
 }

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { readRun } from '../../../results/store/store.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { explain } from './explain.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 import { storeSimulated } from './store-simulated.ts'
 
@@ -36,7 +37,7 @@ test('the messages around a failure are stored, on the history’s clock and in 
   tags: ['slow'],
 }, async () => {
   const { plan, run } = await failing()
-  const { dir } = await storeSimulated(plan, run, options())
+  const { dir } = storeSimulated(plan, await explain(plan, run), options())
   const loaded = readRun(dir)
   const { messages = [] } = loaded
   const failedUs = run.outcome.anomaly!.core.at(-1)!.returnUs!
@@ -63,7 +64,7 @@ test('for a valid run no messages are stored', async () => {
   const plan = planOf({ seed: '1', durationMs: 2_000, faults: [] })
   const run = await runSimulated(plan)
   expect(run.outcome.outcome).toBe('valid')
-  const { dir } = await storeSimulated(plan, run, options())
+  const { dir } = storeSimulated(plan, run, options())
   expect(existsSync(join(dir, 'messages.jsonl'))).toBe(false)
   expect(readRun(dir).messages).toBeUndefined()
 })

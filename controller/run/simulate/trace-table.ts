@@ -30,7 +30,7 @@ const maxLines = 200_000
 
 /** Returns a header and one line for each event. */
 export async function traceTable(plan: Plan, { fromS, untilS }: TraceWindow): Promise<string> {
-  const { startUs } = await runSimulated(plan, { repeats: 'never' }) // The run repeats exactly, so time 0 is the same below.
+  const { startUs } = await runSimulated(plan) // The run repeats exactly, so time 0 is the same below.
   const rows: Row[] = []
   let left = 0
   const put = (row: Row): void => {
@@ -48,7 +48,6 @@ export async function traceTable(plan: Plan, { fromS, untilS }: TraceWindow): Pr
   /** The message that the next event of the trace is about. */
   let message: NodeMessage | undefined
   await runSimulated(plan, {
-    repeats: 'never',
     onTrace(us, node, what) {
       const timeUs = us - startUs
       // biome-ignore lint/plugin: a request line of HTTP

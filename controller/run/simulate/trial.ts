@@ -6,6 +6,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
 import { noFacts, type ProbeFacts } from '../probe/facts.ts'
 import { probe } from '../probe.ts'
+import { explain } from './explain.ts'
 import { probers } from './probers.ts'
 import { Interrupted, runSimulated } from './simulate.ts'
 
@@ -20,10 +21,10 @@ export interface Trial extends Partial<Refusal> {
 /** Simulates a few seconds of a plan without faults, in two processes. Finds nothing if the signal ends it. */
 export async function trialOf({ scenarios, sweep, ...plan }: Plan, signal?: AbortSignal): Promise<Trial> {
   try {
-    const { history, outcome, unrepeatedFailure } = await runSimulated(
-      { ...plan, faults: [], durationMs: trialMs },
-      { repeats: 'always', signal },
-    )
+    const calm = { ...plan, faults: [], durationMs: trialMs }
+    const first = await runSimulated(calm, { signal })
+    const { history, outcome, unrepeatedFailure } = await explain(calm, first, { signal })
+    if (signal?.aborted) return {}
     const runaway = outcome.problems?.find((problem) => problem.outcome === 'runaway')
     if (runaway) return { runaway: readable(runaway.cause, 3000) }
     // A store that needs a server outside its definition starts, but serves nothing.

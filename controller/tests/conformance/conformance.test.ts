@@ -64,9 +64,7 @@ test.each(simulated)(
     // The system `maelstrom` needs a program from the user, so this test supplies one.
     const program = system === 'maelstrom' && { system: 'calibration/systems/maelstrom.yaml', workload: 'g-counter' }
     const run = async (seed: string) =>
-      await runSimulated(planOf({ isSimulated: true, seed, system, durationMs: 5_000, ...program }), {
-        repeats: 'never',
-      })
+      await runSimulated(planOf({ isSimulated: true, seed, system, durationMs: 5_000, ...program }))
     const [first, second, other] = [await run('7'), await run('7'), await run('8')]
     expect(second.history).toEqual(first.history)
     expect(second.events).toEqual(first.events)

@@ -124,7 +124,7 @@ test('a named fault is refused if the runtime has not declared its control', () 
 test('the broken toy is illegal, and gets a report', async () => {
   const options = { system: 'toy', faults: ['kill:one'], systemOptions: { forgets: true }, durationMs: 8000 }
   const plan = planOf({ ...options, seed: 'v6-plain-1', isSimulated: true })
-  const { text } = await storeSimulated(plan, await runSimulated(plan), { root })
+  const { text } = storeSimulated(plan, await runSimulated(plan), { root })
   expect(text).toMatch(/^ILLEGAL: /)
 })
 

@@ -36,7 +36,6 @@ export function findingPage(finding: ShownFinding, excerpt: Excerpt | undefined,
 <h1>${title}</h1>
 ${story(row, excerpt, links.report(shownName(row)))}
 ${facts(finding, links)}
-${excerpt?.lacksTrail && step({ purpose: 'This run was stored without its trail. To add it, run', command: commandOn('report', row.signature, root) })}
 ${nextSteps(row, root).map(step)}
 </section>
 ${excerpt?.code}

@@ -87,7 +87,6 @@ export interface Excerpt extends Headline {
   /** Only in `serve`. */
   readonly code: Html | undefined
   readonly experiments: readonly string[]
-  readonly lacksTrail: true | undefined
 }
 
 /** Loading a larger file would stall a campaign for seconds. */
@@ -105,7 +104,6 @@ export function readExcerpt({ row }: ShownFinding, root: string, codeOf?: CodeOf
     const measured = (row.newestDir === undefined ? run : reproducerOf(row, root))?.outcome?.reproducer
     return {
       ...headlineOf(run.outcome),
-      lacksTrail: run.outcome.lacksTrail,
       code: source && code && codePanel(source, code),
       picture: failurePicture(run, endOfRun(run)),
       experiments: reproducerLines(measured && { ...measured, ...row.rate }),

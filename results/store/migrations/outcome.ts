@@ -20,6 +20,8 @@ export interface StoredOutcome {
   readonly clues?: StoredClues
   readonly recovery?: Recovery
   readonly examinations?: readonly LivenessResult[]
+  /** 0.10.0 marked a simulation that was played only once. Its note says so too. */
+  readonly lacksTrail?: true
   /** 0.1.0 repeated a simulation up to each of these moments, and then went on with other random numbers. */
   readonly rewinds?: readonly { readonly atUs: number; readonly hits: number; readonly tries: number }[]
 }
@@ -81,6 +83,7 @@ export function migratedOutcome<Stored extends StoredOutcome>(stored: Stored): S
       examinations: livenessResults.map((each) => (each.idle ? { ...each, idle: withLagging(each.idle) } : each)),
     }),
     ...(rewinds && { rewinds: undefined }),
+    ...(outcome.lacksTrail && { lacksTrail: undefined }),
     notes: [...notes, ...new Set(allClues.flatMap(clueNotes)), ...rewindNotes(rewinds ?? []), ...guessNotes(outcome)],
   }
 }

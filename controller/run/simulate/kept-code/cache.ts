@@ -14,19 +14,7 @@ const cacheBytes = 200_000_000
 
 /** Returns the hash of the archive, or `undefined` if this user has no cache that can be written. */
 export function keep(archive: Archive, mostBytes = cacheBytes): string | undefined {
-  return keepBytes(packed(archive), mostBytes)
-}
-
-/** Remembers a fact about a run where its sender cannot have written it. */
-export function note(fact: string): void {
-  keepBytes(Buffer.from(fact), cacheBytes)
-}
-
-export function isNoted(fact: string): boolean {
-  return isKept(hashOf(Buffer.from(fact)))
-}
-
-function keepBytes(bytes: Uint8Array, mostBytes: number): string | undefined {
+  const bytes = packed(archive)
   const hash = hashOf(bytes)
   try {
     makeDirectory(directory(), 0o700)
@@ -49,7 +37,7 @@ export function keptAs(hash: string | undefined): Archive | undefined {
   try {
     return bytes && unpacked(bytes)
   } catch {
-    return undefined // The hash is that of a note.
+    return undefined // The file is no archive.
   }
 }
 
