@@ -33,7 +33,7 @@ function changeNode(code: string): void {
 
 const onRequest = (code: string): string =>
   `require('diagnostics_channel').subscribe('http.server.request.start', ({ response, socket }) => { ${code} })`
-const leak = "response.setHeader('x-clock', performance.nodeTiming.duration)"
+const leak = "response.setHeader('x-clock', process.getBuiltinModule('vm').runInNewContext('Date.now()'))"
 const loss = 'if (value === undefined && Math.random() < 0.3) data.delete(key)'
 const newMethod = onRequest('socket._handle.newMethod()')
 
