@@ -44,22 +44,12 @@ import {
   writeOutcome,
 } from '../../../results/store/store.ts'
 import { exitCodeOfRuns } from '../../campaign/verdict.ts'
-import { storeMeasurement } from '../../investigate/ledger/rates.ts'
 import { focusedTries } from '../../investigate/shrink/focus.ts'
 import { soughtIn } from '../../investigate/shrink/sought.ts'
-import {
-  endingAtViolation,
-  type MeasuredTry,
-  measuredTryOf,
-  showing,
-  type Trials,
-  type TryOptions,
-  tryPlans,
-} from '../../investigate/try-plans.ts'
+import { endingAtViolation, showing, type Trials, type TryOptions, tryPlans } from '../../investigate/try-plans.ts'
 import { type Assignments, changesOf, runnablePlan } from '../../investigate/verify/options.ts'
 import { reproducerOfRun } from '../../investigate/verify/reproducer.ts'
 import { rerunsOf } from '../../investigate/verify/reruns.ts'
-import { storeRates } from '../../investigate/verify/stored-rates.ts'
 import { setFlags } from '../../investigate/verify/text.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
 import { withChanges } from '../../planning/inputs/read-plan.ts'
@@ -67,6 +57,7 @@ import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import { version } from '../../run/environment.ts'
 import { doRuns } from '../../run/parallel/do-runs.ts'
+import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { differences, differenceText } from '../../run/simulate/differences.ts'
 import { explain, needsStacks, simulateToStore } from '../../run/simulate/explain.ts'
 import { printedCode, withCode } from '../../run/simulate/kept-code/excerpts.ts'
@@ -78,6 +69,7 @@ import { printStep, stepAfterRun } from '../next-step.ts'
 import { durationOption, jobCount, setOption, whole } from '../options.ts'
 import { OtherFindings } from '../store-findings.ts'
 import { type InspectOptions, simulateInDebugger } from './replay-inspect.ts'
+import { storeReplays } from './replay-rates.ts'
 
 interface ReplayOptions extends InspectOptions {
   readonly times: number
@@ -294,14 +286,16 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
   const plan = runnablePlan(run.plan, 'real', changes, join(run.dir, files.plan))
   const reruns = reproducer && [...rerunsOf({ ...reproducer, plan }, { seeds: times })]
   const plans = reruns?.map((each) => (reproducer?.isSearched ? each.plan : endingAtViolation(each.plan)))
-  const measured: MeasuredTry[] = []
+  const replays: FinishedRun[] = []
   const { hits, tries } = await tryPlans(plans ?? Array<Plan>(times).fill(plan), trials, {
     isHit: isSame,
     onTry(finished, isHit) {
-      if (sought) measured.push(measuredTryOf(finished, sought.finding))
+      replays.push(finished)
       onTry(finished, isHit)
     },
   })
+  if (sought && reproducer && Object.keys(changes).length === 0)
+    storeReplays(root, { run, sought, reproducer }, replays)
   const isCutShort = tries < times
   console.log(
     `${wanted}: ${rateText({ hits: hits.length, tries })}${isCutShort ? `, interrupted before all ${times} had run` : ''}`,
@@ -313,11 +307,6 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
     if (!seen.some((name) => outcomes[name].exitCode === 1)) printVerifyHint(run, changes, root)
   }
   await others?.store(`replay ${run.name}`)
-  // Only a hit shows that the code still has the bug.
-  if (reproducer && hits.length > 0 && Object.keys(changes).length === 0) {
-    storeMeasurement(root, reproducer, measured)
-    storeRates(root)
-  }
   // Of a focused plan, only a failure of the system counts.
   const counted = seen.filter((name, at) => at < times || outcomes[name].exitCode === 1)
   return exitCodeOf(isCutShort ? [...counted, 'vacuous'] : counted)

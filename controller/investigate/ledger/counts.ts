@@ -66,13 +66,20 @@ export function otherFailuresIn({ failures }: Pick<Try, 'failures'>, isTolerated
   return failures.filter((kind) => !kind.isSymptom && isOfStore(kind) && !isTolerated(kind.signature))
 }
 
-/** The random draws with code that had the bug. A try of a fix joins them if its version fails later. */
+/**
+ * The random draws with code that had the bug. A try of a fix joins them if its version fails later.
+ *
+ * A replay joins them if its version has failed, or if any version fails later. Suppose that a user replays once after
+ * each of ten idle edits, and only the last replay fails. Without the nine misses, the rate would be 1 of 1.
+ */
 export function unfixedTries(tries: readonly Try[]): Try[] {
   const lastFailures = new Map(tries.flatMap((each, at) => (isFailed(each) ? [[keyOf(each), at] as const] : [])))
+  const lastFailure = tries.findLastIndex(isFailed)
   return tries.filter((each, at) => {
     const failedAt = lastFailures.get(keyOf(each)) ?? -1
     const failsLater = at <= failedAt || tries[failedAt]?.call === each.call
-    return !each.isExact && (each.code === 'old' || each.purpose === 'rate' || failsLater)
+    const hadBug = each.purpose === 'measure' ? failedAt >= 0 || at < lastFailure : failsLater
+    return !each.isExact && (each.code === 'old' || each.purpose === 'rate' || hadBug)
   })
 }
 

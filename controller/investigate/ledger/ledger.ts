@@ -42,7 +42,6 @@ export interface TryEntry extends Try {
   readonly finding: string
   readonly endedAt: string
   readonly outcome?: string
-  readonly seconds?: number
 }
 
 /** A try of one finding has become the reproducer of another. The other tries of its command measure both. */
@@ -69,7 +68,6 @@ const entrySchema: v.GenericSchema<unknown, Entry> = v.variant('type', [
     finding: v.string(),
     endedAt: v.string(),
     outcome: v.exactOptional(v.string()),
-    seconds: v.exactOptional(v.number()),
   }),
   v.object({
     type: v.literal('sharing'),

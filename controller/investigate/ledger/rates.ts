@@ -28,11 +28,14 @@ export function ratedTriesIn(root: string, reproducer: RatedPlan, changes: Optio
   return ratedTries(readTries(root, reproducer, changes), reproducer.mode)
 }
 
+/** By default, its code is known to have the bug, and it has not chosen its plan. */
+type Measured = MeasuredTry & Partial<Pick<Try, 'isExact' | 'purpose'>>
+
 /**
- * Appends tries of code that is known to have the bug, none of which has chosen their plan. Returns the rate of all tries
- * of that plan. Throws a `StoreError`.
+ * Appends finished runs of a reproducer's plan, hits and misses alike, whichever command has made them. Returns the rate of
+ * all tries of that plan. Throws a `StoreError`.
  */
-export function storeMeasurement(root: string, reproducer: RatedPlan, tries: readonly MeasuredTry[]): Rates {
+export function storeMeasurement(root: string, reproducer: RatedPlan, tries: readonly Measured[]): Rates {
   if (tries.length === 0) return {}
   // The finding may have totals for the same plan.
   const known = storedPlanOf(root, reproducer.finding)
@@ -42,7 +45,7 @@ export function storeMeasurement(root: string, reproducer: RatedPlan, tries: rea
   storeTries(
     root,
     own,
-    tries.map((each) => ({ ...judgedForRate(each, own.finding.signature), ...common })),
+    tries.map((each) => ({ ...common, ...judgedForRate(each, own.finding.signature) })),
   )
   return ratesOf(root, own)
 }

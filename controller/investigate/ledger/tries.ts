@@ -10,7 +10,7 @@ import { idOf, type RatedPlan } from './rated-plan.ts'
 import { judgedForRate, triesOfTotals } from './totals.ts'
 import { isFailed, type Try } from './try.ts'
 
-export type NewTry = Try & Pick<TryEntry, 'outcome' | 'seconds'>
+export type NewTry = Try & Pick<TryEntry, 'outcome'>
 
 /** Moves the totals of a reproducer into the ledger, unless it is there already. Throws a `StoreError`. */
 export function enter(root: string, reproducer: RatedPlan): void {

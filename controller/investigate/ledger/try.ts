@@ -32,12 +32,17 @@ export interface Try extends Judgement {
   readonly seed: string
   /** Identifies the command that has run the try. */
   readonly call: string
-  /** `test`: an attempt to confirm a fix. `rate`: the code was known to have the bug. `measure`: the code or the options from before the fix. */
+  /**
+   * `test`: an attempt to confirm a fix. `rate`: the code was known to have the bug. `measure`: the code or the options
+   * from before the fix, or a replay with code that may have it.
+   */
   readonly purpose: 'test' | 'rate' | 'measure'
   /** The try was no random draw from its reproducer. Its failures count, but it is no part of a rate, and no pass. */
   readonly isExact?: boolean
   /** The kinds of faults that took effect. Absent if they are unknown. */
   readonly effects?: readonly string[]
+  /** The length of its run. A simulation has simulated seconds. */
+  readonly seconds?: number
   /** The last campaign that had seen the finding. */
   readonly lastSeenIn?: string | undefined
   /** The time limit or Ctrl-C has ended a try that may have been about to fail. It has no result. */
@@ -67,6 +72,7 @@ export const trySchema = v.object({
   purpose: v.picklist(['test', 'measure', 'rate']),
   isExact: v.exactOptional(v.boolean()),
   effects: v.exactOptional(v.array(v.string())),
+  seconds: v.exactOptional(v.number()),
   lastSeenIn: optionalString,
   isUnfinished: mark,
   isProof: mark,

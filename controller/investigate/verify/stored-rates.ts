@@ -30,7 +30,7 @@ export function storeRates(root: string): void {
 }
 
 /** The damaged run of one finding must not end the work on another. */
-function wholeReproducerOf(root: string, finding: Finding): Reproducer | undefined {
+export function wholeReproducerOf(root: string, finding: Finding): Reproducer | undefined {
   try {
     // Nothing runs here, so a definition that has moved needs no warning.
     return collectingWarnings([], () => reproducerOfFinding(root, finding))

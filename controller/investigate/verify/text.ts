@@ -156,7 +156,7 @@ function timeText({ finding, isFromFile, mode, plan }: Reproducer, verification:
 
 /** What a `fixed` rests on: the tries that passed, their faults, and the rate that they exclude. */
 function excludedText(tries: readonly Try[]): string {
-  const passed = tries.filter(({ result }) => result === 'passed')
+  const passed = tries.filter(({ purpose, result }) => purpose === 'test' && result === 'passed')
   const own = passed.filter(({ isExact }) => !isExact).length
   const nearby = passed.filter(({ seed }) => seed.startsWith('nearby plan')).length
   const effects = passed.flatMap(({ effects = [] }) => effects)
