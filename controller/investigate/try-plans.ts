@@ -167,10 +167,14 @@ export function endingAtViolation(plan: Plan): Plan {
   return withEnd(plan, { atViolation: plan.end?.atViolation === 'hurry' ? 'hurry' : 'heal' })
 }
 
-/** The same plan, with its whole main phase even after a failure. Overtime would excuse an edit that refuses requests. */
+/**
+ * The same plan, with its whole main phase even after a failure. Overtime would excuse an edit that refuses requests. A test
+ * keeps it, because a short scenario may end before any store has served enough operations.
+ */
 export function runningToEnd(plan: Plan): Plan {
   const atBrokenRule = plan.end?.hasOpenPace ? 'go on' : undefined
-  return withEnd(plan, { atViolation: undefined, atBrokenRule, overtimeMs: undefined })
+  const overtimeMs = plan.scenarios?.endsMain && plan.end?.overtimeMs
+  return withEnd(plan, { atViolation: undefined, atBrokenRule, overtimeMs })
 }
 
 export function withUsualEnd(plan: Plan): Plan {
@@ -196,8 +200,8 @@ export function hurriedFor(layer: Layer | undefined, plan: Plan): Plan {
 }
 
 /** Whether the main phase of a run has ended before its time. */
-export function isCutShort({ mainMs, outcome }: FinishedRun): boolean {
-  return mainMs !== undefined || outcome.isInterrupted === true
+export function isCutShort({ hasPlayedAll, mainMs, outcome }: FinishedRun): boolean {
+  return (mainMs !== undefined && !hasPlayedAll) || outcome.isInterrupted === true
 }
 
 export function lastSeedOf({ seed, world }: Plan): string {

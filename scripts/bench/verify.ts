@@ -160,9 +160,9 @@ async function reproducerOf(plans: readonly Plan[], { sought, whole, run }: Foun
   const base = { finding: sought.finding, title: '', mode: 'real', keepsSeed: false } as const
   for (const plan of plans) {
     const [hit] = (await tried({ ...base, plan, faults: [] }, 'search', { tries: searchTries, hits: 1 })).hits
-    if (hit !== undefined) return { ...base, plan, ...needsOf({ evidence: hit.evidence ?? [], outcome: hit.outcome }) }
+    if (hit !== undefined) return { ...base, plan, ...needsOf({ evidence: [], ...hit }) }
   }
-  return { ...base, plan: endingAtViolation(whole), ...needsOf(run) }
+  return { ...base, plan: endingAtViolation(whole), ...needsOf({ ...run, plan: whole }) }
 }
 
 async function withRate(reproducer: Reproducer, name: string): Promise<Reproducer> {

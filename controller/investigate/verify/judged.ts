@@ -1,4 +1,7 @@
 /** Says of one run whether the named failure occurred, and otherwise whether the run is a pass. */
+import { shownScenarioName } from '../../../results/analysis/coverage/scenario-texts.ts'
+import { longRun } from '../../../results/analysis/coverage/suite-rows.ts'
+import { emptyTally, sumOf } from '../../../results/analysis/coverage/tally.ts'
 import { causeOf } from '../../../results/findings/causes.ts'
 import { crashSignature, type Kind, kindNamed, kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
 import { statusOf } from '../../../results/findings/findings.ts'
@@ -48,7 +51,7 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, isTolerate
 
 /** The same for another plan, which has its own faults and length. */
 export function judgedElsewhere(reproducer: Reproducer, finished: FinishedRun, isTolerated: IsTolerated): Judgement {
-  const { operations: _operations, ...general } = reproducer
+  const { aim: _aim, begunFaults: _begunFaults, operations: _operations, ...general } = reproducer
   return judged({ ...general, faults: [] }, finished, isTolerated)
 }
 
@@ -98,7 +101,19 @@ function whyUntested(reproducer: Reproducer, finished: FinishedRun): string | un
   if (rule !== undefined && outcome.audited?.weakenedRules?.includes(rule) && weakenedRules?.includes(rule) === false)
     return `The rule ${rule} was checked only in part`
   const missing = faults.find((fault) => !effects.includes(fault))
-  return missing && `The fault ${missing} had no effect`
+  return missing ? `The fault ${missing} had no effect` : whyUnreached(reproducer, finished)
+}
+
+/** Says why a try of a test has not got as far as the failed run. */
+function whyUnreached(reproducer: Reproducer, { outcome, plan, run }: FinishedRun): string | undefined {
+  const { aim, begunFaults = 0, operations = 0 } = reproducer
+  const { tally = emptyTally } = run
+  if (plan.scenarios?.list.at(-1)?.name === longRun.name && outcome.counts.ok * 2 < operations)
+    return 'The long run had far fewer operations than its failure'
+  const { effects, why = 'the run ended before it' } = tally.scenarios[aim ?? ''] ?? {}
+  if (aim !== undefined && !effects) return `The test ${shownScenarioName(aim)} missed its aim, because ${why}`
+  const isBrokenOff = sumOf(Object.values(tally.faults)).tries < begunFaults
+  return isBrokenOff ? 'The test ended before the fault after which it had failed' : undefined
 }
 
 /** A run names only one kind of stall, and one example of its lost writes or wrong reads. */

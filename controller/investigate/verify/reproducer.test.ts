@@ -15,7 +15,7 @@ test('a pass needs only the faults that began before the failure showed', () => 
   const [first, second] = run.evidence
   const outcome = { ...run.outcome!, explained: { ...run.outcome!.explained!, timeUs: second!.beganUs! - 1 } }
   expect(needsOf(run).faults.length).toBeGreaterThan(1)
-  expect(needsOf({ evidence: run.evidence, outcome }).faults).toEqual([first!.planned.fault])
+  expect(needsOf({ ...run, outcome }).faults).toEqual([first!.planned.fault])
 })
 
 test.each([

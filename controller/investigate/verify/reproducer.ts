@@ -4,7 +4,10 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { effectiveKinds, type Plan } from '../../../nemesis/plan/plan.ts'
+import { scenarioOf } from '../../../nemesis/plan/fault-id.ts'
+import { isOfLivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
+import { effectiveKinds, type FaultEvidence, type Plan } from '../../../nemesis/plan/plan.ts'
+import { type CountedRun, tallyOf } from '../../../results/analysis/coverage/tally.ts'
 import { causeOf, findingNamed } from '../../../results/findings/causes.ts'
 import { focusedOn, withProblemNamed } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
@@ -20,6 +23,7 @@ import { readWithoutHistory } from '../../../results/store/store.ts'
 import type { FieldHashes } from '../../planning/inputs/field-hashes.ts'
 import { requireObjects } from '../../planning/inputs/parts.ts'
 import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
+import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 import { idOf, type RatedPlan, ratedPlanOf } from '../ledger/rated-plan.ts'
 import { aimsAtRule } from '../shrink/focus.ts'
 import { originalOf } from '../shrink/original.ts'
@@ -43,6 +47,10 @@ export interface Reproducer extends Needs, RatedPlan {
 interface Needs {
   /** The kinds of faults that took effect before the failure. */
   readonly faults: readonly string[]
+  /** In a plan of tests: the scenario that was in progress, if the run has reached its aim. */
+  readonly aim?: string
+  /** In a plan of tests: how many faults its scenarios had begun before the failure. */
+  readonly begunFaults?: number
   /** How many operations succeeded. */
   readonly operations?: number
   /** The rule that the messages broke, and the rules that were checked only in part. */
@@ -157,7 +165,7 @@ function factsOf(
     codeFingerprint: run.environment.codeFingerprint,
     layer: sought.failure.layer,
     aimsAtRule: aimsAtRule(run, sought),
-    ...needsOf({ evidence, ...(focused && { outcome: focused }) }),
+    ...needsOf({ plan, evidence, ...(focused && { outcome: focused }) }),
   }
 }
 
@@ -178,12 +186,24 @@ export function runOf({ planFile }: Reproducer): RunWithoutHistory | undefined {
 }
 
 /** Faults that began after the failure had shown cannot have caused it. */
-export function needsOf({ evidence, outcome }: Pick<RunWithoutHistory, 'evidence' | 'outcome'>): Needs {
+export function needsOf({ evidence, outcome, plan }: Pick<RunWithoutHistory, 'evidence' | 'outcome' | 'plan'>): Needs {
   const untilUs = outcome?.explained?.timeUs ?? Number.POSITIVE_INFINITY
+  const before = evidence.filter(({ beganUs = 0 }) => beganUs <= untilUs)
   return {
-    faults: effectiveKinds(evidence.filter(({ beganUs = 0 }) => beganUs <= untilUs)),
+    faults: effectiveKinds(before),
+    ...(outcome && plan.scenarios?.endsMain && reachedIn({ evidence, outcome, plan }, before)),
     ...(outcome && { operations: outcome.counts.ok }),
     ...(outcome?.invariant?.lines && outcome.invariant.rule !== undefined && { rule: outcome.invariant.rule }),
     ...(outcome?.audited?.weakenedRules && { weakenedRules: outcome.audited.weakenedRules }),
   }
+}
+
+/**
+ * How far a test had got. Each try must reach its aim, unless the failure came first. The rest of the scenario cannot have
+ * caused such a failure, and may be out of reach: a store that crashes at each restart need not have any snapshots.
+ */
+function reachedIn(run: CountedRun, before: readonly FaultEvidence[]): Pick<Needs, 'aim' | 'begunFaults'> {
+  const begun = before.filter((each) => each.beganUs !== undefined && !isOfLivenessCheck(each))
+  const name = scenarioOf(run.plan.scenarios?.list ?? [], begun.at(-1)?.planned.id ?? '')?.name
+  return name && tallyOf(run, allScenarios).scenarios[name]?.effects ? { aim: name } : { begunFaults: begun.length }
 }

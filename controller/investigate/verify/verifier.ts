@@ -69,6 +69,8 @@ export interface Progress extends State {
   readonly hasMoved: boolean
   /** The time limit has ended a try that may have been about to fail. */
   readonly hasUnfinished: boolean
+  /** All tries of the reproducer, also those of earlier commands. */
+  readonly tries: readonly Try[]
 }
 
 export class Verifier {
@@ -133,6 +135,7 @@ export class Verifier {
       changes: this.#changes,
       codeFingerprint,
       made,
+      tries,
       others: this.#others,
       hasUnfinished: tries.some(({ call, isUnfinished }) => call === current.call && isUnfinished),
       hasMoved: this.#reproducer !== given,
@@ -280,7 +283,7 @@ export class Verifier {
   /** The reproducer passes with code that has the bug, so the failed plan takes its place. */
   #moveTo({ evidence = [], outcome, plan }: FinishedRun): void {
     const { finding, isFromFile, mode, title } = this.#given
-    const needs = needsOf({ evidence, outcome })
+    const needs = needsOf({ evidence, outcome, plan })
     this.#reproducer = {
       finding,
       title,

@@ -58,7 +58,7 @@ const longRunScenario: PlannedScenario = {
 /** The index of the run that checks the calm cluster in full, and spreads its requests over all nodes. */
 const thoroughRun = 2
 /** For the estimate of a run's length. */
-const msPerPlay = 3000
+export const msPerPlay = 3000
 /** The scenarios of a workload or a size that has no run yet. */
 const generalPlays = ['handover', 'reboot', 'laggard', 'single']
 

@@ -50,15 +50,22 @@ export interface SessionResult {
   /** The run had failed, and gave up its wait for the recovery. `recovery` is then absent. Default: false. */
   readonly isRecoveryUndecided?: boolean
   /** Why and when the main phase was ended before its time. Absent if it was not. */
-  readonly shortened?:
-    | { readonly reason: string; readonly timeUs: number; readonly isPlanned?: boolean; readonly isOutOfTime?: boolean }
-    | undefined
+  readonly shortened?: Shortened | undefined
   /** The node that led whenever one did. Absent if several nodes have led, or if no leader is known. */
   readonly onlyLeader?: NodeId
   /** See `System`. */
   readonly writeError?: WriteError
   /** Why and when the system was frozen by `--fail-fast`, on the history's clock. Absent if it was not. */
   readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
+}
+
+export interface Shortened {
+  readonly reason: string
+  readonly timeUs: number
+  readonly isPlanned?: boolean
+  readonly isOutOfTime?: boolean
+  /** The plan ends with its last scenario, and has got there. */
+  readonly hasPlayedAll?: boolean
 }
 
 /** The part of a result that is about the nodes. It needs no plan or history, so the probe has it too. */

@@ -35,6 +35,8 @@ export interface FinishedRun {
   readonly evidence?: readonly FaultEvidence[]
   /** The length of the main phase, if it ended early. */
   readonly mainMs?: number
+  /** The main phase has ended with its last scenario, as planned. */
+  readonly hasPlayedAll?: true
   /** The signal or the time limit has ended the run before it had a result. It does not count, and a resumed campaign repeats it. */
   readonly isCutShort?: true
   /** See `SimulatedRun`. */
@@ -111,6 +113,7 @@ export function withFaults(
     effects: effectiveKinds(evidence),
     ...(isFailure(finished.run.outcome) && { evidence }),
     ...(shortened && { mainMs: planTimeUs(shortened.timeUs, finished.outcome.examinations) / 1000 }),
+    ...(shortened?.hasPlayedAll && { hasPlayedAll: true }),
   }
 }
 

@@ -17,7 +17,7 @@ import type { History } from '../../../workloads/clients/history.ts'
 import { withGuardedClients } from '../../../workloads/definition/guard.ts'
 import { atEveryNode } from '../../../workloads/generators/every-node.ts'
 import { fewOks } from '../judge/reasons.ts'
-import type { Alarm, SessionResult } from '../judge/session-result.ts'
+import type { Alarm, SessionResult, Shortened } from '../judge/session-result.ts'
 import { EventLog } from './event-log.ts'
 import type { FailFast } from './fail-fast.ts'
 import { FinalChecks } from './final-checks.ts'
@@ -136,16 +136,11 @@ export class Session {
   }
 
   /** Ends the main phase before its time. The recovery and the final reads follow as usual. */
-  shorten(reason: string, { isPlanned = false, isOutOfTime = false } = {}): void {
+  shorten(reason: string, how: Omit<Shortened, 'reason' | 'timeUs'> = {}): void {
     const state = this.#state
     if (state.phase !== 'main' || state.isInterrupted || this.#shortened !== undefined) return
     const { clock } = this.#options
-    this.#shortened = {
-      reason,
-      timeUs: clock.monotonicUs() - state.startUs,
-      ...(isPlanned && { isPlanned }),
-      ...(isOutOfTime && { isOutOfTime }),
-    }
+    this.#shortened = { reason, timeUs: clock.monotonicUs() - state.startUs, ...how }
     state.cancelWait()
     // Not synchronously, because this may have been called by a client.
     state.cancelWait = clock.after(0, () => this.#endMain())
@@ -311,7 +306,8 @@ export class Session {
     const { clock, plan } = this.#options
     if (leftMs > 0 && (this.history?.counts().ok ?? 0) < fewOks)
       this.#state.cancelWait = clock.after(pollMs * 1000, () => this.#endMainWithin(leftMs - pollMs))
-    else if (plan.scenarios?.endsMain) this.shorten('the last scenario had ended', { isPlanned: true })
+    else if (plan.scenarios?.endsMain)
+      this.shorten('the last scenario had ended', { isPlanned: true, hasPlayedAll: true })
     else this.#endMain()
   }
 

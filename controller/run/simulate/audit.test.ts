@@ -62,7 +62,14 @@ test('correct nodes break no rule, and all their messages are understood', { tag
 test('a run that did not check the broken rule is no pass of its reproducer', { tags: ['slow'] }, async () => {
   const failed = await runSimulated(buggy)
   const finding = { signature: 'raft-kv-blind/invariant/leader-append-only', sightings: [] }
-  const reproducer = { finding, title: '', mode: 'sim', plan: buggy, keepsSeed: false, ...needsOf(failed) } as const
+  const reproducer = {
+    finding,
+    title: '',
+    mode: 'sim',
+    plan: buggy,
+    keepsSeed: false,
+    ...needsOf({ ...failed, plan: buggy }),
+  } as const
   const resultOf = async (plan: Plan) =>
     judged(reproducer, await simulate({ id: '1', mode: 'sim', group: '', plan }), () => false).result
   expect(await resultOf(planOf(options))).toBe('passed')

@@ -66,23 +66,21 @@ export function drawnPlan(reproducer: Reproduced, random: Random, scope: Scope):
   )
   const list = (aimed.length > 0 ? aimed : dealt).map((each, at) => ({ ...each, id: `s${at + 1}` }))
   if (drawn?.scenarios === undefined || list.length === 0) return undefined
-  const {
-    durationMs,
-    end: { hasOpenPace, recovery } = {},
-    planning = {},
-    recoveryMs,
-    scenarios,
-  } = originalOf(reproducer)
+  const { end: { hasOpenPace, recovery } = {}, planning = {}, recoveryMs, scenarios } = originalOf(reproducer)
   const { hasDrawnFaults, openSettings, without } = planning
   const { calmMs, failoverMs } = scenarios ?? drawn.scenarios
   const plan = withPlanning(withOwnPayloads(drawn, reproducer), { hasDrawnFaults, openSettings, without })
   return {
     ...withEnd(plan, { ...(hasOpenPace && { hasOpenPace }), ...(recovery && { recovery: 'open' }) }),
-    durationMs: Math.max(shortestMs[reproducer.mode], durationMs),
+    durationMs: drawnMs(reproducer),
     recoveryMs,
     faults: [],
     scenarios: { ...drawn.scenarios, failoverMs, ...(calmMs !== undefined && { calmMs }), list },
   }
+}
+
+export function drawnMs(reproducer: Reproduced): number {
+  return Math.max(shortestMs[reproducer.mode], originalOf(reproducer).durationMs)
 }
 
 /** One seed in ten draws payloads. A store that has only been tested with numbers need not take them. */
