@@ -36,7 +36,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['campaigns, test', 5950, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
   [
     'verify, ledger, bisection',
-    2980,
+    3060,
     'controller/{,commands/}investigate/{verify,ledger,bisect,save}',
     'controller/{commands/store-findings,library/verify}',
   ],

@@ -13,7 +13,7 @@ import type { Reproducer } from '../investigate/verify/reproducer.ts'
 import { readReproducer } from '../investigate/verify/reproducer-file.ts'
 import { verificationText } from '../investigate/verify/text.ts'
 import {
-  nearbyPlans,
+  nearbyCount,
   usualVerifyMs,
   type Verification,
   verify as verifyReproducer,
@@ -75,7 +75,7 @@ async function verifyChecked(options: VerifyOptions): Promise<VerifyResult> {
   const verification = await verifyReproducer(reproducer, {
     trials: { root, signal, doRuns },
     set: storedOptions(options.systemOptions ?? {}),
-    nearby: nearbyPlans[reproducer.mode].least,
+    nearby: nearbyCount(reproducer),
     forMs: options.forMs ?? usualVerifyMs,
   })
   return verifyResultOf(reproducer, verification)

@@ -11,6 +11,7 @@ import { readFindings } from '../../../results/findings/store.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
+import { costOf } from '../../investigate/verify/cost.ts'
 import { campaignOptions } from '../../investigate/verify/options.ts'
 import type { Reproducer } from '../../investigate/verify/reproducer.ts'
 import { setAside } from '../../investigate/verify/set-aside.ts'
@@ -59,7 +60,7 @@ export function stepAfter(verification: Verification, { reproducer, name, root, 
     default:
       return other
         ? fixStep(other, test, root)
-        : { purpose: 'Then run', command: verify(name) + timeFlag(verification) }
+        : { purpose: 'Then run', command: verify(name) + timeFlag(reproducer, verification) }
   }
 }
 
@@ -68,13 +69,9 @@ export function fixStep({ signature }: Finding, command: string, root: string): 
 }
 
 /** Gives the next command the time for the missing tries, if the default is too short for them. */
-function timeFlag(verification: Verification): string {
-  const { codeFingerprint, made, nearbyLeft, needed, oldRate, otherPlansLeft, passes, spentMs } = verification
-  // The old code has taken a part of the time, and its rate decides the passes.
-  if (made.length === 0 || (oldRate && passes === 0)) return ''
-  const missing = Math.max(0, needed - passes) + otherPlansLeft + nearbyLeft
+function timeFlag(reproducer: Reproducer, verification: Verification): string {
   // Without a fingerprint, the next command starts over.
-  const ms = (missing * spentMs) / made.length + (codeFingerprint === undefined ? spentMs : 0)
+  const ms = costOf(reproducer, verification).ms + (verification.codeFingerprint ? 0 : verification.spentMs)
   return ms > usualVerifyMs ? ` --for ${Math.ceil(ms / 60_000)}m` : ''
 }
 

@@ -18,12 +18,14 @@ import { DamagedRunError } from '../../../results/store/load.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
 import { excludedText } from '../../../results/text/campaign/caveats.ts'
 import { nowOf, type Runner } from '../../investigate/try-plans.ts'
+import { costOf, costText } from '../../investigate/verify/cost.ts'
 import type { Answer } from '../../investigate/verify/next.ts'
 import type { Assignments } from '../../investigate/verify/options.ts'
 import { reproducerNamed } from '../../investigate/verify/reproducer-file.ts'
 import { setAside } from '../../investigate/verify/set-aside.ts'
 import { progressText, setFlags, stepText, tryText, verificationText } from '../../investigate/verify/text.ts'
-import { nearbyPlans, usualVerifyMs, type VerifyOptions, verify } from '../../investigate/verify/verify.ts'
+import { Verifier } from '../../investigate/verify/verifier.ts'
+import { nearbyCount, usualVerifyMs, type VerifyOptions, verify } from '../../investigate/verify/verify.ts'
 import { verifyResultOf } from '../../library/verify.ts'
 import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { showProgress, wrapped } from '../../terminal/display.ts'
@@ -73,7 +75,7 @@ export function verifyCommand(runner: Runner = {}): Command {
     const { exitCode } = await withJson(options.json, async () => {
       const { answer, facts, step } = await (given === undefined
         ? verifyOpen(asked, forMs)
-        : verifyOne(given, asked, { forMs: forMs ?? usualVerifyMs, findings: 1 }))
+        : verifyNamed(given, asked, forMs ?? usualVerifyMs))
       if (step) console.log(`${wrapped(visible(`${step.purpose}:`))}\n  ${visible(step.command)}`)
       return { answer, exitCode: answers[answer].exitCode, ...facts, next: step ? [step] : [] }
     })
@@ -96,21 +98,30 @@ interface Answered {
   readonly others?: readonly { readonly name: string; readonly step: NextStep }[]
 }
 
-/** Takes the open findings in turn, and gives each an equal share of the remaining time. The worst answer counts. */
+function verifyNamed(given: string, settings: Settings, forMs: number): Promise<Answered> {
+  const endMs = nowOf(settings.trials) + forMs
+  console.log(wrapped(visible(estimate(given, settings, 1).text)))
+  return verifyOne(given, settings, { forMs: endMs - nowOf(settings.trials), findings: 1 })
+}
+
+/**
+ * Says what each open finding will cost, and takes the cheapest first. Each may use all of the remaining time, because one
+ * answer is worth more than several half counts. The worst answer counts.
+ */
 async function verifyOpen(settings: Settings, totalMs: number | undefined): Promise<Answered> {
   const { set, trials } = settings
   const { root } = trials
   const startMs = nowOf(trials)
   const open = openFindings(root)
+  const endMs = startMs + (totalMs ?? open.length * usualVerifyMs)
   const all = new Map<string, Answered>()
-  for (const [at, { signature }] of open.entries()) {
+  for (const signature of cheapestFirst(open, settings)) {
     if (all.has(signature)) continue
-    const forMs = totalMs === undefined ? usualVerifyMs : (startMs + totalMs - nowOf(trials)) / (open.length - at)
+    const forMs = endMs - nowOf(trials)
     console.log('')
     const answered = await verifyOne(signature, settings, { forMs, findings: open.length }).catch(
       (error: unknown): Answered => {
-        // Each finding may have another definition, with other options.
-        if (!(error instanceof UsageError || error instanceof DamagedRunError)) throw error
+        if (!concernsOneFinding(error)) throw error
         console.log(visible(`${signature} cannot run: ${error.message}`))
         const command = `${commandOn('verify', signature, root)} ${setFlags(set)}`.trimEnd()
         return { answer: 'undecided', facts: {}, step: { purpose: 'Then run', command } }
@@ -135,6 +146,33 @@ async function verifyOpen(settings: Settings, totalMs: number | undefined): Prom
   return { answer: worst?.answer ?? 'fixed', facts, step: worst ? worst.step : firstWith('fixed')?.nightly }
 }
 
+/** Prints the cost of each finding. One that cannot run comes last, and then says why. */
+function cheapestFirst(open: readonly Finding[], settings: Settings): string[] {
+  const estimates = open.map(({ signature }) => {
+    try {
+      return { signature, ...estimate(signature, settings, open.length) }
+    } catch (error) {
+      if (!concernsOneFinding(error)) throw error
+      return { signature, ms: Number.MAX_VALUE, text: `${signature} cannot run.` }
+    }
+  })
+  estimates.sort((a, b) => a.ms - b.ms)
+  for (const { text } of estimates) console.log(wrapped(visible(`  ${text}`)))
+  return estimates.map(({ signature }) => signature)
+}
+
+function estimate(given: string, { set, trials }: Settings, findings: number): { ms: number; text: string } {
+  const reproducer = reproducerNamed(trials.root, given)
+  const { progress } = new Verifier(reproducer, { trials, set, nearby: nearbyCount(reproducer, findings) })
+  const cost = costOf(reproducer, progress)
+  return { ms: cost.ms, text: `${reproducer.finding.signature} ${costText(cost)}.` }
+}
+
+/** Each finding may have another definition, with other options. */
+function concernsOneFinding(error: unknown): error is Error {
+  return error instanceof UsageError || error instanceof DamagedRunError
+}
+
 /** Prints which findings are left out. Throws a `UsageError` if the directory has no findings at all. */
 function openFindings(root: string): Finding[] {
   const all = readFindings(root)
@@ -151,11 +189,13 @@ function openFindings(root: string): Finding[] {
     if (aside) console.log(visible(`Set aside without a fix: ${finding.signature} ${excludedText(aside.faults)}.`))
   }
   const open = all.filter((finding) => isOpen(finding, root)).sort(byImportance)
-  console.log(open.length === 0 ? 'No finding is open.' : `Verifying ${plural(open.length, 'open finding')}.`)
+  console.log(
+    open.length === 0 ? 'No finding is open.' : `Verifying ${plural(open.length, 'open finding')}, the cheapest first:`,
+  )
   return open
 }
 
-/** Any failure of a nearby plan shows, so the `findings` of one command share those plans. */
+/** `findings` is the number of findings in this command. */
 async function verifyOne(
   given: string,
   { set, trials }: Settings,
@@ -164,7 +204,6 @@ async function verifyOne(
   const { root } = trials
   const reproducer = reproducerNamed(root, given)
   const { finding, isFromFile, mode, planFile, title } = reproducer
-  const { least, usual } = nearbyPlans[mode]
   let [state, announced] = ['the first try is running', '']
   // A real try prints a line, so a log needs no others.
   const isShown = mode === 'sim' || process.stdout.isTTY
@@ -175,7 +214,7 @@ async function verifyOne(
     trials,
     set,
     forMs,
-    nearby: isFromFile ? least : Math.max(least, Math.ceil(usual / findings)),
+    nearby: nearbyCount(reproducer, findings),
     onOldCode: (source) => print(`Running the old code ${source}.`),
     onStep(step, now) {
       if (step !== announced) print(stepText(step, now))

@@ -41,18 +41,19 @@ const mostUncounted = { real: 5, sim: 20 }
 
 export function next(state: State): Decision {
   const { mode } = state
-  const isThin = (rate: Rate | undefined): boolean =>
-    rate !== undefined && rate.hits < enough[mode].hits && rate.tries < enough[mode].tries
-
   // The next fix must exclude the rate of this code, which a partial fix has lowered.
-  if (state.hasFailed) return isThin(state.currentRate) ? { step: 'current rate' } : { answer: 'still failing' }
+  if (state.hasFailed) return isThin(state.currentRate, mode) ? { step: 'current rate' } : { answer: 'still failing' }
   if (!state.hasBegun) return { step: 'stored plan' }
   if (state.isHidden) return { answer: 'undecided', doubt: 'hiding edit' }
   // An edit may only have changed the form of the bug, such as a wrong read into a crash.
   if (state.hasOtherFailure) return { answer: 'undecided', doubt: 'other failure' }
   if (state.uncounted >= mostUncounted[mode]) return { answer: 'undecided', doubt: 'not counted' }
-  if (state.passes < state.needed) return { step: isThin(state.oldRate) ? 'old rate' : 'new seeds' }
+  if (state.passes < state.needed) return { step: isThin(state.oldRate, mode) ? 'old rate' : 'new seeds' }
   if (state.otherPlansLeft > 0) return { step: 'other plans' }
   if (state.nearbyLeft > 0) return { step: 'nearby plans' }
   return state.isUnchanged ? { answer: 'undecided', doubt: 'same code' } : { answer: 'fixed' }
+}
+
+export function isThin(rate: Rate | undefined, mode: Mode): boolean {
+  return rate !== undefined && rate.hits < enough[mode].hits && rate.tries < enough[mode].tries
 }

@@ -15,8 +15,13 @@ import { type Progress, Verifier, type VerifierOptions } from './verifier.ts'
 
 export const usualVerifyMs = 300_000
 
-/** The nearby plans that a fix must pass. A regression test needs only the least, and so do findings that share a command. */
-export const nearbyPlans = { sim: { usual: 30, least: 6 }, real: { usual: 6, least: 2 } }
+const nearbyPlans = { sim: { usual: 30, least: 6 }, real: { usual: 6, least: 2 } }
+
+/** The nearby plans that a fix must pass. Any failure of such a plan shows, so the `findings` of one command share them. */
+export function nearbyCount({ isFromFile, mode }: Reproducer, findings = 1): number {
+  const { least, usual } = nearbyPlans[mode]
+  return isFromFile ? least : Math.max(least, Math.ceil(usual / findings))
+}
 
 export interface VerifyOptions extends VerifierOptions {
   readonly forMs: number
