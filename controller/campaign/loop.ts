@@ -5,7 +5,7 @@
 
 import { writeFileSync } from 'node:fs'
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
-import { type Plan, withEnd } from '../../nemesis/plan/plan.ts'
+import { withEnd } from '../../nemesis/plan/plan.ts'
 import { findingOf } from '../../results/findings/grouping.ts'
 import { isExplained } from '../../results/findings/known-issues.ts'
 import { isFailure } from '../../results/store/outcome.ts'
@@ -84,7 +84,7 @@ class PartRuns {
   readonly #edited: Attempt[] = []
   /** The work on findings for which time is reserved. */
   #pending: ReturnType<WorkQueue['pending']> = []
-  #given = 0
+  #hasBegun = false
   #ended = 0
   #hasFailed = false
   /** The latest runs in a row in which the tester has failed. */
@@ -96,9 +96,7 @@ class PartRuns {
     this.#part = part
     this.#shared = shared
     this.#signal = AbortSignal.any([campaign.options.signal, this.#answered.signal])
-    // A listed run counts as done, so it must be whole. A worker may begin its run much later.
-    const cutsRuns = planned.mode === 'real' && !Number.isFinite(planned.count) && !campaign.options.doRuns
-    this.#budget = new Budget({ ...planned, cutsRuns }, forMs, () => nowOf(campaign.options))
+    this.#budget = new Budget(planned, forMs, () => nowOf(campaign.options))
   }
 
   async doAll(): Promise<void> {
@@ -186,14 +184,13 @@ class PartRuns {
     const { options, results } = this.#campaign
     if (this.isOver || options.signal.aborted) return undefined
     // The first run always begins, so that a short campaign has a result.
-    if (!this.#hasTime() && this.#given > 0 && this.#edited.length === 0) return undefined
+    if (!this.#hasTime() && this.#hasBegun && this.#edited.length === 0) return undefined
     const { planned, repeats } = this.#edited.shift() ?? { planned: results.next(), repeats: 0 }
     if (planned === undefined) return undefined
     this.#running.set(planned.id, { planned, repeats })
     this.#shared.emit({ type: 'run began', run: planned })
-    const afterMs = this.#given++ > 0 && mayBeCut(planned.plan) ? this.#budget.faultsEndMs(this.#pending) : undefined
-    const ended = this.#withEnd(planned)
-    return this.#shared.waits.limited({ ...ended, ending: { ...ended.ending, afterMs } })
+    this.#hasBegun = true
+    return this.#shared.waits.limited(this.#withEnd(planned))
   }
 
   /** A run ends at its failure only if the campaign does. Otherwise a frequent or known bug would hide all others. */
@@ -218,7 +215,7 @@ class PartRuns {
     const hasFailed = isFailure(run.outcome)
     this.#ended++
     this.#hasFailed ||= hasFailed
-    this.#budget.addRun(run.seconds - waits.learn(finished) / 1000, hasFailed ? undefined : run.spent)
+    this.#budget.addRun(run.seconds - waits.learn(finished) / 1000)
     if (run.repeat) planned.learn?.(finished.plan, finished.outcome)
     const ended = this.#campaign.add(finished)
     emit(ended)
@@ -267,9 +264,4 @@ class PartRuns {
     this.isOver = true
     if (run.mode === 'real' || run.repeat === undefined) this.#answered.abort()
   }
-}
-
-/** The share of successes in a few seconds says nothing, and the restart at the end of some scenarios must take place. */
-function mayBeCut({ availability, faults, scenarios }: Plan): boolean {
-  return availability === undefined && (scenarios === undefined || faults.length === 0)
 }

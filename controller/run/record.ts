@@ -82,7 +82,6 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     },
     done: ended.resolve,
   })
-  const { afterMs } = ending ?? {}
   const { limits = plan.end?.atViolation ? monitoredLimits : historyLimits } = options
   let abandon: NodeJS.Timeout | undefined
   const interrupt = (): void => {
@@ -91,7 +90,6 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
   }
   signal.addEventListener('abort', interrupt)
   failure.addEventListener('abort', () => session.fail(failure.reason))
-  const windDown = afterMs === undefined ? undefined : setTimeout(() => session.windDown(), afterMs)
   const report = (): void => {
     const progress = { nowUs: clock.monotonicUs(), wait: session.wait }
     display?.update(progress)
@@ -126,7 +124,6 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     // In a campaign the signal outlives the run. A remaining listener would keep the whole run in memory.
     signal.removeEventListener('abort', interrupt)
     clearInterval(reports)
-    clearTimeout(windDown)
     clearTimeout(abandon)
     lag.disable()
     logs.stop()

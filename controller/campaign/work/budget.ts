@@ -1,8 +1,6 @@
 /** Divides the time of one part of a campaign between its runs and the work on its findings. */
 
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import type { TimeSpent } from '../../../results/analysis/coverage/time-spent.ts'
-import { longestTimerMs } from '../../investigate/try-plans.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
 import type { TaskName } from './task.ts'
 
@@ -18,12 +16,6 @@ const searchShare = 0.4
 const retestShare = 0.01
 /** The runs keep at least this share of the time. */
 const runsShare = 0.5
-/** What a real run is expected to need before and after its faults, until one has been measured. */
-const usualSpent = { start: 3, recovery: 2, report: 1 }
-/** An interrupted real run needs this time to stop its nodes. */
-const stopMs = 2_000
-/** A run that is cut to fit needs this time for its faults, and this share of the longest run. */
-const leastFaults = { ms: 5_000, share: 0.1 }
 
 /** The usual time for the work on one finding. */
 export function findingMs(mode: Mode, system: string): number {
@@ -33,7 +25,6 @@ export function findingMs(mode: Mode, system: string): number {
 interface Part {
   readonly mode: Mode
   readonly system: string
-  readonly cutsRuns?: boolean
 }
 
 export class Budget {
@@ -45,13 +36,11 @@ export class Budget {
   readonly #nowMs: () => number
   readonly #startMs: number
   #runsEndedMs = 0
-  #longestRunMs = 0
-  readonly #spent: TimeSpent[] = []
-  readonly cutsRuns: boolean
+  /** The number of the runs that have ended, and the sum of their durations. */
+  #runs = 0
+  #runsMs = 0
 
-  /** With `cutsRuns`, the last runs end their faults early. Otherwise a run begins only if all of it fits. */
-  constructor({ cutsRuns = false, mode, system }: Part, forMs: number, nowMs: () => number) {
-    this.cutsRuns = cutsRuns
+  constructor({ mode, system }: Part, forMs: number, nowMs: () => number) {
     this.mode = mode
     this.#mostMs = findingMs(mode, system)
     this.#forMs = forMs
@@ -65,35 +54,21 @@ export class Budget {
   }
 
   /** `seconds` is the duration of a run that has just ended. */
-  addRun(seconds: number, spent?: TimeSpent): void {
-    if (spent) this.#spent.push(spent)
+  addRun(seconds: number): void {
     this.#runsEndedMs = this.#nowMs()
-    if (this.mode === 'real') this.#longestRunMs = Math.max(this.#longestRunMs, seconds * 1000)
+    this.#runs++
+    this.#runsMs += seconds * 1000
   }
 
-  /** Whether another run would end before the time that is reserved for the pending work. */
+  /** Whether a run of the usual length would end before the time that is reserved for the pending work. */
   hasTimeForRun(pending: readonly TaskName[]): boolean {
-    const faultsEndMs = this.faultsEndMs(pending)
-    if (faultsEndMs === undefined) return this.leftMs > this.#longestRunMs + this.#reservedMs(pending)
-    return faultsEndMs > this.#medianMs('start') + Math.max(leastFaults.ms, leastFaults.share * this.#longestRunMs)
-  }
-
-  /** The time after which a run that begins now must end its faults. `undefined` if runs are not cut. */
-  faultsEndMs(pending: readonly TaskName[]): number | undefined {
-    if (!this.cutsRuns || this.leftMs >= longestTimerMs) return undefined
-    // The last runs end together, so each takes longer than usual.
-    const endingMs = 2 * (this.#medianMs('recovery') + this.#medianMs('report'))
-    return Math.round(this.leftMs - this.#reservedMs(pending) - endingMs - stopMs)
+    const runMs = this.mode === 'real' ? this.#runsMs / Math.max(1, this.#runs) : 0
+    return this.leftMs > runMs + this.#reservedMs(pending)
   }
 
   #reservedMs(pending: readonly TaskName[]): number {
     const neededMs = pending.reduce((sum, task) => sum + this.#usualMs(task), 0)
     return Math.min(neededMs, this.#forMs * (1 - runsShare))
-  }
-
-  #medianMs(part: keyof typeof usualSpent): number {
-    const all = this.#spent.map((spent) => spent[part]).sort((a, b) => a - b)
-    return 1000 * (all[(all.length - 1) >> 1] ?? usualSpent[part])
   }
 
   /** The time for the next finding. If the time is too short for all, the first ones get enough for a few runs. */

@@ -14,7 +14,7 @@ import { count, plural } from '../../../results/format/figures.ts'
 import { stillServedText } from '../../../results/headline/facts.ts'
 import { outcomeTitles } from '../../../results/headline/headline.ts'
 import { invokedCount } from '../../../results/store/counts.ts'
-import type { Outcome, OutcomeName, SetupError } from '../../../results/store/outcome.ts'
+import type { OutcomeName, SetupError } from '../../../results/store/outcome.ts'
 import type { Problem, Reason } from '../../../results/store/problems.ts'
 import type { Guarantee } from '../../../workloads/definition/guarantee.ts'
 import type { Verdict } from './key-value.ts'
@@ -308,12 +308,6 @@ export function vacuousReasons(
     const idle = `the fault ${kind} had no effect`
     return [{ ...reasonFor('vacuous', `${idle}: ${why}`, idle), isOfIdleFault: true }]
   })
-}
-
-/** Whether a run is vacuous for a reason that a longer main phase could have removed. */
-export function mayLackOnlyTime(outcome: Outcome): boolean {
-  const hasDoneLittle = outcome.counts.ok < fewOks || outcome.faults.tookEffect < enoughEffects
-  return outcome.outcome === 'vacuous' && (hasDoneLittle || outcome.isOfIdleFault === true)
 }
 
 /**

@@ -63,7 +63,6 @@ export interface Shortened {
   readonly reason: string
   readonly timeUs: number
   readonly isPlanned?: boolean
-  readonly isOutOfTime?: boolean
   /** The plan ends with its last scenario, and has got there. */
   readonly hasPlayedAll?: boolean
 }

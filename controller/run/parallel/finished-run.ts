@@ -37,7 +37,7 @@ export interface FinishedRun {
   readonly mainMs?: number
   /** The main phase has ended with its last scenario, as planned. */
   readonly hasPlayedAll?: true
-  /** The signal or the time limit has ended the run before it had a result. It does not count, and a resumed campaign repeats it. */
+  /** The signal has ended the run before it had a result. It does not count, and a resumed campaign repeats it. */
   readonly isCutShort?: true
   /** See `SimulatedRun`. */
   readonly unrepeatedFailure?: string

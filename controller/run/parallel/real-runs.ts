@@ -12,7 +12,6 @@ import { warn } from '../../../cluster/base/warnings.ts'
 import { StoreError } from '../../../results/store/disk.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
-import { mayLackOnlyTime } from '../judge/reasons.ts'
 import type { RunOptions } from '../prepare.ts'
 import type { RunProgress } from '../progress.ts'
 import { WaitInterrupted } from '../project-turn.ts'
@@ -112,8 +111,7 @@ async function finishReal(planned: PlannedRun, options: RealOptions): Promise<Fi
     ...(codeFingerprint && { codeFingerprint }),
     ...storedCounts(dir),
   })
-  const hadNoTime = signal.aborted || (shortened?.isOutOfTime === true && mayLackOnlyTime(outcome))
-  const isCutShort = hadNoTime && !planned.isTry && outcomes[outcome.outcome].exitCode !== 1
+  const isCutShort = signal.aborted && !planned.isTry && outcomes[outcome.outcome].exitCode !== 1
   if (isCutShort && removesInterrupted) rmSync(dir, { recursive: true, force: true })
   return { ...withFaults(finished, { evidence, shortened }), ...refusal, ...(isCutShort && { isCutShort }) }
 }

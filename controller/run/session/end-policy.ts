@@ -4,8 +4,6 @@ import { type Plan, withEnd } from '../../../nemesis/plan/plan.ts'
 
 /** Limits of real time and of processor time. Plain data, so that it can be sent to another process. */
 export interface Ending extends Waits {
-  /** The main phase and the sweep end this long after the start, so that the run fits into its campaign. Default: as planned. */
-  readonly afterMs?: number | undefined
   /** A failed simulation of the user's programs stops when a stall has taken this much processor time. Default: never. */
   readonly stallCpuMs?: number | undefined
 }

@@ -115,7 +115,6 @@ export class FinalChecks {
       ...this.#options,
       reads,
       isInterrupted: () => state.isInterrupted,
-      isOutOfTime: () => state.isOutOfTime === true,
       onBegin: () => enter('sweep'),
       done: (end) => {
         if (end === 'complete') this.#recoverOnceMore(next)

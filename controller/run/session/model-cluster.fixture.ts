@@ -45,7 +45,6 @@ export interface ModelRun extends Pick<SessionOptions, 'ending' | 'isSimulated' 
   /** Default: `protocol: raft`. */
   readonly kind?: Promising
   readonly interruptAtUs?: number
-  readonly windDownAtUs?: number
   /** Called twice a second. */
   onProgress?(progress: RunProgress): void
   /** Called once the session has started. */
@@ -91,7 +90,6 @@ export function runModel({ interruptAtUs, kind = { protocol: 'raft' }, model = {
   }
   if (given.onProgress) report()
   if (interruptAtUs) clock.after(interruptAtUs, () => session.interrupt())
-  if (given.windDownAtUs) clock.after(given.windDownAtUs, () => session.windDown())
   while (result === undefined && clock.monotonicUs() < 3600e6 && clock.step());
   if (result === undefined) throw new Error('the session did not end')
   const absences = result.livenessResults?.flatMap((each) => each.absences) ?? []

@@ -146,14 +146,6 @@ export class Session {
     state.cancelWait = clock.after(0, () => this.#endMain())
   }
 
-  /** Ends the main phase and the sweep. A liveness check ends first, because healing its faults could hide a stall. */
-  windDown(): void {
-    this.#state.isOutOfTime = true
-    if (this.phase === 'start' || (this.phase === 'main' && this.isCheckingLiveness))
-      this.#options.clock.after(pollMs * 1000, () => this.windDown())
-    else this.shorten('the time of the campaign was over', { isPlanned: true, isOutOfTime: true })
-  }
-
   /** Ends the run early, in any phase: heals all faults and waits for open ops. */
   interrupt(): void {
     if (this.#state.isInterrupted || this.phase === 'over') return

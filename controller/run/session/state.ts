@@ -34,8 +34,6 @@ export interface SessionState {
   /** Time 0 of the history: the begin of the main phase. Until then, it is the start of the session. */
   startUs: number
   isInterrupted: boolean
-  /** The campaign has time left only for the recovery and the final reads. */
-  isOutOfTime?: true
   /** The plan ends at a violation, and one has been seen. */
   hasViolation: boolean
   /** That violation has shortened the waits, so a missed recovery proves nothing. */

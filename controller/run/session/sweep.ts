@@ -18,8 +18,6 @@ export interface SweepOptions extends Pick<FinalReadsOptions, 'system' | 'clock'
   readonly leaders: LeaderTracker
   readonly reads: FinalReads
   readonly isInterrupted: () => boolean
-  /** Whether no further round may begin. The rounds so far are then a complete sweep. */
-  readonly isOutOfTime: () => boolean
   readonly isFrozen: () => boolean
   /** Called before the first kill. */
   readonly onBegin: () => void
@@ -47,7 +45,6 @@ export function sweep(options: SweepOptions, { down, led, rounds }: Progress = {
   if (!mayFailOver || !crash || leader === undefined || options.isInterrupted()) return end('abandoned')
   // Of fewer than three voters, none can be spared.
   if (voters.length < Math.min(3, system.nodes.length)) return end('abandoned')
-  if (options.isOutOfTime()) return end(rounds > 0 ? 'complete' : 'abandoned')
   if (rounds === membersOf(system).length) return end('complete')
   if (rounds === 0) options.onBegin()
   const haveAllLed = voters.every((node) => node === leader || led.includes(node))
