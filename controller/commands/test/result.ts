@@ -11,7 +11,6 @@ import { statusOf } from '../../../results/findings/findings.ts'
 import { cluesOf, detailsOf, type FindingRow, shownDir } from '../../../results/findings/rows.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
-import { visible } from '../../../results/format/html.ts'
 import { commandOn } from '../../../results/format/shell.ts'
 import { sourceLine } from '../../../results/headline/clues.ts'
 import { siteFiles } from '../../../results/html/campaign/files.ts'
@@ -26,7 +25,7 @@ import type { Covered, TestFailure, TestResult } from '../../campaign/test-resul
 import { typedCommand } from '../../run/environment.ts'
 import { wrapped } from '../../terminal/display.ts'
 import { isInterrupted } from '../../terminal/interrupt.ts'
-import { closingText, openFindingsIn, type View } from '../run/screen/closing.ts'
+import { closingText, openFindingsIn, stepLines, type View } from '../run/screen/closing.ts'
 import { failureView, passLines, standingLine, type Tested, unreachedLines } from './screen.ts'
 import type { Setup } from './setup.ts'
 
@@ -234,8 +233,4 @@ function coveredIn({ closing: { summary } }: Tested, { payloads }: Setup): Cover
     ...(uncheckedRules && { uncheckedRules }),
     gaps: [...blindSpotGaps(summary.blindSpots), ...(gap ? [gap] : []), ...gapsBesideBlindSpots(summary)],
   }
-}
-
-function stepLines(steps: readonly NextStep[]): string[] {
-  return steps.flatMap(({ command, purpose }) => [`${purpose}:`, `  ${visible(command)}`])
 }

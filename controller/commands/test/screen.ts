@@ -15,7 +15,7 @@ import type { Closing } from '../../campaign/campaign.ts'
 import type { Standing } from '../../campaign/reruns/standings.ts'
 import type { Covered } from '../../campaign/test-result.ts'
 import { wrapped } from '../../terminal/display.ts'
-import { historyOf, type View } from '../run/screen/closing.ts'
+import { historyOf, labelled, type View } from '../run/screen/closing.ts'
 
 /** What the runs of the command have shown. */
 export interface Tested {
@@ -136,8 +136,4 @@ function inTurns(groups: readonly (readonly string[])[], most: number): string[]
 /** A pipe gets the whole text. */
 function oneLine(text: string, rows: number): string {
   return shortened(visible(text.replaceAll('\n', ' ')), rows * (process.stdout.columns || Number.POSITIVE_INFINITY))
-}
-
-function labelled(label: string, text: string): string {
-  return `${label.padEnd(11)} ${text}`
 }

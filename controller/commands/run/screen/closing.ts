@@ -137,7 +137,7 @@ function linesWithoutFindings(closing: Screen, layout: Layout): Line[] {
     ...findings.slice(0, listed).map((row) => layout.heading(row)),
     ...omittedLines(findings.slice(listed), summary),
     { text: labelled('page', join(dir, siteFiles.index)) },
-    ...commandLines(closing.next),
+    ...stepLines(closing.next).map((text) => ({ text })),
   ]
   const fits = (lines: readonly Line[]): boolean =>
     layout.heightOf(lines) <= (summary.passed && !summary.stillOpen ? maxLinesOfPass : maxLines)
@@ -168,7 +168,7 @@ function linesWithFindings(closing: Screen, layout: Layout): Line[] {
   const foot = [
     { text: '' },
     { text: labelled('page', join(closing.dir, siteFiles.index)) },
-    ...commandLines(closing.next),
+    ...stepLines(closing.next).map((text) => ({ text })),
   ]
   const room = maxLines - layout.heightOf([...head, ...foot])
   const shown = [...open, ...closed.slice(0, maxClosed)]
@@ -388,10 +388,10 @@ function omittedLines(rows: readonly FindingRow[], summary: CampaignSummary): Li
   return rows.length === 0 ? [] : [{ text: `and ${plural(rows.length, 'more finding')} on the page (${open} open)` }]
 }
 
-function commandLines(steps: readonly NextStep[] = []): Line[] {
-  return steps.flatMap(({ command, purpose }) => [{ text: `${purpose}:` }, { text: `  ${command}` }])
+export function stepLines(steps: readonly NextStep[] = []): string[] {
+  return steps.flatMap(({ command, purpose }) => [`${purpose}:`, `  ${visible(command)}`])
 }
 
-function labelled(label: string, text: string): string {
+export function labelled(label: string, text: string): string {
   return `${label.padEnd('reproducer '.length)} ${text}`
 }

@@ -1,8 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { validRun } from '../../../../results/store/examples.fixture.ts'
 import { LongRuns } from './long-runs.ts'
 
-const planned = { id: 'seed 1', plan: { ...validRun().plan, durationMs: 20_000 } }
+const planned = { id: 'seed 1' }
 const wait = { what: 'election', sinceUs: 5e6, limitMs: 15_000 } as const
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }))
@@ -10,7 +9,6 @@ afterEach(() => void vi.useRealTimers())
 
 test.each([
   ['sim', { nowUs: 12e6 }, '; seed 1 is at 12.0 s of simulated time'],
-  ['sim', { nowUs: 900e6 }, '; seed 1 is at 900.0 s of simulated time, after long waits for the store'],
   ['sim', { nowUs: 12e6, wait }, '; seed 1 is at 12.0 s of simulated time, waiting for a new leader: 7 s of 15 s'],
   ['real', { nowUs: 12e6, wait }, '; seed 1 is waiting for a new leader: 7 s of 15 s'],
   ['real', { nowUs: 12e6 }, ''],

@@ -3,14 +3,11 @@ import type { PlannedRun } from '../../../run/parallel/planned-run.ts'
 import { type RunProgress, waitText } from '../../../run/progress.ts'
 
 const longMs = 5000
-/** The simulated seconds that the start, the liveness checks and the recovery of a usual store stay below. */
-const usualWaitsS = 60
 
 interface Running {
   readonly sinceMs: number
-  /** The simulated seconds so far, and those that the plan has for its main phase. */
+  /** The simulated seconds so far. */
   readonly seconds: number
-  readonly plannedS: number
   readonly wait: string | undefined
 }
 
@@ -19,10 +16,10 @@ export class LongRuns {
   readonly #running = new Map<string, Running>()
 
   /** A real run has no simulated seconds. */
-  update({ id, mode, plan }: Pick<PlannedRun, 'id' | 'mode' | 'plan'>, progress: RunProgress): void {
+  update({ id, mode }: Pick<PlannedRun, 'id' | 'mode'>, progress: RunProgress): void {
     const seconds = mode === 'real' ? 0 : progress.nowUs / 1e6
     const sinceMs = this.#running.get(id)?.sinceMs ?? performance.now()
-    this.#running.set(id, { sinceMs, seconds, plannedS: plan.durationMs / 1000, wait: waitText(progress) })
+    this.#running.set(id, { sinceMs, seconds, wait: waitText(progress) })
   }
 
   end(id: string): void {
@@ -35,9 +32,7 @@ export class LongRuns {
       performance.now() - sinceMs >= longMs && (seconds > 0 || wait !== undefined)
     const [id, run] = [...this.#running].find(([, each]) => isLong(each)) ?? []
     if (run === undefined) return ''
-    const hasLongWaits = run.seconds > run.plannedS + Math.max(run.plannedS, usualWaitsS)
-    const why = run.wait ?? (hasLongWaits && 'after long waits for the store')
-    return `; ${id} is ${[run.seconds > 0 && `at ${simulatedText(run.seconds)}`, why].filter(Boolean).join(', ')}`
+    return `; ${id} is ${[run.seconds > 0 && `at ${simulatedText(run.seconds)}`, run.wait].filter(Boolean).join(', ')}`
   }
 }
 
