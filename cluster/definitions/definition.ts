@@ -149,6 +149,8 @@ export interface SystemDefinition<Client = unknown> {
   readonly projectFiles?: readonly string[]
   /** The paths in which nodes may also write, or variables that name them. Also the variables of `.env` or a script that may lead to another machine. */
   readonly allowOutside?: readonly string[]
+  /** A line of shell that builds the store, in the definition's folder. It runs once for each command or library call. */
+  readonly build?: string
   /** The command that runs a node, or several by name, which start one after the other. It must stay in the foreground. */
   start(node: DefinedNode): CommandLine | Readonly<Record<string, CommandLine>>
   /** Whether each node starts only when the one before it is ready, for systems whose first node founds the cluster. */
@@ -283,7 +285,7 @@ export interface SystemDefinition<Client = unknown> {
 export interface MaelstromDefinition
   extends Pick<
     SystemDefinition,
-    'summary' | 'nodes' | 'options' | 'install' | 'vary' | 'isolation' | 'isolationLevels' | 'allowOutside'
+    'summary' | 'nodes' | 'options' | 'install' | 'vary' | 'isolation' | 'isolationLevels' | 'allowOutside' | 'build'
   > {
   readonly protocol: 'maelstrom'
   /** The command that runs a node. `dir` of the node is an empty directory for its data. */

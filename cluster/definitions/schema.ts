@@ -266,6 +266,11 @@ const clientFields = {
   parallel: v.optional(v.boolean()),
 }
 
+export const build = described(
+  "A line of shell that builds the store, in the definition's folder. It runs once for each command, before any node starts.",
+  v.optional(v.pipe(v.string('a line of shell'), v.regex(/\S/, 'a line of shell'))),
+)
+
 export const projectFiles = described(
   'Files and folders of the project that nodes read from their working directory. Node.js programs always find .env.',
   v.optional(v.array(v.string(), 'a list of paths')),
@@ -326,6 +331,7 @@ export function upgradeField<Start extends v.GenericSchema, Version extends v.Ge
 }
 
 export const systemSchema = object({
+  build,
   start: v.function(),
   ports,
   nodes: v.optional(wholeAbove0),
@@ -350,6 +356,7 @@ export const systemSchema = object({
 
 export const maelstromSchema = object({
   protocol: maelstromProtocol,
+  build,
   start: v.function(),
   nodes: v.optional(wholeAbove0),
   workload: described('It is the one that the program serves. Default: register.', v.optional(v.string())),

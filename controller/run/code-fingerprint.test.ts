@@ -22,10 +22,11 @@ function write(dir: string, files: Files): void {
 }
 
 /** `HERE` in the command is the directory of the project. */
-function project(start: string, files: Files = {}): string {
+function project(start: string, files: Files = {}, build?: string): string {
   const dir = fs.mkdtempSync(join(root, 'store-'))
   const definition = `export default {
     ports: { http: 'clients' },
+    build: ${JSON.stringify(build)},
     start: () => ${start}.map((word) => word.replaceAll('HERE', import.meta.dirname)),
     connect: () => ({}),
     operations: { read: () => 1, write: () => 1 },
@@ -327,6 +328,19 @@ test.skipIf(findProgram('npm') === undefined)(
     expect(await fingerprintIn(dir)).toBe(await fingerprintIn(dir))
   },
 )
+
+test('with `build`, the sources and the program count, but not its other output', { tags: ['slow'] }, async () => {
+  const library = project('[]', { 'raft.c': '' })
+  const build = `test -e ${library}/raft.c && date +%N >kv.o && cat header.bin >kv && chmod +x kv`
+  const dir = project("['./kv']", { 'kv.c': '', '.gitignore': '*.bin', 'header.bin': binary }, build)
+  const fingerprints = [await fingerprintIn(dir)]
+  expect(await fingerprintIn(dir)).toBe(fingerprints[0])
+  for (const path of [join(dir, 'kv.c'), join(library, 'raft.c'), join(dir, 'header.bin')]) {
+    fs.appendFileSync(path, 'edit')
+    fingerprints.push(await fingerprintIn(dir))
+  }
+  expect(new Set(fingerprints.filter(Boolean)).size).toBe(4)
+})
 
 test.each([
   [['docker', 'run', '-v', 'HERE/kv:/kv', 'image']],

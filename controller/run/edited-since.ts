@@ -5,8 +5,8 @@
 import { dirname, relative } from 'node:path'
 import { realPathOf, statsOf } from '../../cluster/definitions/project/list-files.ts'
 import { readNotes } from '../../cluster/definitions/project/output-notes.ts'
+import { projectOf } from '../../cluster/definitions/project/project-folder.ts'
 import { isSource } from '../../cluster/runtimes/code/code-files.ts'
-import { projectOf } from '../../cluster/runtimes/code/folders.ts'
 import { listStoreFiles } from '../../cluster/runtimes/code/project-code.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 

@@ -27,8 +27,9 @@ createServer(async (request, response) => {
   response.end(JSON.stringify({ value: data.get(key) ?? null }))
 }).listen(Number(process.env.PORT))`
 
+const prestart = 'echo >>builds; rm -rf dist && sleep 0.5 && test ! -e broken && mkdir dist && cp kv.mjs dist'
+
 function project(start = 'node dist/kv.mjs'): string {
-  const prestart = 'echo >>builds; rm -rf dist && sleep 0.5 && test ! -e broken && mkdir dist && cp kv.mjs dist'
   return projectWith({
     builds: '',
     'kv.mjs': store,
@@ -67,6 +68,21 @@ function faultline(cwd: string, line: string, env: Record<string, string> = {}, 
   })
   return { child, output: () => output }
 }
+
+test('a `build` is shared with a run in progress, and waits for it after an edit', async () => {
+  const cwd = project()
+  rmSync(join(cwd, 'package.json'))
+  const definition = readFileSync(join(cwd, 'kv.yaml'), 'utf8').replace('npm start', 'node dist/kv.mjs')
+  writeFileSync(join(cwd, 'kv.yaml'), `build: ${prestart}\n${definition}`)
+  faultline(cwd, 'run --time 110 --clients 1', { MARKS: 'yes' })
+  await expect.poll(() => servingIn(cwd), timeLimit).toBeDefined()
+  const second = () => faultline(cwd, 'simulate --seed 1 --time 2', { MARKS: 'yes' })
+  const { all, exitCode } = await second().child
+  expect([exitCode, buildsIn(cwd)], all).toEqual([0, 1])
+  writeFileSync(join(cwd, 'kv.mjs'), `${store}\n// An edit.`)
+  await expect.poll(second().output, timeLimit).toContain('Waiting for a run')
+  expect(buildsIn(cwd)).toBe(1)
+})
 
 describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
   test.for([

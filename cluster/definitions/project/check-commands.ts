@@ -1,4 +1,4 @@
-/** Finds mistakes in the commands of a definition before a run begins. It also runs the build of a script. */
+/** Finds mistakes in the commands of a definition before a run begins. It also runs its builds. */
 import { createRequire } from 'node:module'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { warn } from '../../base/warnings.ts'

@@ -1,11 +1,12 @@
 /** Decides how a node of a definition starts, for real processes and the simulation alike. */
 
-import { basename } from 'node:path'
+import { basename, resolve } from 'node:path'
 import { isObject } from '../../base/schema.ts'
 import { writtenOf } from '../clients/advice.ts'
-import type { CommandLine, DefinedNode, SystemDefinition } from '../definition.ts'
+import type { CommandLine, DefinedNode, MaelstromDefinition, SystemDefinition } from '../definition.ts'
 import { hostTable } from '../host-names.ts'
 import { commandsIn } from '../shell-text.ts'
+import { runBuild } from './build.ts'
 import { refuseEscapes } from './own-data/advice.ts'
 import { type Escape, escapesInArguments, escapesInVariables, type Guard, readEnvFile } from './own-data/guard.ts'
 import { definedIn, envFilesOf, type InProject, projectFilesOf } from './project-files.ts'
@@ -35,7 +36,7 @@ export interface NodeStart {
   readonly warnings: readonly string[]
 }
 
-type Definition = InProject & Partial<Pick<SystemDefinition, 'connect'>>
+type Definition = InProject & Partial<Pick<SystemDefinition, 'connect'>> & Pick<MaelstromDefinition, 'directory'>
 
 /** Several processes have names; a single one has the name ''. */
 export function commandsOf(start: ReturnType<SystemDefinition['start']>): Readonly<Record<string, CommandLine>> {
@@ -43,11 +44,12 @@ export function commandsOf(start: ReturnType<SystemDefinition['start']>): Readon
 }
 
 /**
- * The first call for a script of `package.json` runs its build. Throws a `DefinitionError` if that fails, if a file is
+ * The first call runs `build`, and the builds in a script of `package.json`. Throws a `DefinitionError` if one fails, if a file is
  * missing, or if the node could reach the user's own servers.
  */
 export function startOf(definition: Definition, node: DefinedNode, given = definition.start(node)): NodeStart {
   const project = definition[definedIn]
+  if (definition.build !== undefined) runBuild(definition.build, resolve(project ?? definition.directory ?? '.'))
   const lines = Object.entries(commandsOf(given)).map(
     ([name, line]) => [name, startWords(name, line, project)] as const,
   )

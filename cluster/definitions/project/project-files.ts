@@ -15,7 +15,7 @@ import { directoryWith } from './scripts/package-manager.ts'
 /** The key of the directory in a definition that was loaded. Built-in systems have no project. */
 export const definedIn = Symbol('definedIn')
 
-export type InProject = Pick<SystemDefinition, 'allowOutside' | 'files' | 'projectFiles' | 'start'> & {
+export type InProject = Pick<SystemDefinition, 'allowOutside' | 'build' | 'files' | 'projectFiles' | 'start'> & {
   readonly [definedIn]?: string
 }
 

@@ -11,6 +11,7 @@ import {
   addresses,
   allowOutside,
   audit,
+  build,
   clientErrors,
   commandFields,
   maelstromProtocol,
@@ -358,6 +359,7 @@ const clientFields = {
 }
 
 const startFields = {
+  build,
   start: described(
     'The command that runs one node. It runs without a shell, and must stay in the foreground.',
     v.string(),

@@ -69,6 +69,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
     ...(hostname !== undefined && { hostname: (node) => hostnameOf(node, hostname) }),
     files: (node) =>
       mapValues({ ...fields.files, ...(node.joins && members?.files) }, (text) => fill(text, withLists(node, lists))),
+    ...(fields.build && { build: fields.build }),
     start: (node) => fillWords(node.joins ? join : start, withLists(node, lists)),
     ...(projectFiles && { projectFiles }),
     ...(fields.allowOutside && { allowOutside: fields.allowOutside }),
@@ -179,6 +180,7 @@ export function maelstromTemplate(text: string): MaelstromDefinition | undefined
     ...(workload !== undefined && { workload }),
     ...(fields.allowOutside && { allowOutside: fields.allowOutside }),
     ...isolationField(fields),
+    ...(fields.build && { build: fields.build }),
     start: (node) => start.map((word) => fill(word, node)),
   }
 }

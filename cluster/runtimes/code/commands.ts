@@ -12,11 +12,11 @@ import { findProgram } from '../../definitions/programs.ts'
 import { isSharedFolder, realPathOf } from '../../definitions/project/list-files.ts'
 import { startOf } from '../../definitions/project/node-start.ts'
 import { definedIn, type InProject } from '../../definitions/project/project-files.ts'
+import { projectOf } from '../../definitions/project/project-folder.ts'
 import { commandsIn } from '../../definitions/shell-text.ts'
 import type { StoreCode } from '../../interfaces/system-kind.ts'
 import { simulatedNodes } from '../nodejs/views.ts'
 import { CodeFiles, compiled, configuration, digestOf, headOf, isSource, scripts } from './code-files.ts'
-import { projectOf } from './folders.ts'
 import { withImports } from './imports.ts'
 import { editsOfOpened, noteOpened, openedIn } from './opened-files.ts'
 import { ProjectCode } from './project-code.ts'
@@ -42,15 +42,17 @@ export interface Version {
 const searches = new Map<string, { readonly code: StoreCode | undefined; isCurrent(): boolean }>()
 
 /**
- * The code of so many nodes, or `undefined` if it cannot be known. Relative paths start in `directory`. A script of
- * `package.json` is built first, so this may throw a `DefinitionError`.
+ * The code of so many nodes, or `undefined` if it cannot be known. Relative paths start in `directory`. The store is
+ * built first, so this may throw a `DefinitionError`.
  */
 export function codeOf(versions: readonly Version[], count: number, directory: string): StoreCode | undefined {
   const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
   const starts = versions.flatMap(({ definition, options }) =>
     simulatedNodes(definition, { nodes, options }).map((node) => startOf(definition, node)),
   )
-  const key = JSON.stringify([directory, process.env.PATH, starts.map(({ commands, files }) => [commands, [...files]])])
+  const builds = versions.flatMap(({ definition }) => definition.build ?? [])
+  const named = starts.map(({ commands, files }) => [commands, [...files]])
+  const key = JSON.stringify([directory, process.env.PATH, builds, named])
   const last = searches.get(key)
   if (last?.isCurrent()) return last.code
   const own = versions.flatMap(({ definition }) => definition[definedIn] ?? []).map(projectOf)
@@ -62,7 +64,9 @@ export function codeOf(versions: readonly Version[], count: number, directory: s
     .every(({ words }) => search.add(words, true))
   const programs = [...files.hashes.keys()].filter((path) => !configuration.test(basename(path)))
   for (const path of starts.flatMap((start) => [...start.files.values()])) files.add(path)
-  const reach = { folders: [...folders], modules: [...withImports(programs).keys()], isCompiled: search.isCompiled }
+  for (const folder of builds.flatMap((line) => sourceFoldersOf(line, directory))) folders.add(folder)
+  const isCompiled = search.isCompiled && builds.length === 0
+  const reach = { folders: [...folders], modules: [...withImports(programs).keys()], isCompiled }
   const project = isKnown && !search.isRemote ? new ProjectCode(reach) : undefined
   const edits = String(project?.edits())
   const code = project && codeIn(project, { ...reach, files, programs, home: projectOf(directory) })
@@ -71,6 +75,13 @@ export function codeOf(versions: readonly Version[], count: number, directory: s
     isCurrent: () => command === commandId() && files.isCurrent() && edits === String(project?.edits()),
   })
   return code
+}
+
+/** The projects that a build names, as in `make -C ../server`. Its programs are not the store's. */
+function sourceFoldersOf(build: string, directory: string): string[] {
+  const search = new Search(directory)
+  search.add(['sh', '-c', build], false)
+  return [...search.folders]
 }
 
 function codeIn(

@@ -23,14 +23,14 @@ import {
 import { noteOf, noteRedirections, readNotes, removeNote, writeNote } from '../../definitions/project/output-notes.ts'
 import { isWithin } from '../../machine/confinement/write-rule.ts'
 import { compiled, compiledSources, configuration, hashOf, headOf, isSource, stampOf } from './code-files.ts'
-import { packagesOf } from './folders.ts'
+import { packagesOf } from './packages.ts'
 
 /** What the commands of a definition can reach. */
 interface Reach {
   readonly folders: readonly string[]
   /** The scripts that they run, and their imports. These count although git may ignore them. */
   readonly modules: readonly string[]
-  /** The nodes run a compiled program, so its sources do not count. */
+  /** The nodes run a compiled program, and no `build` compiles it, so its sources do not count. */
   readonly isCompiled: boolean
 }
 

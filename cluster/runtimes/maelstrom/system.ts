@@ -125,7 +125,7 @@ function simulatedRuntime(definition: MaelstromDefinition): SimulatedRuntime {
   }
   return {
     runsCode: true,
-    isolation: isolationOf({ ports: {}, start: definition.start }, definition.directory),
+    isolation: isolationOf({ ...definition, ports: {} }, definition.directory),
     controls: [...basicControls, 'holds', 'power', 'diskSteps', 'clock', 'stop'],
     reasons: ({ nodes, options }) => ({
       ...always,

@@ -100,7 +100,7 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
     console.log(`wrote ${file}; a good commit must pass ${plural(passesOfGoodCommit(rate, reproducer.mode), 'try', 'tries')}
   git bisect start BAD GOOD
   git bisect run ${quoted(resolve(file))}
-If the start command does not build your store, append the build in quotes, such as 'npm ci && npm run build'.`)
+Unless the definition of each commit builds your store, append the build in quotes, such as 'npm ci && npm run build'.`)
     return
   }
   const needed = savedPassesNeeded(rate, reproducer.mode)

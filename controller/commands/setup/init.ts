@@ -105,6 +105,9 @@ export default defineSystem({
   // Several clusters may run at once. Remove this if the nodes use a file outside their directories, or another server.
   parallel: true,
 
+  // A line of shell that builds your store, once for each command.
+  // build: 'make',
+
   // The command that starts one node. It must stay in the foreground. Its directory survives restarts.
   // Each node has \`id\`, \`index\`, \`dir\`, \`port\`, \`listen\` and \`shown\`. \`all\` and \`others\` are lists of nodes.
   // A node listens on \`port\` or \`listen\`. Give the others its \`shown\` address, so that partitions work.
@@ -146,6 +149,9 @@ ports: { http: both }
 
 # Several clusters may run at once. Remove this if the nodes use a file outside their directories, or another server.
 parallel: true
+
+# A line of shell that builds your store, once for each command.
+# build: make
 
 # The command that starts one node. It must stay in the foreground. Its directory survives restarts.
 # A node listens on {port.http} or {listen.http}. Give the others its {shown.http}, so that partitions work.

@@ -1,10 +1,11 @@
 /** Notices edits of the files of a store. A needless start is harmless, so all files count that git does not ignore. */
+import { existsSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { isSharedFolder, ofTools, realPathOf } from '../../../cluster/definitions/project/list-files.ts'
 import { readNotes } from '../../../cluster/definitions/project/output-notes.ts'
+import { projectOf } from '../../../cluster/definitions/project/project-folder.ts'
 import { isWithin } from '../../../cluster/machine/confinement/write-rule.ts'
 import { isSource } from '../../../cluster/runtimes/code/code-files.ts'
-import { projectOf } from '../../../cluster/runtimes/code/folders.ts'
 import { contentOf, ignoredIn, listStoreFiles } from '../../../cluster/runtimes/code/project-code.ts'
 
 export class WatchedFiles {
@@ -81,6 +82,8 @@ export class WatchedFiles {
     return edited.find((path) => {
       const note = notes?.get(path)
       if (note) return note.isDoubted === true || (this.#hashes.has(path) && !this.#output.has(path))
+      // A failed build often removes its earlier output.
+      if (this.#output.has(path) && !existsSync(path)) return false
       return this.phase === 'idle' || !mayBeOfNodes(path)
     })
   }

@@ -11,7 +11,7 @@ const always = [
   // These only describe the system or the machine.
   ...['$schema', 'summary', 'version', 'install', 'needs', 'packages', 'parallel', 'isolationLevels'],
   // These make and configure the nodes, so a fix can be there.
-  ...['start', 'files', 'lists', 'options', 'projectFiles', 'allowOutside', 'directory', 'ports', 'hostname'],
+  ...['build', 'start', 'files', 'lists', 'options', 'projectFiles', 'allowOutside', 'directory', 'ports', 'hostname'],
   ...['startsInOrder', 'steps', 'prepare', 'upgrade', 'members.start', 'members.files'],
   // These only choose new plans. The plan of the reproducer is already stored.
   ...['defaults', 'vary', 'workload', 'nodes', 'minNodes'],

@@ -60,6 +60,16 @@ test('a failed run has only the hash of its code, which this machine can run aga
   expect(sources).toEqual(['from the cache of this machine'])
 })
 
+test('the old code of a store with `build` is what was built then', { tags: ['slow'] }, async () => {
+  const { cwd, failedRun, breakSource } = project()
+  const definition = fs.readFileSync(join(cwd, 'journal.yaml'), 'utf8').replace('node journal.mjs', 'node built.mjs')
+  fs.writeFileSync(join(cwd, 'journal.yaml'), `build: echo >>builds; cp journal.mjs built.mjs\n${definition}`)
+  const run = await failedRun()
+  breakSource()
+  expect((await oldCodeOf(run))?.again.outcome.outcome).toBe('illegal')
+  expect(fs.readFileSync(join(cwd, 'builds'), 'utf8')).toBe('\n')
+})
+
 test('old code that needs a changed data file is not used', { tags: ['slow'] }, async () => {
   const { edit, failedRun } = project()
   const run = await failedRun()

@@ -16,7 +16,7 @@ import { nodeCommandOf } from './watchers.ts'
  */
 export function recordedCommand(command: Invocation, options: ScriptOptions): Invocation | undefined {
   if (managerCallIn(command) === undefined) return undefined
-  const original = remembered(['original', command.directory], () => command.directory)
+  const original = originalOf(command.directory)
   const recorded = follow({ ...command, directory: original }, options)
   const mirror = command.directory.slice(0, -original.length)
   const words = recorded.words.map((word) => (word.startsWith(`${original}/`) ? mirror + word : word))
@@ -30,6 +30,11 @@ export function recordedCommand(command: Invocation, options: ScriptOptions): In
  */
 export function useScriptsOf(original: string, copy: string): void {
   remembered(['original', copy], () => original)
+}
+
+/** The directory itself, unless it is such a copy. */
+export function originalOf(directory: string): string {
+  return remembered(['original', directory], () => directory)
 }
 
 function follow(command: Invocation, options: ScriptOptions): Invocation {

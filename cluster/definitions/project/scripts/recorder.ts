@@ -87,6 +87,10 @@ export function record({ directory, env, words: [file = '', ...args] }: Invocati
   }
 }
 
+export function failureText(subject: string, { failure, output }: Recording): string {
+  return `${subject} has failed (${failure})${output && `:\n${output}`}`
+}
+
 /** The tester's environment after these changes. */
 export function environmentWith(changes: Variables): Record<string, string> {
   const all = Object.entries({ ...process.env, ...changes })

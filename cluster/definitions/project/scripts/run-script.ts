@@ -13,10 +13,11 @@ import { DefinitionError } from '../../../base/definition-error.ts'
 import { makeDirectory } from '../../../base/make-directory.ts'
 import { remembered, scratchFolder } from '../../../base/scratch.ts'
 import { buildGeneration } from '../turns/last-build.ts'
-import { buildInTurn, projectOf, useProject } from '../turns/turns.ts'
+import { buildInTurn, turnProjectOf, useProject } from '../turns/turns.ts'
 import { type Given, invocationOf, type Script } from './package-manager.ts'
 import { isLastStep, namesReadBy, previewOf } from './preview.ts'
 import {
+  failureText,
   type Invocation,
   NotRecordable,
   overridesVariable,
@@ -51,7 +52,7 @@ const overriding = `eval "$${overridesVariable}";`
 export function lastCommandOf(scripts: readonly Script[], given: Given, options: ScriptOptions): Invocation {
   const home = scripts.at(-1)?.directory ?? '.'
   useProject(home)
-  const project = projectOf(home) ?? home
+  const project = turnProjectOf(home)
   const generation = buildGeneration(project)
   const previews = scripts.map((script) => previewOf(script, given))
   const main = previews.pop() ?? []
@@ -64,9 +65,9 @@ export function lastCommandOf(scripts: readonly Script[], given: Given, options:
   const run = (env: Variables): Invocation | { readonly problem: string } => {
     let last: Invocation | undefined
     for (const script of rewritten) {
-      const { calls, failure, output } = recordScript(script, { ...given, env }, overridden)
-      last = calls[0]
-      if (failure) return { problem: `the script '${script.name}' has failed (${failure})${output && `:\n${output}`}` }
+      const recording = recordScript(script, { ...given, env }, overridden)
+      last = recording.calls[0]
+      if (recording.failure) return { problem: failureText(`the script '${script.name}'`, recording) }
     }
     return last ?? { problem: `the script '${scripts.at(-1)?.name}' has ended before its last command` }
   }

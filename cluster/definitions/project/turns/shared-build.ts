@@ -14,8 +14,8 @@ export interface Build {
   readonly env: Readonly<Record<string, string | null>>
   /** The folder in which each step records its `status`, and the values of its variables as `inputs`. */
   readonly stepFolders: readonly string[]
-  /** The build gets this folder in place of the node's directory. */
-  readonly standIn: string
+  /** A script gets this folder in place of the node's directory. */
+  readonly standIn?: string
 }
 
 const mostFiles = 20_000
@@ -88,7 +88,8 @@ function inputsOf({ env, project, recipe }: Build): Inputs | undefined {
 export function isShareable({ standIn, stepFolders }: Build): boolean {
   const has = (file: string, text: string): boolean => existsSync(file) && readFileSync(file, 'utf8') === text
   const isPlain = (folder: string): boolean => plainSuccess.every(([name, text]) => has(join(folder, name), text))
-  return stepFolders.every(isPlain) && existsSync(standIn) && readdirSync(standIn).length === 0
+  const isEmpty = (folder: string): boolean => existsSync(folder) && readdirSync(folder).length === 0
+  return stepFolders.every(isPlain) && (standIn === undefined || isEmpty(standIn))
 }
 
 /** The script then skips these steps, as it does for the second node. */

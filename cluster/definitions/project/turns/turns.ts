@@ -5,13 +5,15 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { hasScratch, isChildOfCommand, nameFor, scratchFolder, scratchPath, writeWhole } from '../../../base/scratch.ts'
 import { warn } from '../../../base/warnings.ts'
+import { realPathOf, upwardsFrom } from '../list-files.ts'
 import { notingOutput } from '../output-notes.ts'
+import { projectOf } from '../project-folder.ts'
 import { forgetBuilds, isBuildReplaced, lastBuild, noteBuild } from './last-build.ts'
 import { type Access, Claim, type Entry } from './queue.ts'
 import { type Build, hasStamp, isShareable, markAsBuilt, stampOf } from './shared-build.ts'
@@ -55,8 +57,8 @@ export async function inTurn<Result>(options: TurnOptions, work: () => Promise<R
 
 /** Declares that this command runs code of this directory, and waits until no other command builds there. */
 export function useProject(directory: string, access: Exclude<Access, 'build'> = 'read'): void {
-  const project = projectOf(directory)
-  if (project === undefined || !hasScratch()) return
+  if (!hasScratch()) return
+  const project = turnProjectOf(directory)
   const file = join(scratchFolder('projects'), `${nameFor(project)}.${access}`)
   if (!existsSync(file)) writeWhole(file, project)
   // A child process starts nodes only within a turn.
@@ -67,20 +69,23 @@ export function useProject(directory: string, access: Exclude<Access, 'build'> =
   if (claim.isOnlyOfCommand() && isBuildReplaced(project)) forgetBuilds(project)
 }
 
-/** Runs a build while no other command uses its project, unless one has just made it. A failed build has a `problem`. */
-export function buildInTurn<Result extends object>(build: Build, run: () => Result): Result {
+/**
+ * Runs a build while no other command uses its project. If one has just made it, `run` gets `isBuilt`. A failed build has a
+ * `problem`.
+ */
+export function buildInTurn<Result extends object>(build: Build, run: (isBuilt: boolean) => Result): Result {
   const { project, recipe } = build
   // The brief claim keeps other builds away meanwhile.
   const stamp = brief.get(project)?.isBesideOtherCommand() ? lastBuild(project)?.stamp : undefined
   if (stamp && hasStamp(build, stamp)) {
     markAsBuilt(build)
     noteBuild(project, recipe, stamp)
-    return run()
+    return run(true)
   }
   const claim = rebuilding.has(project) || isChildOfCommand() ? undefined : claimBriefly(project, 'build')
   try {
     noteBuild(project)
-    const result = notingOutput(project, run)
+    const result = notingOutput(project, () => run(false))
     if (!('problem' in result)) noteBuild(project, recipe, isShareable(build) ? stampOf(build) : undefined)
     return result
   } finally {
@@ -88,13 +93,13 @@ export function buildInTurn<Result extends object>(build: Build, run: () => Resu
   }
 }
 
-/** The outermost package of the checkout, because the build of one workspace may replace the files of another. */
-export function projectOf(directory: string): string | undefined {
-  let found: string | undefined
-  for (let each = existsSync(directory) ? realpathSync(directory) : directory; ; each = dirname(each)) {
-    if (existsSync(join(each, 'package.json'))) found = each
-    if (dirname(each) === each || existsSync(join(each, '.git'))) return found
-  }
+/** The project, or the outermost package of its checkout, because the build of one workspace may replace the files of another. */
+export function turnProjectOf(directory: string): string {
+  const above = upwardsFrom(realPathOf(directory))
+  const top = above.findIndex((each) => existsSync(join(each, '.git')))
+  const inCheckout = top < 0 ? above : above.slice(0, top + 1)
+  const project = projectOf(directory)
+  return inCheckout.findLast((each) => each === project || existsSync(join(each, 'package.json'))) ?? project
 }
 
 /** All commands claim their projects in the same order. */

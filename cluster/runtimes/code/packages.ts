@@ -1,25 +1,7 @@
-/** Finds the folders from which nodes may read: their projects, and the packages that are installed for them. */
+/** Finds the packages that are installed for a project, from which its nodes may read. */
 import { existsSync, readFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { packageRoot } from '../../base/package-root.ts'
-import { entriesOf, isSharedFolder, realPathOf, upwardsFrom } from '../../definitions/project/list-files.ts'
-
-/** The outermost of these manifests describes a workspace. */
-const ofWorkspace = ['go.mod', 'Cargo.toml', 'pom.xml', 'build.gradle', 'build.gradle.kts', 'mix.exs', 'deps.edn']
-const ofProject = ['package.json', 'pyproject.toml', 'setup.py', 'Gemfile', '.git']
-const ownPackage = resolve(fileURLToPath(packageRoot))
-
-/** The workspace, package or repository around a directory, or else that directory. */
-export function projectOf(directory: string): string {
-  const above = upwardsFrom(realPathOf(directory))
-  const inner = above.slice(
-    0,
-    above.findIndex((each) => isSharedFolder(each) || each === ownPackage),
-  )
-  const has = (names: readonly string[]) => (folder: string) => names.some((name) => existsSync(join(folder, name)))
-  return inner.findLast(has(ofWorkspace)) ?? inner.find(has(ofProject)) ?? realPathOf(directory)
-}
+import { join } from 'node:path'
+import { entriesOf, realPathOf, upwardsFrom } from '../../definitions/project/list-files.ts'
 
 /**
  * The npm packages that a project declares, with their dependencies. Most development packages are tools, so they count without
