@@ -27,6 +27,8 @@ export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
   readonly layer?: Layer
   /** The failure showed before any fault had begun. */
   readonly isBeforeFaults?: boolean
+  /** That of the example of its cause. */
+  readonly test?: Problem['test']
   /** The names of its anomalies and broken rules of member lists, and `no recovery`. */
   readonly symptoms: readonly string[]
   /** The signatures that the problems which it explains would have by themselves. */
@@ -125,6 +127,7 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
       ...(mayBe && { mayBe }),
       ...(causes.some(({ isTransient }) => isTransient) && { isTransient: true }),
       ...(root.problem.isAfterFault === false && { isBeforeFaults: true }),
+      ...(example.test && { test: example.test }),
       symptoms: [...new Set(members.flatMap(({ problem }) => symptomOf(problem)))],
       explains: [...new Set(explained.map((each) => signatureOf(each.failure)))],
       ...(shown !== judged && {

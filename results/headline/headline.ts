@@ -10,6 +10,7 @@ import { isMembershipRule, logHeading, type Problem } from '../store/problems.ts
 import type { Trail } from '../store/trail.ts'
 import { adviceOf } from './advice.ts'
 import { type ClueLine, clueLines, sourceLine } from './clues.ts'
+import { testLine } from './exposing-test.ts'
 import { payloadLines } from './payloads.ts'
 
 export interface Headline {
@@ -21,7 +22,7 @@ export interface Headline {
   readonly cause: string
   /** As in the outcome. */
   readonly isCircumstantial?: true
-  /** The store's new errors, whether the failure needs payloads or a disk fault, and the code that decided. */
+  /** The test, the store's new errors, whether the failure needs payloads or a disk fault, and the code that decided. */
   readonly clues: readonly ClueLine[]
   /** The hints of the audit about its messages, and the usual mistakes behind its broken rule. */
   readonly advice: readonly string[]
@@ -69,7 +70,8 @@ export function headlineOf(judged: Judged | undefined): Headline {
   const { anomaly, outcome, warnings = [], why = warnings.map(warningText).join(' ') } = judged
   const isAboutAnomaly = anomaly !== undefined && outcome === 'illegal'
   const text = isAboutAnomaly ? exampleOf(anomaly) : reasonOf(judged)
-  const { quote } = headlineProblem(judged) ?? judged
+  const problem = headlineProblem(judged)
+  const { quote } = problem ?? judged
   const sources = judged.clues?.sources.slice(0, 1) ?? []
   const [first = '', ...output] = (quote ? `${quote.what}.\n${logHeading(quote.node)}\n${quote.logEnd}` : text).split(
     '\n',
@@ -80,6 +82,7 @@ export function headlineOf(judged: Judged | undefined): Headline {
     cause: why,
     ...(judged.isCircumstantial && { isCircumstantial: true }),
     clues: [
+      ...(problem?.test ? [{ text: testLine(problem.test) }] : []),
       ...clueLines(judged.clues),
       ...[...needLines(judged), ...sources.map(sourceLine)].map((text) => ({ text })),
     ],

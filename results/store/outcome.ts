@@ -170,6 +170,17 @@ export interface Problem extends Reason {
   readonly anomaly?: Anomaly
   /** The facts from which `why` is worded, for the example or the first occurrence. Absent if the run has no events. */
   readonly origin?: Origin
+  /** Absent if the plan has no scenarios. */
+  readonly test?: ExposingTest
+}
+
+/** The test that was in progress when a problem first showed. It is a `workload` if no scenario had begun. */
+export interface ExposingTest {
+  readonly kind: 'scenario' | 'fault' | 'workload' | 'load'
+  /** As in the suite. A fault has its target: `kill:leader`. */
+  readonly name: string
+  /** The number of other tests that had run on the same cluster. Absent if there were none. */
+  readonly earlierTests?: number
 }
 
 /** `of-writes`: the system does not report its leaders. */

@@ -9,6 +9,7 @@ import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'
 import { storedHeadlineOf } from '../../../results/headline/headline.ts'
 import { validRun } from '../../../results/store/examples.fixture.ts'
+import type { ExposingTest } from '../../../results/store/outcome.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { definitionWith } from '../../planning/suite/suite.fixture.ts'
 import type { PlannedRun } from '../../run/parallel/planned-run.ts'
@@ -91,20 +92,36 @@ test('the reason for a missed aim leaves out the headline of the run', () => {
   expect(rowOf(suite, 'tie')?.why).toBe('its run was vacuous: too few operations')
 })
 
-test('a failed run fails the tests that it has played, and its later tests get another run', () => {
+function failedIn(run: PlannedRun, test: ExposingTest | undefined): CampaignRun {
+  const failure = { signature: 'raft-kv/illegal', outcome: 'illegal', symptoms: [], explains: [] } as const
+  return { ...passedRun(run), outcome: 'illegal', failures: [{ ...failure, ...(test && { test }) }] }
+}
+
+test('a failed run fails only the test that has exposed the failure, and the others get another run', () => {
   const suite = suiteWith({ scenarios: ['tie', 'handover'] })
   const first = suite.next()!
-  const tally = { ...emptyTally, scenarios: { handover: { tries: 1, effects: 1 } } }
-  suite.learn({ run: { ...passedRun(first), outcome: 'illegal', tally } }, 'illegal')
+  suite.learn({ run: failedIn(first, { kind: 'scenario', name: 'handover' }) }, 'illegal')
   expect(statesOf(suite, 'handover', 'tie')).toEqual(['failed', 'not run'])
   expect(play(suite, passedRun)).toMatchObject([[{ tests: [testTitle({ kind: 'scenario', name: 'tie' })] }]])
   expect([rowOf(suite, 'handover')?.run, rowOf(suite, 'tie')?.state]).toEqual([first.id, 'passed'])
 })
 
-test('a run that fails before its first scenario fails all its tests', () => {
+test('a test that fails alone takes the place of the one that has exposed its failure', () => {
   const suite = suiteWith({ scenarios: ['tie', 'handover'] })
-  expect(play(suite, (run) => ({ ...passedRun(run), outcome: 'stuck', tally: emptyTally }))).toHaveLength(1)
-  expect(statesOf(suite, 'handover', 'tie')).toEqual(['failed', 'failed'])
+  const first = suite.next()!
+  suite.learn({ run: failedIn(first, { kind: 'scenario', name: 'handover', earlierTests: 1 }) }, 'illegal')
+  suite.blame(first.id, { kind: 'scenario', name: 'tie' })
+  expect(statesOf(suite, 'handover', 'tie')).toEqual(['not run', 'failed'])
+})
+
+test.each<[ExposingTest, string]>([
+  [{ kind: 'workload', name: 'register' }, 'workload register'],
+  [{ kind: 'fault', name: 'kill:leader' }, 'fault kill'],
+])('if each run fails in %j, only that test fails, and no other one counts as not reached', (failed, title) => {
+  const suite = suiteWith({ faults: ['kill'] })
+  play(suite, (run) => failedIn(run, failed))
+  const others = suite.rows().filter(({ state }) => state !== 'not run' && state !== 'does not apply')
+  expect(others.map((row) => [testTitle(row), row.state])).toEqual([[title, 'failed']])
 })
 
 test('the runs and the states do not depend on the order in which runs end', { tags: ['slow'] }, () => {

@@ -3,12 +3,13 @@
  * has ended. So the runs and the state of each test depend only on the first seed, and not on the order in which runs end.
  */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import { nameIn } from '../../../nemesis/registry.ts'
 import { countOf } from '../../../results/analysis/coverage/coverage.ts'
 import { longRun, type TestRow, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
 import { type Count, emptyTally, type Tally, withTally } from '../../../results/analysis/coverage/tally.ts'
 import { isUnreadable } from '../../../results/analysis/coverage/triggers.ts'
 import { plural } from '../../../results/format/figures.ts'
-import { type OutcomeName, outcomes } from '../../../results/store/outcome.ts'
+import { type ExposingTest, type OutcomeName, outcomes } from '../../../results/store/outcome.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { seedAfter } from '../../planning/inputs/seed.ts'
 import { declaredBy, needsOf } from '../../planning/suite/plan.ts'
@@ -21,14 +22,16 @@ interface Progress {
   attempts: number
   /** Its count in the runs that have passed. */
   count: Count
-  /** The id of its failed run. */
-  failedIn?: string
+  /** Its runs in which another test has failed. They say nothing about this one. */
+  spoiled: number
 }
 
 type State = Pick<TestRow, 'operations' | 'run' | 'state' | 'why'>
 
 /** The seeds that a test gets to reach its aim. */
 const mostAttempts = 3
+/** A frequent bug spoils most runs, so a test gets only one more. */
+const mostSpoiled = 2
 /** The aim of the long run. */
 const manyOperations = 2000
 
@@ -39,6 +42,8 @@ export class SuiteRuns implements TestRuns {
   readonly #tests: ReadonlyMap<SuiteTest, Progress>
   /** The runs of this round that have no result, by their ids. */
   readonly #open = new Map<string, SuiteRun>()
+  /** The test of each failed run, by the run's id. */
+  readonly #failed = new Map<string, SuiteTest>()
   #waiting: PlannedRun[] = []
   #planned = 0
   /** The sum of the runs that have passed. */
@@ -55,7 +60,9 @@ export class SuiteRuns implements TestRuns {
     this.#mode = options.isSimulated ? 'sim' : 'real'
     this.#firstSeed = options.seed
     this.#snapshots = new SnapshotTests(this.#suite)
-    this.#tests = new Map(this.#suite.tests.map((test) => [test, { attempts: 0, count: { tries: 0, effects: 0 } }]))
+    this.#tests = new Map(
+      this.#suite.tests.map((test) => [test, { attempts: 0, spoiled: 0, count: { tries: 0, effects: 0 } }]),
+    )
     this.#beginRound()
   }
 
@@ -72,19 +79,29 @@ export class SuiteRuns implements TestRuns {
     if (outcome === 'valid' && tests.some((test) => isLong(test, tally)))
       this.#longest = Math.max(this.#longest, tally.operations)
     this.#snapshots.learn(finished.run, outcome === 'valid')
-    const played = tests.filter((test) => countIn(tally, test).tries > 0)
+    const hasFailed = outcomes[outcome].exitCode === 1
+    const failed = hasFailed ? (this.#testNamed(finished.run.failures[0]?.test) ?? tests.at(-1)) : undefined
+    if (failed) this.#failed.set(id, failed)
     for (const [test, progress] of this.#tests) {
       if (!tests.includes(test)) continue
+      if (hasFailed) {
+        progress.spoiled++
+        continue
+      }
       progress.attempts++
       const count = countIn(tally, test)
       // A run that is vacuous only for a fault without effect passes no test, but shows why one has missed its aim.
       const isMissed = outcome === 'vacuous' && finished.outcome?.isOfIdleFault && count.effects === 0
       if (outcome === 'valid' || isMissed) progress.count = this.#snapshots.counted(test, count, finished.run)
-      else if (outcomes[outcome].exitCode !== 1)
-        progress.count = { tries: 0, effects: 0, why: `its run was ${outcome}: ${cause}` }
-      else if (played.includes(test) || played.length === 0) progress.failedIn = id
+      else progress.count = { tries: 0, effects: 0, why: `its run was ${outcome}: ${cause}` }
     }
     if (this.#open.size === 0) this.#beginRound()
+  }
+
+  /** A try on a new cluster has shown which test causes the failure of this run. */
+  blame(run: string, test: ExposingTest): void {
+    const named = this.#testNamed(test)
+    if (named && this.#failed.has(run)) this.#failed.set(run, named)
   }
 
   rows(): TestRow[] {
@@ -100,7 +117,15 @@ export class SuiteRuns implements TestRuns {
     ]
   }
 
-  #stateOf(test: SuiteTest, { attempts, count, failedIn }: Progress): State {
+  /** The test of a fault may leave its target to the seed. */
+  #testNamed(named: ExposingTest | undefined): SuiteTest | undefined {
+    const ofKind = this.#suite.tests.filter(({ kind }) => kind === named?.kind)
+    const withName = (wanted: string): SuiteTest | undefined => ofKind.find(({ name }) => name === wanted)
+    return named && (withName(named.name) ?? withName(nameIn(named.name)))
+  }
+
+  #stateOf(test: SuiteTest, { attempts, count }: Progress): State {
+    const [failedIn] = [...this.#failed].flatMap(([run, each]) => (each === test ? run : [])).sort()
     if (failedIn !== undefined) return { state: 'failed', run: failedIn }
     if (test.kind === longRun.kind && this.#longest >= manyOperations)
       return { state: 'passed', operations: this.#longest }
@@ -119,7 +144,7 @@ export class SuiteRuns implements TestRuns {
     this.#lacksMessages = isUnreadable(this.#tally)
     this.#snapshots.beginRound()
     const open = [...this.#tests].flatMap(([test, progress]) =>
-      this.#stateOf(test, progress).state === 'not run' ? test : [],
+      this.#stateOf(test, progress).state === 'not run' && progress.spoiled < mostSpoiled ? test : [],
     )
     const waiting = this.#planned === 0 ? afterFirstRound(open) : this.#snapshots.waiting(open)
     const tests = waiting.length < open.length ? open.filter((test) => !waiting.includes(test)) : open

@@ -3,6 +3,7 @@ import type { AuditResult } from '../../../cluster/interfaces/system.ts'
 import { effectsText, noDataText } from '../../../nemesis/faults/node-faults.ts'
 import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type Plan, tookEffect } from '../../../nemesis/plan/plan.ts'
+import { exposingTest } from '../../../results/analysis/coverage/exposing-test.ts'
 import { aimNotes, shownPlays } from '../../../results/analysis/coverage/scenario-aims.ts'
 import { originOf } from '../../../results/analysis/origin/origin.ts'
 import { moment, plural } from '../../../results/format/figures.ts'
@@ -104,7 +105,7 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
   }
 }
 
-function withOrigins(problems: readonly Problem[], { conditions, outside, result }: Facts): Problem[] {
+function withOrigins(problems: readonly Problem[], { conditions, outside, plan, result }: Facts): Problem[] {
   const { evidence } = result
   // A killed controller leaves no record of when its faults began.
   const areFaultsKnown = evidence.length === 0 || result.events.length > 0
@@ -112,8 +113,12 @@ function withOrigins(problems: readonly Problem[], { conditions, outside, result
     ...outside,
     ...conditions.inside,
   }
+  const withTest = (problem: Problem): Problem => {
+    const test = exposingTest({ plan, evidence }, problem)
+    return test ? { ...problem, test } : problem
+  }
   return problems
-    .map((each) => (areFaultsKnown ? withFaults(each, evidence) : each))
+    .map((each) => (areFaultsKnown ? withTest(withFaults(each, evidence)) : each))
     .map((each) => (result.events.length === 0 ? each : { ...each, origin: originOf(each, observed) }))
 }
 

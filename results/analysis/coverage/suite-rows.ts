@@ -11,9 +11,9 @@ export interface TestName {
 
 /**
  * - `passed`: it has reached its aim in a run without a new failure.
- * - `failed`: it was played in a run that failed. Tests share their runs, so the cause may be in another one.
+ * - `failed`: it has exposed a failure.
  * - `not reached`: it has missed its aim with each of its seeds.
- * - `not run`: a failure, the time limit or an interrupt has ended the suite before it.
+ * - `not run`: another test of its run has failed, or a failure, the time limit or an interrupt has ended the suite before it.
  */
 export const testStates = ['failed', 'not reached', 'not run', 'passed', 'does not apply'] as const
 export type TestState = (typeof testStates)[number]

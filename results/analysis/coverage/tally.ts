@@ -252,7 +252,7 @@ function whyIneffective(
  * The faults that make up a scenario: those on nodes that it has chosen, and those of a kind that it needs. The planner has
  * added the others, such as slow links or an overlapping restart.
  */
-function ownSteps(needs: readonly string[], begins: readonly BeginStep[]): readonly BeginStep[] {
+export function ownSteps(needs: readonly string[], begins: readonly BeginStep[]): readonly BeginStep[] {
   const own = begins.filter(({ fault, on }) => on !== undefined || needs.includes(fault))
   // The only fault of `single` comes after any slow links and syncs.
   return own.length > 0

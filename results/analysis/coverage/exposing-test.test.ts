@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest'
+import type { FaultEvidence, Plan } from '../../../nemesis/plan/plan.ts'
+import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
+import { testLine } from '../../headline/exposing-test.ts'
+import { validRun } from '../../store/examples.fixture.ts'
+import { exposingTest } from './exposing-test.ts'
+
+const begin = (fault: string, pick: string) => ({ step: 'begin', as: fault, fault, target: { pick, draw: 0 } }) as const
+const list: PlannedScenario[] = [
+  { id: 's1', name: 'reboot', steps: [begin('kill', 'all')] },
+  { id: 's2', name: 'single', steps: [begin('weather', 'all'), begin('pause', 'leader')] },
+  { id: 's3', name: 'laggard', steps: [begin('kill', 'follower')] },
+]
+
+/** The scenarios begin their faults at 2 s, 4 s and 6 s. */
+function lineAt(seconds: number | undefined, played = list) {
+  const plan: Plan = { ...validRun().plan, faults: [], scenarios: { failoverMs: 500, list: played } }
+  const evidence = played.map(
+    ({ id }, at) => ({ planned: { id: `${id}.1` }, beganUs: 2e6 * (at + 1) }) as FaultEvidence,
+  )
+  const exposing = exposingTest({ plan, evidence }, { timesUs: seconds === undefined ? [] : [seconds * 1e6] })
+  return exposing && testLine(exposing)
+}
+
+test.each([
+  [1, /^Test workload register: the cluster serves its clients, before any scenario\.$/],
+  [3, /^Test reboot: all nodes restart at once\.$/],
+  [5, /^Test fault pause:leader: pause nodes with SIGSTOP, then resume them\. It followed 1 other test on/],
+  [60, /^Test lagging-majority: followers miss writes.* It followed 2 other tests on/],
+  [undefined, /^Test lagging-majority: /],
+])('a problem at %s s names its test', (seconds, line) => {
+  expect(lineAt(seconds)).toMatch(line)
+})
+
+test('the only scenario of a plan is its test, also before its first fault', () => {
+  expect(lineAt(1, list.slice(0, 1))).toBe('Test reboot: all nodes restart at once.')
+  expect(lineAt(1, [{ id: 's1', name: 'long-run', steps: [] }])).toBe(
+    'Test long-run: the cluster takes thousands of writes.',
+  )
+})
+
+test("a user's scenario has only its name, and a plan without scenarios has no test", () => {
+  expect(lineAt(3, [{ id: 's1', name: 'mine', steps: [] }])).toBe('Test mine.')
+  expect(lineAt(3, [])).toBeUndefined()
+})

@@ -1,0 +1,24 @@
+/** The line of a headline that names the test of a failure. */
+import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
+import { scenarioText } from '../analysis/coverage/scenario-texts.ts'
+import { testTitle } from '../analysis/coverage/suite-rows.ts'
+import { plural } from '../format/figures.ts'
+import type { ExposingTest } from '../store/outcome.ts'
+
+/** `Test sleeper: a paused leader resumes in isolation, after its successor has acknowledged writes.` */
+export function testLine(test: ExposingTest): string {
+  const { earlierTests } = test
+  const aim = aimOf(test)
+  const named = `Test ${testTitle(test)}${aim && `: ${aim}`}.`
+  if (earlierTests === undefined) return named
+  return `${named} It followed ${plural(earlierTests, 'other test')} on the same cluster, which may have done the damage.`
+}
+
+/** Empty for a scenario or a fault that the user has written. */
+export function aimOf({ kind, name }: ExposingTest): string {
+  if (kind === 'scenario') return scenarioText(name)
+  if (kind === 'fault') return builtInFaults[nameIn(name)]?.summary ?? ''
+  return kind === 'load'
+    ? 'the cluster takes thousands of writes'
+    : 'the cluster serves its clients, before any scenario'
+}
