@@ -41,6 +41,8 @@ export interface DirectorOptions {
   begin(fault: Omit<PlannedFault, 'begin' | 'forMs'>): DirectedFault
   /** Whether the last list of members contradicts an earlier one. */
   hasOddList(): boolean
+  /** Called before the first step of each scenario, with its id in the plan. */
+  onScenario?(id: string): void
   /** Called after each scenario. Begins its liveness check, if any, during which `clock` stands still. */
   checkLiveness?(livenessCheck: LivenessCheck | undefined): void
   /** Called after the last scenario and its liveness check, if the main phase ends with them. */
@@ -148,6 +150,7 @@ export class Director {
         if (hasOddList()) yield { ms: oddListMs, until: () => !hasOddList() }
         yield* healthy()
         if (!scenarios.endsMain && this.#nowMs > Math.max(durationMs / 2, durationMs - quietEndMs)) return
+        this.#options.onScenario?.(scenario.id)
         yield* this.#play(scenario, round === 1 ? scenario.id : idInRound(scenario.id, round))
         checkLiveness?.(scenario.examination)
         if (scenarios.calmMs !== undefined) yield { ms: scenarios.calmMs }

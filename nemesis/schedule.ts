@@ -15,7 +15,7 @@ import { Injector, type InjectorOptions } from './injector.ts'
 import type { LivenessCheck } from './plan/liveness-check.ts'
 import type { FaultEvidence, PlannedFault, Trigger, TriggerEvent } from './plan/plan.ts'
 import { longestMs } from './plan/plan-schema.ts'
-import type { Scenarios } from './plan/scenario.ts'
+import type { BegunScenario, Scenarios } from './plan/scenario.ts'
 import { PlanClock } from './plan-clock.ts'
 import type { Lag } from './recovery/lag.ts'
 import { triggerEventOf } from './triggers.ts'
@@ -44,6 +44,7 @@ const plannedFailoverMs = 1250
 const slowestPace = 30
 
 export class Schedule {
+  readonly begunScenarios: BegunScenario[] = []
   readonly #options: ScheduleOptions
   readonly #planClock: PlanClock
   readonly #injector: Injector
@@ -94,6 +95,7 @@ export class Schedule {
         cues: options.cues,
         begin: (fault) => this.beginNow(fault),
         opening: opening?.livenessCheck,
+        onScenario: (id) => this.begunScenarios.push({ id, timeUs: clock.monotonicUs() - options.startUs }),
         onPlayed: () => options.onPlayed?.(),
         checkLiveness: (livenessCheck) =>
           (livenessCheck || this.#livenessChecks.hasWipe) && this.#livenessChecks.checkLiveness(livenessCheck ?? []),

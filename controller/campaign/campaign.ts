@@ -119,7 +119,7 @@ export class Campaign {
   add(finished: FinishedRun): RunEnded {
     const { run } = finished
     const { policy, root } = this.options
-    this.results.add(run, finished.outcome)
+    this.results.add(run, finished)
     this.results.unrepeatedFailure ??= finished.unrepeatedFailure
     if (finished.functions) this.results.totals.functions.add(finished.functions)
     this.validExamples.add(finished)

@@ -1,7 +1,7 @@
 /** What differs between `test`, `simulate`, `campaign` and `nightly`, apart from their plans and their screens. */
 import { confirm, confirmByRun } from './work/confirm.ts'
 import { recheck, retest } from './work/retest.ts'
-import { shrink } from './work/shrink.ts'
+import { shrink, tryAlone } from './work/shrink.ts'
 import type { Task } from './work/task.ts'
 
 export interface Policy {
@@ -31,7 +31,7 @@ const campaign: Policy = {
 
 const test: Policy = {
   stopsAtFailure: true,
-  tasks: [],
+  tasks: [tryAlone],
   keepsValid: false,
   keepsNewest: true,
   joinsOnlyIssues: true,

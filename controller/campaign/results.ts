@@ -14,7 +14,7 @@ import { runsOf } from '../../results/findings/reproducers.ts'
 import { type PassedCampaign, readPasses, recordPass } from '../../results/findings/revisions.ts'
 import { rowOf } from '../../results/findings/rows.ts'
 import { failureNamed, labelOf, systemWord } from '../../results/findings/signatures.ts'
-import { type Outcome, outcomes } from '../../results/store/outcome.ts'
+import { outcomes } from '../../results/store/outcome.ts'
 import { type Revision, versionText } from '../../results/store/run.ts'
 import { writeAtomically } from '../../results/store/store.ts'
 import { writeCampaignSummaries } from '../../results/text/campaign/campaign-files.ts'
@@ -34,6 +34,7 @@ import { hasForeignLabel, withLabel } from '../planning/inputs/labels.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'
 import type { PlannedRun, PlannedRuns } from '../run/parallel/planned-run.ts'
+import type { RunResult } from '../run/parallel/test-runs.ts'
 import { CampaignCoverage } from './coverage.ts'
 import type { Policy } from './policy.ts'
 import { RunTotals } from './run-totals.ts'
@@ -155,10 +156,10 @@ export class CampaignResults implements Results {
     return { ...run, plan: withLabel(run.plan, this.label) }
   }
 
-  add(run: CampaignRun, outcome?: Outcome): void {
+  add(run: CampaignRun, result: RunResult = { run }): void {
     this.#list(run)
     this.#coverage.add(run)
-    if (run.tests || run.isRerun) this.order.tellTests(run, outcome)
+    if (run.tests || run.isRerun) this.order.tellTests(result)
   }
 
   #list(whole: CampaignRun): void {

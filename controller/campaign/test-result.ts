@@ -1,6 +1,6 @@
 /** What `faultline test --json` prints, and the library's `test` returns. It has the facts of the screen. */
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
-import type { TestRow } from '../../results/analysis/coverage/suite-rows.ts'
+import type { TestName, TestRow } from '../../results/analysis/coverage/suite-rows.ts'
 import type { NextStep } from '../../results/findings/advice.ts'
 import type { FindingStatus } from '../../results/findings/finding.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
@@ -46,9 +46,11 @@ export interface TestFailure {
   readonly status: FindingStatus
   readonly outcome: OutcomeName
   readonly title: string
+  /** The test that has exposed it. `aim` is empty for your own fault. Absent if its run had faults at fixed times. */
+  readonly test?: TestName & { readonly aim: string }
   /** The example and the cause. Further lines are the clues, and the end of a crashed node's log. */
   readonly details: string
-  /** The store's new errors, what the failure needs, and the code that decided. */
+  /** The test, the store's new errors, what the failure needs, and the code that decided. */
   readonly clues: readonly string[]
   /** The hints of the audit about its messages, and the usual mistakes behind its broken rule. */
   readonly advice: readonly string[]

@@ -20,6 +20,12 @@ export interface PlannedScenario {
   readonly keepsCheck?: true
 }
 
+/** The start of one play of a scenario, on the history's clock. */
+export interface BegunScenario {
+  readonly id: string
+  readonly timeUs: number
+}
+
 /** The name that a step `choose` has given to some nodes, such as `old`. */
 export type Label = string
 

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import type { Plan } from '../../nemesis/plan/plan.ts'
+import { validRun } from '../store/examples.fixture.ts'
 import type { Example } from './finding.ts'
 import { isBetter, isPoor } from './reproducers.ts'
 
@@ -28,6 +30,15 @@ test.each<[string, Example, Example]>([
   ['was shrunk further', unmeasured(7, true), unmeasured(11, true)],
 ])('a reproducer is better if it %s', (_title, better, worse) => {
   expect([isBetter(better, worse), isBetter(worse, better)]).toEqual([true, false])
+})
+
+test('a larger plan never replaces a smaller one, even if it fails more often', () => {
+  const { plan } = validRun()
+  const kill = { id: 'f1', fault: 'kill', target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 100 }
+  const small: Example = { mode: 'real', cause: '', plan: { ...plan, faults: [kill] } }
+  const often = (changes: Partial<Plan>): Example => ({ ...failing(5, 7), plan: { ...small.plan!, ...changes } })
+  const candidates = [{}, { faults: [kill, kill] }, { system: { ...plan.system, nodes: 9 } }].map(often)
+  expect(candidates.map((each) => isBetter(each, small))).toEqual([true, false, false])
 })
 
 test('a reproducer is poor unless it is shrunk and fails often', () => {

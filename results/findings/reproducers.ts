@@ -1,4 +1,5 @@
 /** Compares the reproducers of a finding. */
+import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import type { LoadedRun } from '../store/run.ts'
 import type { Example, Finding, Rate } from './finding.ts'
 
@@ -45,14 +46,20 @@ const merits: readonly ((example: Example) => boolean)[] = [
   ({ isShrunk }) => isShrunk === true,
 ]
 
-/** Whether a new reproducer should replace the stored one. In a tie it does, as it has failed on newer code. */
+/** Whether a new reproducer should replace the stored one. A larger plan never does. In a tie it does, as it has failed on newer code. */
 export function isBetter(example: Example, stored: Example): boolean {
+  if (example.mode === stored.mode && example.plan && stored.plan && isLarger(example.plan, stored.plan)) return false
   const merit = merits.find((has) => has(example) !== has(stored))
   if (merit !== undefined) return merit(example)
   const fewerFaults = example.size && stored.size ? Math.sign(stored.size.faults - example.size.faults) : 0
   const [cost, storedCost] = [costOf(example), costOf(stored)]
   if (cost === undefined || storedCost === undefined) return !example.isShrunk || fewerFaults >= 0
   return cost <= slack ** fewerFaults * storedCost
+}
+
+/** Compares the faults of two plans, and then their nodes. The length of a plan counts through its seconds per failure. */
+function isLarger(plan: Plan, other: Plan): boolean {
+  return (faultsOf(plan).length - faultsOf(other).length || plan.system.nodes - other.system.nodes) > 0
 }
 
 /** The seconds per failure, with a margin for few failures. One quick failure may be luck, and `verify` needs a rate. */

@@ -20,5 +20,5 @@ export function aimOf({ kind, name }: ExposingTest): string {
   if (kind === 'fault') return builtInFaults[nameIn(name)]?.summary ?? ''
   return kind === 'load'
     ? 'the cluster takes thousands of writes'
-    : 'the cluster serves its clients, before any scenario'
+    : 'the cluster serves its clients, outside any scenario'
 }

@@ -5,7 +5,7 @@
 
 import { count, moment, plural, shortened } from '../format/figures.ts'
 import { isOnlyStale } from '../store/origin.ts'
-import type { Anomaly, Outcome, OutcomeName, SetupError, Warning } from '../store/outcome.ts'
+import type { Anomaly, ExposingTest, Outcome, OutcomeName, SetupError, Warning } from '../store/outcome.ts'
 import { isMembershipRule, logHeading, type Problem } from '../store/problems.ts'
 import type { Trail } from '../store/trail.ts'
 import { adviceOf } from './advice.ts'
@@ -22,6 +22,8 @@ export interface Headline {
   readonly cause: string
   /** As in the outcome. */
   readonly isCircumstantial?: true
+  /** The first clue says this in words. */
+  readonly test?: ExposingTest
   /** The test, the store's new errors, whether the failure needs payloads or a disk fault, and the code that decided. */
   readonly clues: readonly ClueLine[]
   /** The hints of the audit about its messages, and the usual mistakes behind its broken rule. */
@@ -81,6 +83,7 @@ export function headlineOf(judged: Judged | undefined): Headline {
     example: asSentence(first),
     cause: why,
     ...(judged.isCircumstantial && { isCircumstantial: true }),
+    ...(problem?.test && { test: problem.test }),
     clues: [
       ...(problem?.test ? [{ text: testLine(problem.test) }] : []),
       ...clueLines(judged.clues),

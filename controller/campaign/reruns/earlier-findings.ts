@@ -8,10 +8,8 @@ import { record } from '../../../results/findings/store.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
 import type { Campaign } from '../campaign.ts'
 import { RerunRuns } from './rerun-runs.ts'
-import { furtherReruns, hasPassed, type RerunTarget, rerunTargetOf, storedReruns } from './reruns.ts'
+import { hasPassed, type RerunTarget, rerunTargetOf } from './reruns.ts'
 import { type Standing, standingOf } from './standings.ts'
-
-const modes = ['sim', 'real'] as const
 
 export class EarlierFindings {
   /** One for each mode in which a finding has failed. */
@@ -27,10 +25,9 @@ export class EarlierFindings {
       .unfixed()
       .sort(latestFirst)
       .map((finding) => toRerun(finding, campaign))
-    const open = this.#all.filter((each) => 'plans' in each)
-    const plans = [...storedReruns(open), ...modes.flatMap((mode) => [...furtherReruns(open, mode)])]
-    this.reruns = [...new Set(plans.map(({ mode }) => mode))].map(
-      (mode) => new RerunRuns(plans, { hasKnownIssues, mode }),
+    const open = this.#all.filter((each) => 'reproducer' in each)
+    this.reruns = [...new Set(open.map(({ reproducer }) => reproducer.mode))].map(
+      (mode) => new RerunRuns(open, { hasKnownIssues, mode }),
     )
   }
 
@@ -38,7 +35,7 @@ export class EarlierFindings {
   conclude(): Standing[] {
     const { options, results } = this.#campaign
     const done = this.reruns.flatMap((each) => each.done)
-    const standings = this.#all.map((each) => ('plans' in each ? standingOf(each, done, results) : each))
+    const standings = this.#all.map((each) => ('reproducer' in each ? standingOf(each, done, results) : each))
     const by = { campaign: results.name, runs: results.finished }
     const passed = standings.filter(({ status }) => status === 'passes' || status === 'other failure')
     record(options.root, ...passed.map(({ finding }): FindingEvent => ({ type: 'missed', signature: finding, by })))

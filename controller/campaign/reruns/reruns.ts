@@ -1,42 +1,27 @@
-/**
- * Gives `rerunsOf` the findings of `faultline test`, with the definition and the options of its command. All stored plans run
- * first, the latest failure of each finding before its others. The last edit was most likely meant for the latest finding,
- * so each earlier one gets half as many new seeds and nearby plans.
- */
+/** Gives each earlier finding of `faultline test` its one plan, with the definition and the options of this command. */
 
 import { join } from 'node:path'
-import { isDeepStrictEqual } from 'node:util'
-import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import { withProblemNamed } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { statusOf } from '../../../results/findings/findings.ts'
-import { storedRun } from '../../../results/findings/shown-run.ts'
+import { shownRunOf } from '../../../results/findings/shown-run.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
+import { headlineOf } from '../../../results/headline/headline.ts'
+import { readWithoutHistory } from '../../../results/store/load.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
+import { throughTest } from '../../investigate/shrink/loop.ts'
 import { type CampaignSettings, campaignOptions, runnablePlan } from '../../investigate/verify/options.ts'
-import { type Reproducer, reproducerOfFinding } from '../../investigate/verify/reproducer.ts'
-import { type Rerun as PlannedRerun, rerunsOf } from '../../investigate/verify/reruns.ts'
+import { type Reproducer, reproducerOfFinding, reproducerOfRun, runOf } from '../../investigate/verify/reproducer.ts'
 import { withoutExcluded } from '../../investigate/verify/set-aside.ts'
 import { withLabel } from '../../planning/inputs/labels.ts'
 
-/** A finding with its stored plans, for the definition and the options of this command. */
 export interface RerunTarget {
   readonly finding: Finding
-  /** Has the first of `plans` as its plan. */
+  /** That of the run which describes the finding. Its plan ends with the test that has failed. */
   readonly reproducer: Reproducer
-  /** The latest failure comes first. */
-  readonly plans: readonly { readonly mode: Mode; readonly plan: Plan }[]
-  /** The rule of the audit that the latest failure broke. One finding can have several. */
-  readonly rule: string | undefined
-  /** The code and the options of the latest failure. */
+  /** The code and the options of that run. */
   readonly failed: { readonly system: Plan['system']; readonly codeFingerprint: string | undefined }
-}
-
-export interface Rerun extends Pick<PlannedRerun, 'kind' | 'plan'> {
-  readonly mode: Mode
-  /** One run can have shown several findings. */
-  readonly owners: readonly RerunTarget[]
 }
 
 interface RerunSettings extends CampaignSettings {
@@ -46,46 +31,37 @@ interface RerunSettings extends CampaignSettings {
   readonly isReal: boolean
 }
 
-/** The runs of the latest finding. The suite follows, so few suffice. A real run also varies without a new seed. */
-const most = { sim: { seeds: 2, nearby: 2 }, real: { seeds: 1, nearby: 2 } }
-
-/** Returns `undefined` for a finding without a plan. Throws a `UsageError` if the definition can no longer run its plans. */
+/** Returns `undefined` for a finding without a plan. Throws a `UsageError` if the definition can no longer run its plan. */
 export function rerunTargetOf(
   finding: Finding,
   { isReal, label, root, ...settings }: RerunSettings,
 ): RerunTarget | undefined {
-  const reproducer = reproducerOfFinding(root, finding)
-  if (reproducer === undefined) return undefined
-  const recent = (finding.recent ?? []).flatMap(({ mode, run }) => {
-    const stored = run === undefined ? undefined : storedRun(join(root, run))
-    return stored ? { ...stored, mode, codeFingerprint: stored.environment.codeFingerprint } : []
-  })
-  const current = ({ mode: before, plan }: { mode: Mode; plan: Plan }): { mode: Mode; plan: Plan } => {
-    const mode = isReal ? 'real' : before
-    const { world: _world, ...real } = plan
-    // The definition may have been moved.
-    const here = withLabel(
-      { ...(mode === 'sim' ? plan : real), system: { ...plan.system, name: settings.system } },
-      label,
-    )
-    return { mode, plan: runnablePlan(withoutExcluded(here), mode, campaignOptions(here, mode, settings)) }
-  }
-  const [newest] = recent
-  const latest = newest ?? reproducer
-  const plans = [...recent, reproducer].slice(0, hasPassed(finding) ? 1 : undefined).map(current)
-  const otherPlans = [...(reproducer.otherPlans ?? []), reproducer.plan].map(
-    (plan) => current({ mode: latest.mode, plan }).plan,
+  const { run: shown = finding.example.run } = shownRunOf(finding, root)
+  const latest =
+    shown === undefined || shown === finding.example.run
+      ? reproducerOfFinding(root, finding)
+      : reproducerOfRun(root, readWithoutHistory(join(root, shown)), finding)
+  if (latest === undefined) return undefined
+  const mode = isReal ? 'real' : latest.mode
+  const short = untilFailedTest(latest)
+  const { world: _world, ...real } = short
+  // The definition may have been moved.
+  const here = withLabel(
+    { ...(mode === 'sim' ? short : real), system: { ...short.system, name: settings.system } },
+    label,
   )
+  const plan = runnablePlan(withoutExcluded(here), mode, campaignOptions(here, mode, settings))
+  // Without the faults that the definition now excludes, the test has no aim.
+  const { aim: _aim, begunFaults: _begunFaults, ...aimless } = latest
+  const isWhole = faultsOf(plan).length === faultsOf(short).length
   return {
     finding,
-    reproducer: { ...reproducer, ...current(latest), otherPlans, keepsSeed: false },
-    plans,
-    rule: newest ? ruleOf(finding, newest) : reproducer.rule,
+    reproducer: { ...(isWhole ? latest : aimless), mode, plan },
     failed: { system: latest.plan.system, codeFingerprint: latest.codeFingerprint },
   }
 }
 
-/** Such a finding keeps only the plan of its latest failure, until `verify` closes it. */
+/** Such a finding gets a single rerun, until `verify` closes it. */
 export function hasPassed(finding: Finding): boolean {
   return statusOf(finding) === 'not seen'
 }
@@ -98,24 +74,10 @@ export function ruleOf(
   return outcome && withProblemNamed(labelOf(plan), outcome, finding).invariant?.rule
 }
 
-/** Each plan runs once. */
-export function storedReruns(all: readonly RerunTarget[]): Rerun[] {
-  const listed = [...all.flatMap(({ plans }) => plans.slice(0, 1)), ...all.flatMap(({ plans }) => plans.slice(1))]
-  return listed
-    .filter((each, at) => !listed.slice(0, at).some((other) => isDeepStrictEqual(each, other)))
-    .map((each) => ({
-      kind: 'stored plan',
-      ...each,
-      owners: all.filter(({ plans }) => plans.some((other) => isDeepStrictEqual(each, other))),
-    }))
-}
-
-/** The new seeds and nearby plans, for one finding after another. */
-export function* furtherReruns(all: readonly RerunTarget[], mode: Mode): Generator<Rerun> {
-  for (const [rank, target] of all.entries()) {
-    if (target.reproducer.mode !== mode || hasPassed(target.finding)) continue
-    const [seeds = 0, nearby = 0] = [most[mode].seeds, most[mode].nearby].map((count) => Math.ceil(count / 2 ** rank))
-    for (const { kind, plan } of rerunsOf(target.reproducer, { seeds, nearby }))
-      yield { kind, mode, plan, owners: [target] }
-  }
+/** A reproducer may be a whole run of the suite, if its test has not failed alone. */
+function untilFailedTest(reproducer: Reproducer): Plan {
+  const { finding, plan } = reproducer
+  const { outcome } = runOf(reproducer) ?? {}
+  const id = outcome && headlineOf(withProblemNamed(labelOf(plan), outcome, finding)).test?.scenarioId
+  return id === undefined || !plan.scenarios?.endsMain ? plan : throughTest(plan, id)
 }

@@ -27,6 +27,8 @@ test.each<[string, string[][], boolean, string]>([
   ['its plan fails again', [[own]], true, 'fails'],
   ['its plan fails in another way', [[other]], true, 'other failure'],
   ['it is a symptom of another failure', [[other, own]], true, 'fails'],
+  ['its test misses its aim', [['missed']], true, 'not reached'],
+  ['its test reaches its aim with a further seed', [['missed'], ['valid']], true, 'passes'],
   ['its plan has no effect', [['vacuous']], true, 'not reached'],
   ['the checker gives up on its plan', [['x/unknown']], true, 'not reached'],
   ['another failure came first', [], true, 'not reached'],
@@ -47,7 +49,7 @@ test.each([
 test('a finding whose old plan passes does not "still fail" if a new plan has its symptom', () => {
   expect(standingAfter([['valid'], [own]], true)).toMatchObject({
     status: 'fails',
-    text: 'did not occur in its old plan, but a nearby plan fails with the same symptom',
+    text: 'did not occur in its old plan, but a new seed fails with the same symptom',
   })
 })
 
@@ -70,11 +72,12 @@ function standingAfter(reruns: readonly string[][], isEdited: boolean, definitio
     failed: { system: plan.system, codeFingerprint },
   }
   const done = reruns.map((each, at) => ({
-    kind: at === 0 ? 'stored plan' : 'nearby plan',
+    kind: at === 0 ? 'stored plan' : 'new seed',
     owners: [target],
     finished: { run: runOf(each), outcome: {} },
+    missed: ['vacuous', 'x/unknown', 'missed'].includes(each[0]!) ? 'why' : undefined,
     // A known issue does not count as a failure of the rerun.
-    outcome: each[0] === known ? 'valid' : runOf(each).outcome,
+    outcome: [known, 'missed'].includes(each[0]!) ? 'valid' : runOf(each).outcome,
   }))
   const seen = reruns.flatMap(([name = '']) => ([own, known, other].includes(name) ? findingOf(name, 1) : []))
   const results = { findings: () => seen, setAside: () => undefined }

@@ -20,7 +20,7 @@ export interface Standing {
   readonly finding: string
   /**
    * `other failure`: its plan no longer shows it, but fails in another way. `same code`: it did not fail, but nothing has
-   * changed since it did. `not reached`: no rerun of it had a result.
+   * changed since it did. `not reached`: no rerun of it has reached its aim.
    */
   readonly status: 'fails' | 'passes' | 'other failure' | 'same code' | 'not reached' | 'known issue' | 'set aside'
   /** Its reruns that passed. */
@@ -42,7 +42,7 @@ export function standingOf(target: RerunTarget, done: readonly FinishedRerun[], 
   const newIn = ({ finished: { run } }: FinishedRerun): RunFailure[] =>
     unexplainedIn(run, findings).filter(({ outcome }) => outcomes[outcome].exitCode === 1)
   // A run goes on after a known issue, so it has tested this finding too.
-  const passed = own.filter(({ outcome }) => outcome === 'valid')
+  const passed = own.filter(({ missed, outcome }) => outcome === 'valid' && missed === undefined)
   const [passes, failed] = [passed.length, own.find((each) => newIn(each).length > 0)]
   const facts = { finding: finding.signature, passes }
   const again = findingNamed(findings, finding.signature)
@@ -75,8 +75,8 @@ export function standingOf(target: RerunTarget, done: readonly FinishedRerun[], 
     return { ...facts, status: 'other failure', failsWith, text }
   }
   if (passes === 0) {
-    const useless = own.find((each) => newIn(each).length === 0)?.finished.run
-    return { ...facts, status: 'not reached', text: useless ? `was not reached: ${useless.cause}` : 'was not reached' }
+    const { missed } = own.find((each) => each.missed !== undefined) ?? {}
+    return { ...facts, status: 'not reached', text: missed ? `was not reached: ${missed}` : 'was not reached' }
   }
   const runs = plural(passes, 'run')
   if (hasSameCode(target))
@@ -99,7 +99,7 @@ export function standingOf(target: RerunTarget, done: readonly FinishedRerun[], 
 
 /** Only its own plan shows that a finding still fails. The same symptom in another plan may come from another bug. */
 function howItFails(
-  { finding, rule: before }: RerunTarget,
+  { finding, reproducer: { rule: before } }: RerunTarget,
   own: readonly FinishedRerun[],
 ): Pick<Standing, 'rules' | 'text'> {
   const failed = own.find(({ finished }) => finished.run.failures.some((failure) => isSame(failure, finding)))

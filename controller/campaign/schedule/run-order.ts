@@ -1,8 +1,9 @@
 /** Decides which run of a campaign comes next, and knows which planned runs are left. */
 import type { TestRow } from '../../../results/analysis/coverage/suite-rows.ts'
 import { type CampaignRun, isPlanned } from '../../../results/findings/finding.ts'
-import type { Outcome, OutcomeName } from '../../../results/store/outcome.ts'
-import type { PlannedRun, PlannedRuns, TestRuns } from '../../run/parallel/planned-run.ts'
+import type { OutcomeName } from '../../../results/store/outcome.ts'
+import type { PlannedRun, PlannedRuns } from '../../run/parallel/planned-run.ts'
+import type { RunResult, TestRuns } from '../../run/parallel/test-runs.ts'
 
 export interface PartOrder {
   /** The runs that are left when the time is over are not missing, unless there was no time for any. */
@@ -72,8 +73,8 @@ export class RunOrder {
   }
 
   /** Gives the tests of this part a result, which decides their next runs. */
-  tellTests(run: CampaignRun, outcome?: Outcome): void {
-    this.#part.tests?.learn({ run, ...(outcome && { outcome }) }, this.#results.outcomeOf(run))
+  tellTests(result: RunResult): void {
+    this.#part.tests?.learn(result, this.#results.outcomeOf(result.run))
   }
 
   /** The tests of all suites, with their present states. */
@@ -122,7 +123,7 @@ export class RunOrder {
       const before = run && this.#results.runs.get(run.id)
       if (run?.mode === 'real') this.#again.set(run.id, () => run)
       if (before === undefined) return run
-      this.tellTests(before)
+      this.tellTests({ run: before })
     }
   }
 

@@ -15,7 +15,8 @@ import { seedAfter } from '../../planning/inputs/seed.ts'
 import { declaredBy, needsOf } from '../../planning/suite/plan.ts'
 import { runsFor, type SuiteRun } from '../../planning/suite/runs.ts'
 import { type Suite, type SuiteTest, suiteOf } from '../../planning/suite/suite.ts'
-import { asWord, type PlannedRun, type RunResult, type TestRuns } from '../../run/parallel/planned-run.ts'
+import { asWord, type PlannedRun } from '../../run/parallel/planned-run.ts'
+import type { RunResult, TestRuns } from '../../run/parallel/test-runs.ts'
 import { SnapshotTests } from './snapshot-tests.ts'
 
 interface Progress {
@@ -98,7 +99,6 @@ export class SuiteRuns implements TestRuns {
     if (this.#open.size === 0) this.#beginRound()
   }
 
-  /** A try on a new cluster has shown which test causes the failure of this run. */
   blame(run: string, test: ExposingTest): void {
     const named = this.#testNamed(test)
     if (named && this.#failed.has(run)) this.#failed.set(run, named)

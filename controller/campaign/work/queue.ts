@@ -4,10 +4,12 @@
  */
 
 import { findingNamed } from '../../../results/findings/causes.ts'
-import type { Finding } from '../../../results/findings/finding.ts'
+import { described } from '../../../results/findings/described.ts'
+import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { exampleIn, isSeen } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { hasName } from '../../../results/findings/relation.ts'
+import { rowOf } from '../../../results/findings/rows.ts'
 import { shownBy, showsOtherCode } from '../../../results/findings/shown-run.ts'
 import { StoreError } from '../../../results/store/disk.ts'
 import { keepingOthers, showing, withTimeLimit } from '../../investigate/try-plans.ts'
@@ -99,6 +101,7 @@ export class WorkQueue {
     this.#emit({ type: 'task began', task: task.name, signature: finding.signature })
     const events = await task.run(finding, this.#turnOf(item, budget)).finally(() => this.#emit({ type: 'task ended' }))
     const found = events.findLast((event) => event.type === 'reproduced')?.example
+    if (found) this.#blame(finding, found)
     if (task.precedesStoring && found?.run !== undefined) {
       this.#replaced.add(finding.signature)
       events.push(shownBy(finding, found, options.root))
@@ -109,6 +112,14 @@ export class WorkQueue {
     } finally {
       this.#record(events)
     }
+  }
+
+  /** The reproducer may have another test than the one that was in progress when the failure showed. */
+  #blame(finding: Finding, example: Example): void {
+    const { failedRuns, options, results } = this.#campaign
+    const { test } = described(rowOf(finding, options.root, example))
+    const first = failedRuns.firstOf(finding)
+    if (test && first) for (const suite of results.order.suites) suite.blame?.(first.run.id, test)
   }
 
   #turnOf({ task, finding }: Item, budget: Budget): Turn {

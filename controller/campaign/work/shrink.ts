@@ -7,10 +7,13 @@ import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { isSeen, statusOf } from '../../../results/findings/findings.ts'
 import { isNamedAfter } from '../../../results/findings/grouping.ts'
+import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { isPoor } from '../../../results/findings/reproducers.ts'
 import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
-import { realExample, simulatedExample } from '../../investigate/shrink/example.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
+import { alone, aloneBudget, needsTries } from '../../investigate/shrink/alone.ts'
+import { type ExampleSearch, realExample, simulatedExample } from '../../investigate/shrink/example.ts'
 import { lasting } from '../../investigate/shrink/loop.ts'
 import type { ShrinkSearch } from '../../investigate/shrink/shrink.ts'
 import { withTimeLimit } from '../../investigate/try-plans.ts'
@@ -22,21 +25,37 @@ export const shrink: Task = {
   isDue: (finding) => isSeen(finding) && isPoor(finding.example),
   // The faults of a real run that could not be carried out are rarely the reason, so it is stored as it is.
   isInstant: ({ outcome }, { mode, isQuick }) => isQuick || (mode === 'real' && outcome === 'harness'),
-  async run(finding, turn) {
-    const first = turn.failedRuns.firstOf(finding)
-    const example = await (first?.run.mode === 'sim' ? fromSimulated(first, finding, turn) : fromReal(finding, turn))
-    return example ? [{ type: 'reproduced', signature: finding.signature, outcome: finding.outcome, example }] : []
+  run: (finding, turn) => reproduce(finding, turn, searchIn(turn)),
+}
+
+/** The part of `shrink` for which the user of `faultline test` waits. The plan of a rerun has had its tries. */
+export const tryAlone: Task = {
+  name: 'try alone',
+  precedesStoring: true,
+  isDue(finding, { failedRuns }) {
+    const first = isSeen(finding) && outcomes[finding.outcome].exitCode === 1 ? failedRuns.firstOf(finding) : undefined
+    return first !== undefined && !first.run.isRerun && needsTries(first, first.failure)
   },
+  run: (finding, turn) => reproduce(finding, turn, { ...searchIn(turn), forMs: aloneBudget.mostMs, find: alone }),
+}
+
+async function reproduce(finding: Finding, turn: Turn, search: ExampleSearch): Promise<FindingEvent[]> {
+  const first = turn.failedRuns.firstOf(finding)
+  const example = await (first?.run.mode === 'sim'
+    ? fromSimulated(first, finding, turn, search)
+    : fromReal(finding, turn, search))
+  return example ? [{ type: 'reproduced', signature: finding.signature, outcome: finding.outcome, example }] : []
 }
 
 async function fromSimulated(
   { plan, run: { repeat }, failure, simulated }: FailedRun,
   finding: Finding,
   turn: Turn,
+  search: ExampleSearch,
 ): Promise<Example | undefined> {
   const { trials, leftMs } = turn
   const example = await simulatedExample({ plan, repeat, simulated }, soughtFor(failure, finding, turn), {
-    ...searchIn(turn),
+    ...search,
     // Real runs can regroup the simulated failures into a new finding, so this may be the real part.
     trials: { ...trials, mode: 'sim' },
     signal: withTimeLimit(trials.signal, leftMs),
@@ -49,7 +68,7 @@ async function fromSimulated(
 }
 
 /** Starts from the simplest stored run. */
-async function fromReal(finding: Finding, turn: Turn): Promise<Example | undefined> {
+async function fromReal(finding: Finding, turn: Turn, search: ExampleSearch): Promise<Example | undefined> {
   const kept = turn.results.runs().flatMap((run) => {
     const failure = run.failures.find((each) => isNamedAfter(each, finding))
     return failure && run.dir !== undefined && existsSync(run.dir)
@@ -57,7 +76,7 @@ async function fromReal(finding: Finding, turn: Turn): Promise<Example | undefin
       : []
   })
   const [simplest] = kept.sort((a, b) => bySimplicity(a.stored.plan, b.stored.plan))
-  return simplest && realExample(simplest.stored, soughtFor(simplest.failure, finding, turn), searchIn(turn))
+  return simplest && realExample(simplest.stored, soughtFor(simplest.failure, finding, turn), search)
 }
 
 /** Orders plans by their faults. One with backlogs comes last. Its tries are slow, and do not repeat their scenarios until they fail. */

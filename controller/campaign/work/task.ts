@@ -12,7 +12,7 @@ import type { Progress as RetestProgress } from '../../investigate/verify/verifi
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import type { FailedRuns } from './failed-runs.ts'
 
-export type TaskName = 'confirm by run' | 'confirm' | 'recheck' | 'shrink' | 'retest'
+export type TaskName = 'confirm by run' | 'confirm' | 'recheck' | 'try alone' | 'shrink' | 'retest'
 
 export interface Task {
   readonly name: TaskName

@@ -10,7 +10,8 @@ import {
   suiteRuns,
 } from '../../campaign/schedule/planned-runs.ts'
 import { parseSeed, seedText } from '../../planning/inputs/seed.ts'
-import type { PlannedRuns, TestRuns } from '../../run/parallel/planned-run.ts'
+import type { PlannedRuns } from '../../run/parallel/planned-run.ts'
+import type { TestRuns } from '../../run/parallel/test-runs.ts'
 import { type CampaignOptions, planOptionsFrom } from '../options.ts'
 
 export interface Plans {

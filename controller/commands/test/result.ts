@@ -13,6 +13,7 @@ import { failureNamed } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { commandOn } from '../../../results/format/shell.ts'
 import { sourceLine } from '../../../results/headline/clues.ts'
+import { aimOf } from '../../../results/headline/exposing-test.ts'
 import { siteFiles } from '../../../results/html/campaign/files.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
@@ -203,13 +204,14 @@ function again({ isWatched, system, typed }: Asked, purpose: string): NextStep[]
 
 function failureOf(row: FindingRow): TestFailure {
   const { sources = [] } = cluesOf(row) ?? {}
-  const { advice, clues, title, trail } = described(row)
+  const { advice, clues, test, title, trail } = described(row)
   const dir = shownDir(row)
   return {
     finding: row.signature,
     status: row.status,
     outcome: row.outcome,
     title,
+    ...(test && { test: { kind: test.kind, name: test.name, aim: aimOf(test) } }),
     details: detailsOf(row),
     clues,
     advice,

@@ -294,7 +294,7 @@ export class Attempts {
   }
 
   /**
-   * A run with the very failure that is sought comes first, and then one with fewer faults. Whether the role of a node was
+   * A run with the very failure that is sought comes first, and then a smaller one. Whether the role of a node was
    * observed is chance, so it is not worth a run that is no smaller than the original.
    */
   #isBetter(finished: FinishedRun, other: FinishedRun | undefined): boolean {
@@ -307,7 +307,9 @@ export class Attempts {
       return this.#isSmaller(finished)
     const isExact = ({ run }: FinishedRun): number =>
       Number(run.failures.some((each) => hasName(each, finding) && each.outcome === failure.outcome))
-    return (isExact(other) - isExact(finished) || finished.outcome.faults.begun - other.outcome.faults.begun) < 0
+    const [size, otherSize] = [amountsOf(finished.outcome), amountsOf(other.outcome)]
+    const excess = size.faults - otherSize.faults || size.operations - otherSize.operations
+    return (isExact(other) - isExact(finished) || excess) < 0
   }
 
   #isKept(finished: FinishedRun, isBest: boolean): boolean {

@@ -32,6 +32,11 @@ const reportMs = 3_000
 
 const unshrunk: Shrunk = { experiments: [], measured: [] }
 
+export interface ExampleSearch extends ShrinkSearch {
+  /** Default: `shrink`. */
+  readonly find?: typeof shrink
+}
+
 /** A plan and the command that runs it. */
 export interface FailedPlan {
   readonly plan: Plan
@@ -54,7 +59,7 @@ export interface FailedPlan {
 export async function simulatedExample(
   { plan, original = plan, repeat, simulated, records }: FailedPlan,
   sought: Sought,
-  { signal, ...search }: ShrinkSearch & Pick<SimulateOptions, 'signal'>,
+  { signal, ...search }: ExampleSearch & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
   const { trials } = search
   const startMs = nowOf(trials)
@@ -89,7 +94,7 @@ export async function simulatedExample(
  * Shrinks the plan of a failed run on real processes. Returns the run itself if no try fails again. Throws a `StoreError`
  * if the report of the reproducer cannot be written.
  */
-export async function realExample(run: RunWithoutHistory, sought: Sought, search: ShrinkSearch): Promise<Example> {
+export async function realExample(run: RunWithoutHistory, sought: Sought, search: ExampleSearch): Promise<Example> {
   const forMs = search.forMs - reportMs
   const shrunk = forMs > 0 ? await shrinkAgain(run, sought, { ...search, forMs }) : unshrunk
   const { hit, measured } = shrunk
@@ -114,9 +119,9 @@ export async function realExample(run: RunWithoutHistory, sought: Sought, search
 }
 
 /** Searches with seeds that no earlier measurement of the finding has had. */
-function shrinkAgain(run: FailedRun, sought: Sought, search: ShrinkSearch): Promise<Shrunk> {
+function shrinkAgain(run: FailedRun, sought: Sought, { find = shrink, ...search }: ExampleSearch): Promise<Shrunk> {
   const seedPrefix = newSeedPrefix(search.trials.root, sought.finding.signature)
-  return shrink(run, sought, { ...search, seedPrefix })
+  return find(run, sought, { ...search, seedPrefix })
 }
 
 /** The result of a search. The rates come from the ledger, so they include earlier tries of the plan. */

@@ -108,9 +108,9 @@ test('a window of timed faults begins at once, and repeats on other nodes', () =
 
 test('real tries also play the scenarios before the damage, and then repeat the suspected one', () => {
   const [run, sought] = crashed(scripted, plays, 14_000)
-  const { loop } = candidatesWithLeadUp(run, sought).find(({ key }) => key === 'start')!
+  const { loop } = candidatesWithLeadUp(run, sought, 'real').find(({ key }) => key === 'start')!
   expect(loop.plan.scenarios?.list.map(({ id }) => id).join(' ')).toBe('s1 s2 s3 s4 s4r1 s4r2 s4r3 s4r4 s4r5')
-  const again = candidatesWithLeadUp({ ...run, plan: loop.plan }, sought)
+  const again = candidatesWithLeadUp({ ...run, plan: loop.plan }, sought, 'real')
   expect(again.map((each) => planProblem(unrolled(each.loop))).filter(Boolean)).toEqual([])
 })
 

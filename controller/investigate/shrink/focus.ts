@@ -11,6 +11,7 @@ import { labelOf } from '../../../results/findings/signatures.ts'
 import { type Sought, shows } from '../../../results/findings/wanted.ts'
 import type { Loss } from '../../../results/store/origin.ts'
 import type { Problem } from '../../../results/store/problems.ts'
+import { withOnlyScenarios } from '../../planning/inputs/fewer-faults.ts'
 import { endingAtViolation } from '../try-plans.ts'
 import {
   beginMs,
@@ -21,7 +22,6 @@ import {
   unrolled,
   withoutFaults,
   withoutLivenessChecks,
-  withScenarios,
 } from './loop.ts'
 import { type FailedRun, type Play, planMsOf, playsOf, withPlayedLength } from './plays.ts'
 
@@ -113,12 +113,13 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
       return active.length === 0 ? [] : candidateOf(base, active, weight * share)
     }),
   )
-  const until = (ms: number): Loop => changed(whole, { durationMs: Math.min(plan.durationMs, roundedMs(ms)) })
+  const until = (ms: number, loop = whole): Loop =>
+    changed(loop, { durationMs: Math.min(plan.durationMs, roundedMs(ms)) })
   const isBeforeFaults = run.evidence !== undefined && plays.every(({ fromMs }) => fromMs > firstMs)
-  const faultless = withoutFaults(until(2 * firstMs + 2_000))
+  const faultless = until(2 * firstMs + 2_000, withoutFaults(whole))
   // A kill of the sweep may be all that a broken rule needs. The sweep begins only after a failover.
   const isBySweep = whole.plan.sweep === true && sought.failure.layer === 'rule'
-  const onlySweep = changed(withoutFaults(until(2_000)), opening ? { examination: opening } : {})
+  const onlySweep = changed(until(2_000, withoutFaults(whole)), opening ? { examination: opening } : {})
   const all: Candidate[] = [
     ...(isBeforeFaults ? [{ key: 'no faults', loop: faultless, weight: hasLivenessCheck ? 0.4 : 2 }] : []),
     ...(isBeforeFaults && opening
@@ -233,6 +234,8 @@ function weightsOf(plays: readonly Play[], moments: readonly Moment[]): number[]
 const leadMs = 1_000
 /** A first try lasts for about three rounds, within these bounds. It has at least one whole round. */
 const tryMs = { least: 8_000, most: 15_000 }
+/** The waits of a test for its cluster are a share of this estimate. */
+const leastTestMs = 6_000
 
 /**
  * A request that times out hides what the system then does with it, so some failures need a lucky moment. Clients that
@@ -256,8 +259,10 @@ function candidateOf(base: Loop, plays: readonly Play[], weight: number): Candid
   const fromMs = Math.min(...plays.map((play) => play.fromMs), ...faults.map(beginMs))
   const roundMs = roundedMs(last.toMs - fromMs + Math.max(leadMs, last.calmMs))
   const wantedMs = Math.max(Math.min(3 * roundMs, tryMs.most), tryMs.least, 1.5 * roundMs)
-  const durationMs = Math.min(base.plan.durationMs, roundedMs(wantedMs))
+  const durationMs = base.plan.scenarios?.endsMain
+    ? Math.max(leastTestMs, roundMs)
+    : Math.min(base.plan.durationMs, roundedMs(wantedMs))
   const byMs = Math.min(0, leadMs - Math.min(...faults.map(beginMs)))
-  const { plan } = withScenarios(changed(base, { durationMs, faults: faults.map((each) => shifted(each, byMs)) }), list)
+  const plan = withOnlyScenarios({ ...base.plan, durationMs, faults: faults.map((each) => shifted(each, byMs)) }, list)
   return { key: plays.map(({ id }) => id).join(' '), loop: { plan, ...(faults.length > 0 && { roundMs }) }, weight }
 }

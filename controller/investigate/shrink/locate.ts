@@ -1,4 +1,4 @@
-/** The first phase of a search: finds the loop that fails in the fewest seconds. */
+/** The first phase of a search: finds the test that fails alone, or the loop that fails in the fewest seconds. */
 
 import {
   type Attempts,
@@ -19,6 +19,12 @@ export interface LocateLimits {
   /** Until then, a loop that fails slowly does not end the phase. */
   readonly betterUntilMs: number
   readonly untilMs: number
+  /** The hits that confirm a loop. */
+  readonly hits: number
+  /** The phase also ends after so many tries, with a confirmed loop or without one. */
+  readonly tries: { readonly confirmed: number; readonly unconfirmed: number }
+  /** Leaves out the whole plan, which would only give new leads. Default: false. */
+  readonly isNarrow?: boolean
 }
 
 interface Arm extends Omit<Candidate, 'loop' | 'weight'> {
@@ -29,10 +35,6 @@ interface Arm extends Omit<Candidate, 'loop' | 'weight'> {
   running: number
 }
 
-/** The hits that confirm a loop. */
-const enoughHits = { sim: 4, real: 2 }
-/** The phase also ends after this many tries, with a confirmed loop or without one. */
-const mostTries = { confirmed: 40, unconfirmed: 150 }
 /** A reader can follow this many faults. */
 const fewFaults = 6
 /** A plan with all faults is slow, so only this share of the time for its rate is set aside. */
@@ -44,9 +46,9 @@ const broadRateShare = 0.6
  */
 export async function locate(run: FailedRun, attempts: Attempts, limits: LocateLimits): Promise<Measured | undefined> {
   const { mode, sought } = attempts
-  const candidates = mode === 'real' ? candidatesWithLeadUp(run, sought) : candidatesOf(run, sought)
+  const candidates = candidatesWithLeadUp(run, sought, mode).filter(({ isBroad }) => !(isBroad && limits.isNarrow))
   const arms: Arm[] = candidates.map((candidate) => ({ ...candidate, tally: untried, running: 0 }))
-  const isConfirmed = ({ tally }: Arm): boolean => tally.hits >= enoughHits[mode] && isFaithful(tally)
+  const isConfirmed = ({ tally }: Arm): boolean => tally.hits >= limits.hits && isFaithful(tally)
   const isReadable = ({ isBroad, tally }: Arm): boolean =>
     !isBroad &&
     !hasDrifted(tally) &&
@@ -54,12 +56,14 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
     (tally.best?.outcome.faults.begun ?? 0) <= fewFaults
   const isGood = (arm: Arm): boolean => isConfirmed(arm) && isReadable(arm)
   const tooLong = new Set<Arm>()
+  let begun = 0
   const tryOnce = async (arm: Arm, untilMs: number): Promise<void> => {
     // If the nodes take long to start and stop, a longer try uses the time better.
     const durationMs = Math.min(run.plan.durationMs, roundedMs(1.25 * attempts.overheadMs))
     if (!arm.isBroad && durationMs > arm.loop.plan.durationMs) arm.loop = changed(arm.loop, { durationMs })
     const { hits } = arm.tally
     arm.running++
+    begun++
     if (!(await attempts.add(arm, { untilMs }))) tooLong.add(arm)
     arm.running--
     const { last } = arm.tally
@@ -69,7 +73,7 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
     const hasOne = arms.some((arm) => !arm.isBroad && isConfirmed(arm))
     const open = arms.filter((arm) => !isConfirmed(arm) && !tooLong.has(arm))
     const [arm] = open.sort((a, b) => promiseOf(b) - promiseOf(a))
-    const isOver = arms.some(isGood) || attempts.count >= mostTries[hasOne ? 'confirmed' : 'unconfirmed']
+    const isOver = arms.some(isGood) || begun >= limits.tries[hasOne ? 'confirmed' : 'unconfirmed']
     const untilMs = Math.min(hasOne ? limits.betterUntilMs : limits.untilMs, rateBeginsMs(arms, attempts))
     return arm === undefined || isOver ? undefined : tryOnce(arm, untilMs)
   })
@@ -93,12 +97,14 @@ function rateBeginsMs(arms: readonly Arm[], attempts: Attempts): number {
  * Each miss lowers the promise so far that the neighbours get their turn early, and so does a try in progress. A broad try
  * only gives new leads.
  */
-function promiseOf({ isBroad, running, tally, weight }: Arm): number {
+function promiseOf({ isBroad, loop, running, tally, weight }: Arm): number {
   const { deepHits, hits } = tally
   const tries = tally.tries + running
   if (isBroad) return weight * 0.6 ** tries
   const misses = tries - (hits + deepHits) / 2
-  return (weight + deepHits) * 0.35 ** (misses / (1 + deepHits))
+  // A test that plays once misses more often than a loop.
+  const afterMiss = loop.plan.scenarios?.endsMain ? 0.65 : 0.35
+  return (weight + deepHits) * afterMiss ** (misses / (1 + deepHits))
 }
 
 /** Another failure of the whole plan has its own moment of damage. */

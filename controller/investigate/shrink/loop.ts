@@ -1,4 +1,7 @@
-/** The plans of a search. Each one repeats a few faults until the system fails, so a longer run fails more often. */
+/**
+ * The plans of a search. One from the suite plays its tests once, and ends after them. Any other one repeats a few faults until
+ * the system fails, so a longer run fails more often.
+ */
 
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
@@ -43,9 +46,10 @@ export function canRun(loop: Loop, mode: Mode): boolean {
   }
 }
 
+/** A plan that ends with its last test keeps its duration, which is only an estimate. */
 export function changed(loop: Loop, changes: Partial<Plan>): Loop {
   const plan = { ...loop.plan, ...changes }
-  return { ...loop, plan: changes.durationMs === undefined ? plan : lasting(plan, changes.durationMs) }
+  return { ...loop, plan: plan.scenarios?.endsMain ? { ...plan, durationMs: loop.plan.durationMs } : plan }
 }
 
 /** The plan with a main phase of this length, in which its scenarios repeat. Backlogs are too large to repeat. */
@@ -57,6 +61,12 @@ export function lasting(plan: Plan, durationMs: number): Plan {
 
 export function withScenarios(loop: Loop, all: readonly PlannedScenario[]): Loop {
   return { ...loop, plan: withOnlyScenarios(loop.plan, all) }
+}
+
+/** The plan without the tests that follow this one. */
+export function throughTest(plan: Plan, id: string): Plan {
+  const { list = [] } = plan.scenarios ?? {}
+  return withOnlyScenarios(plan, list.slice(0, list.findIndex((each) => each.id === id) + 1))
 }
 
 export function withoutFaults({ plan }: Loop): Loop {

@@ -48,6 +48,13 @@ export function playsOf(run: FailedRun, plan: Plan): Play[] {
     const [fromMs, toMs] = [Math.min(...parts.map((part) => part.fromMs)), Math.max(...parts.map((part) => part.toMs))]
     return { id: scenario?.id ?? group, scenario, faults, fromMs, toMs }
   })
+  // A scenario may fail before its first fault, as during many writes.
+  for (const { test, timesUs } of run.outcome?.problems ?? []) {
+    const scenario = plan.scenarios?.list.find(({ id }) => id === test?.scenarioId)
+    if (scenario === undefined || plays.some(({ id }) => id === scenario.id)) continue
+    const atMs = Math.min(plan.durationMs, planMsOf(run, timesUs[0] ?? Infinity))
+    plays.push({ id: scenario.id, scenario, faults: [], fromMs: atMs, toMs: atMs })
+  }
   return plays
     .filter(({ faults, scenario }) => scenario !== undefined || faults.length > 0)
     .sort((a, b) => a.fromMs - b.fromMs)

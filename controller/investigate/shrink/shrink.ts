@@ -1,7 +1,7 @@
 /**
  * The search for a reproducer, in simulation and on real processes. It has these phases:
  *
- * 1. `locate` loops the faults around the moment of the damage, until one loop fails quickly.
+ * 1. `locate` tries the test or the faults around the moment of the damage alone, until one such plan fails quickly.
  * 2. `reduce` removes steps, nodes, clients and keys.
  * 3. New tries measure the rate of the result. The tries that chose it would overstate the rate.
  * 4. `experimentsOn` shows which faults the failure needs.
@@ -20,11 +20,11 @@ import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { needsFewestPasses } from '../ledger/chance.ts'
 import { hurryFor } from '../stalls.ts'
 import type { MeasuredTry, Trials } from '../try-plans.ts'
-import { Attempts, type Counting, type Measured, rateTries, untried } from './attempts.ts'
+import { Attempts, type Counting, type Measured, rateTries, type Tally, untried } from './attempts.ts'
 import { type Experiments, experimentsOn } from './experiments.ts'
 import { aimsAtRule, isAmbiguous } from './focus.ts'
 import { locate } from './locate.ts'
-import { changed, type Loop, roundedMs } from './loop.ts'
+import { changed, roundedMs } from './loop.ts'
 import { type FailedRun, withPlayedLength } from './plays.ts'
 import { reduce } from './reduce.ts'
 
@@ -41,9 +41,7 @@ export interface ShrinkSearch {
 export interface Progress {
   readonly phase: keyof typeof phases
   readonly tries: number
-  /** The smallest loop that is known to fail. */
-  readonly loop: Loop
-  /** The faults of its best failed run. Absent until there is one. */
+  /** The faults of the best failed run. Absent until there is one. */
   readonly faults?: number | undefined
 }
 
@@ -59,7 +57,7 @@ export interface Shrunk extends Experiments {
 }
 
 const phases = {
-  locate: 'looking for the faults that cause it',
+  locate: 'looking for the test or the faults that cause it',
   reduce: 'making the plan smaller',
   rate: 'measuring how often it fails',
   experiments: 'testing which faults it needs',
@@ -67,6 +65,8 @@ const phases = {
 
 /** The shares of the time after which the first phase ends: with a loop that fails slowly, and without any. */
 const locateShares = { sim: { better: 0.2, any: 0.35 }, real: { better: 0.4, any: 0.75 } }
+const locateHits = { sim: 4, real: 2 }
+const locateTries = { confirmed: 40, unconfirmed: 150 }
 /** The share of the time that is set aside for real experiments at most, and for the rate of a rare simulation at least. */
 const lateShares = { experiments: 0.25, rare: 0.3 }
 /** A simulation with payloads sets aside the time of so many tries, to find the kinds that it needs. */
@@ -100,7 +100,7 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
   let smallest: Measured = { loop: { plan: run.plan }, tally: untried }
   const report = (): void => {
     const { outcome } = smallest.tally.best ?? failed
-    onProgress?.({ phase, tries: attempts.count, loop: smallest.loop, faults: outcome && amountsOf(outcome).faults })
+    onProgress?.({ phase, tries: attempts.count, faults: outcome && amountsOf(outcome).faults })
   }
   const enter = (next: Progress['phase']): void => {
     if (trials.signal.aborted) return
@@ -124,7 +124,7 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
     // If no loop fails, the remaining time measures the whole plan, unless that is too long for it.
     const anyShare = attempts.passMs(smallest.loop) < (1 - any) * forMs ? any : 1
     const limits = { betterUntilMs: startMs + better * forMs, untilMs: startMs + anyShare * forMs }
-    const located = await locate(run, attempts, limits)
+    const located = await locate(run, attempts, { ...limits, hits: locateHits[mode], tries: locateTries })
     const countable = located && countableTries(located, attempts)
     smallest = located ?? smallest
 
@@ -153,20 +153,25 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
     const keepsSmaller = trials.signal.aborted && smallest.tally !== located?.tally
     const earlier = isMeasured || keepsSmaller ? undefined : countable
     hit = earlier?.tally.best ?? hit
-    const found = {
-      ...(hit && { hit }),
-      ...(attempts.count > 0 && { signatures: { counted: [...attempts.counted], others: [...attempts.others] } }),
-    }
-    if (!isMeasured && earlier === undefined) return { ...found, measured: [], experiments: [] }
-    const { loop, tally } = earlier ?? counting
-    const rate = { hits: tally.hits, tries: tally.tries }
+    const { loop, tally } = earlier ?? (isMeasured ? counting : { ...counting, tally: untried })
+    const found = { ...(hit && { hit }), ...rateOf(tally, attempts) }
+    if (found.rate === undefined) return { ...found, experiments: [] }
 
     enter('experiments')
-    tested = await experimentsOn(loop, rate, attempts)
-    const speed = rate.hits > 0 && { secondsPerFailure: Math.round((10 * tally.seconds) / rate.hits) / 10 }
-    return { ...found, rate, measured: tally.all, ...speed, ...tested }
+    tested = await experimentsOn(loop, found.rate, attempts)
+    return { ...found, ...tested }
   } finally {
     attempts.finish([hit, ...(tested.kept?.values() ?? [])])
+  }
+}
+
+/** What the tries of one plan say, none of which has chosen it. */
+export function rateOf({ all, hits, seconds, tries }: Tally, attempts: Attempts): Omit<Shrunk, 'experiments'> {
+  return {
+    measured: all,
+    ...(tries > 0 && { rate: { hits, tries } }),
+    ...(hits > 0 && { secondsPerFailure: Math.round((10 * seconds) / hits) / 10 }),
+    ...(attempts.count > 0 && { signatures: { counted: [...attempts.counted], others: [...attempts.others] } }),
   }
 }
 
@@ -176,7 +181,7 @@ export function progressText({ faults, phase, tries }: Progress): string {
 }
 
 /** A search that aims at a broken rule accepts a reproducer in which clients notice nothing. */
-function aimOf(run: FailedRun, sought: Sought): Sought {
+export function aimOf(run: FailedRun, sought: Sought): Sought {
   const outcome = aimsAtRule(run, sought) ? 'invariant' : sought.failure.outcome
   return { ...sought, failure: { ...sought.failure, outcome }, isAmbiguous: isAmbiguous(run, sought) }
 }

@@ -105,7 +105,10 @@ function whyUntested(reproducer: Reproducer, finished: FinishedRun): string | un
 }
 
 /** Says why a try of a test has not got as far as the failed run. */
-function whyUnreached(reproducer: Reproducer, { outcome, plan, run }: FinishedRun): string | undefined {
+export function whyUnreached(
+  reproducer: Reproducer,
+  { outcome, plan, run }: Pick<FinishedRun, 'outcome' | 'plan' | 'run'>,
+): string | undefined {
   const { aim, begunFaults = 0, operations = 0 } = reproducer
   const { tally = emptyTally } = run
   if (plan.scenarios?.list.at(-1)?.name === longRun.name && outcome.counts.ok * 2 < operations)

@@ -250,7 +250,7 @@ test('a finding of scenarios repeats exactly from its stored plan, and shrinks t
   const { hit } = await shrink({ ...run, plan }, soughtOf(failure), {
     trials: { mode: 'sim', root, signal: stop.signal },
     forMs: Infinity,
-    onProgress: ({ loop }) => loop.plan.scenarios?.list.length === 1 && stop.abort(),
+    onProgress: ({ phase }) => phase === 'reduce' && stop.abort(),
   })
   expect(hit?.plan.scenarios?.list).toHaveLength(1)
   expect(failuresOf(plan.system.name, (await runSimulated(hit!.plan)).outcome)[0]?.signature).toBe(failure.signature)

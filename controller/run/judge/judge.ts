@@ -106,7 +106,7 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
 }
 
 function withOrigins(problems: readonly Problem[], { conditions, outside, plan, result }: Facts): Problem[] {
-  const { evidence } = result
+  const { begunScenarios, evidence } = result
   // A killed controller leaves no record of when its faults began.
   const areFaultsKnown = evidence.length === 0 || result.events.length > 0
   const observed = {
@@ -114,11 +114,12 @@ function withOrigins(problems: readonly Problem[], { conditions, outside, plan, 
     ...conditions.inside,
   }
   const withTest = (problem: Problem): Problem => {
-    const test = exposingTest({ plan, evidence }, problem)
+    const test = begunScenarios && exposingTest(plan, begunScenarios, problem)
     return test ? { ...problem, test } : problem
   }
   return problems
-    .map((each) => (areFaultsKnown ? withTest(withFaults(each, evidence)) : each))
+    .map(withTest)
+    .map((each) => (areFaultsKnown ? withFaults(each, evidence) : each))
     .map((each) => (result.events.length === 0 ? each : { ...each, origin: originOf(each, observed) }))
 }
 

@@ -6,6 +6,7 @@ import type { NodeId, NodeStatus, WriteError } from '../../../cluster/interfaces
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { historyTimeUs, type LivenessResult } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Plan, Recovery } from '../../../nemesis/plan/plan.ts'
+import type { BegunScenario } from '../../../nemesis/plan/scenario.ts'
 import type { Baseline } from '../../../nemesis/recovery/baseline.ts'
 import type { Traffic } from '../../../results/store/outcome.ts'
 import type { Repetitions } from '../../../workloads/clients/repeated-writes.ts'
@@ -19,6 +20,8 @@ export interface SessionResult {
   readonly evidence: readonly FaultEvidence[]
   /** Absent if the clients never began, or if the run was read from its files. */
   readonly responses?: Responses
+  /** Absent like `responses`. */
+  readonly begunScenarios?: readonly BegunScenario[]
   /** How a third-party system behaved before the first fault. */
   readonly baseline?: Baseline
   readonly recovery: Recovery | undefined

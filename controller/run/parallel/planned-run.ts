@@ -2,9 +2,7 @@
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { CoverageItem } from '../../../results/analysis/coverage/coverage.ts'
-import type { TestRow } from '../../../results/analysis/coverage/suite-rows.ts'
-import type { CampaignRun } from '../../../results/findings/finding.ts'
-import type { Outcome, OutcomeName } from '../../../results/store/outcome.ts'
+import type { Outcome } from '../../../results/store/outcome.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import type { Ending } from '../session/end-policy.ts'
 
@@ -49,21 +47,6 @@ export interface PlannedRuns {
   drawableItems?(): readonly CoverageItem[]
   /** Lets a finished run change the plans of later ones. */
   learn?(plan: Plan, outcome: Pick<Outcome, 'outcome' | 'counts'>): void
-}
-
-export interface RunResult {
-  readonly run: CampaignRun
-  /** Absent for an earlier run of a resumed campaign. */
-  readonly outcome?: Outcome
-}
-
-/** The runs of named tests. Their results decide which runs follow. */
-export interface TestRuns {
-  /** `undefined` if none is left, or if the next one has to wait for a result. */
-  next(): PlannedRun | undefined
-  /** `outcome` leaves out the failures that known issues explain. */
-  learn(finished: RunResult, outcome: OutcomeName): void
-  rows(): TestRow[]
 }
 
 /** The first word of a group is its workload, whose path may contain spaces. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { FaultEvidence, Plan } from '../../../nemesis/plan/plan.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import { testLine } from '../../headline/exposing-test.ts'
 import { validRun } from '../../store/examples.fixture.ts'
@@ -12,18 +12,16 @@ const list: PlannedScenario[] = [
   { id: 's3', name: 'laggard', steps: [begin('kill', 'follower')] },
 ]
 
-/** The scenarios begin their faults at 2 s, 4 s and 6 s. */
+/** The scenarios begin at 2 s, 4 s and 6 s. */
 function lineAt(seconds: number | undefined, played = list) {
-  const plan: Plan = { ...validRun().plan, faults: [], scenarios: { failoverMs: 500, list: played } }
-  const evidence = played.map(
-    ({ id }, at) => ({ planned: { id: `${id}.1` }, beganUs: 2e6 * (at + 1) }) as FaultEvidence,
-  )
-  const exposing = exposingTest({ plan, evidence }, { timesUs: seconds === undefined ? [] : [seconds * 1e6] })
+  const plan: Plan = { ...validRun().plan, scenarios: { failoverMs: 500, list: played } }
+  const begun = played.map(({ id }, at) => ({ id, timeUs: 2e6 * (at + 1) }))
+  const exposing = exposingTest(plan, begun, { timesUs: seconds === undefined ? [] : [seconds * 1e6] })
   return exposing && testLine(exposing)
 }
 
 test.each([
-  [1, /^Test workload register: the cluster serves its clients, before any scenario\.$/],
+  [1, /^Test workload register: the cluster serves its clients, outside any scenario\.$/],
   [3, /^Test reboot: all nodes restart at once\.$/],
   [5, /^Test fault pause:leader: pause nodes with SIGSTOP, then resume them\. It followed 1 other test on/],
   [60, /^Test lagging-majority: followers miss writes.* It followed 2 other tests on/],
@@ -32,14 +30,14 @@ test.each([
   expect(lineAt(seconds)).toMatch(line)
 })
 
-test('the only scenario of a plan is its test, also before its first fault', () => {
-  expect(lineAt(1, list.slice(0, 1))).toBe('Test reboot: all nodes restart at once.')
-  expect(lineAt(1, [{ id: 's1', name: 'long-run', steps: [] }])).toBe(
-    'Test long-run: the cluster takes thousands of writes.',
-  )
+test.each([
+  ['long-run', 'Test long-run: the cluster takes thousands of writes.'],
+  ['mine', 'Test mine.'],
+])('the scenario %s is named without a fault', (name, line) => {
+  expect(lineAt(3, [{ id: 's1', name, steps: [] }])).toBe(line)
 })
 
-test("a user's scenario has only its name, and a plan without scenarios has no test", () => {
-  expect(lineAt(3, [{ id: 's1', name: 'mine', steps: [] }])).toBe('Test mine.')
-  expect(lineAt(3, [])).toBeUndefined()
+test('a plan without scenarios has no test', () => {
+  const { scenarios: _scenarios, ...plan } = validRun().plan
+  expect(exposingTest(plan, [], { timesUs: [1e6] })).toBeUndefined()
 })

@@ -14,6 +14,7 @@ const doing: Record<TaskName, string> = {
   'confirm by run': 'confirming',
   confirm: 'confirming',
   recheck: 'retesting',
+  'try alone': 'preparing the reproducer of',
   // The line says `shrinking` only once a search has begun, for which there may be no time.
   shrink: 'preparing the reproducer of',
   retest: 'retesting',
