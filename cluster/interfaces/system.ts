@@ -180,9 +180,10 @@ export interface NodeAccess {
 export interface WriteError {
   /**
    * `write`: a node has tried to write outside its directory, which voids the run. `overlay`: a rename has failed between two
-   * of faultline's mounts. Many programs then copy the file, so that voids only a failure.
+   * of faultline's mounts. `signal`: a call may have been interrupted while its path was checked. Many programs handle these
+   * two errors, so they void only a failure.
    */
-  readonly kind: 'write' | 'overlay'
+  readonly kind: 'write' | 'overlay' | 'signal'
   readonly message: string
 }
 

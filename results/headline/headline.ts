@@ -260,8 +260,9 @@ const setupTitles: Readonly<Record<SetupError['kind'], string>> = {
   definition: 'Error in the system definition',
   workload: 'Error in the workload',
   fault: 'Error in a custom fault',
-  write: 'A node tried to write outside its directory',
+  write: 'A write of a node was refused',
   overlay: "A node failed on faultline's overlay",
+  signal: 'A signal interrupted a call of a node',
 }
 
 function outcomeTitle({ outcome, invariant, setupError, warnings }: Judged): string {

@@ -130,7 +130,7 @@ export interface Durations {
 
 /** A mistake that the user has to fix. `trial`: the nodes started, but no node completed each operation once. */
 export interface SetupError {
-  readonly kind: 'start' | 'trial' | 'definition' | 'workload' | 'fault' | 'write' | 'overlay'
+  readonly kind: 'start' | 'trial' | 'definition' | 'workload' | 'fault' | 'write' | 'overlay' | 'signal'
   /** The error itself. Lines after the first are the output of a program. */
   readonly message: string
 }

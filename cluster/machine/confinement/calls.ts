@@ -67,6 +67,8 @@ const rows: readonly Row[] = [
   ['removexattr', 197, 14, ofFile],
   ['lremovexattr', 198, 15, ofLink],
   ['fremovexattr', 199, 16, ofDescriptor],
+  ['io_uring_setup', 425, 425],
+  ['io_uring_enter', 426, 426],
 ]
 
 const isArm = process.arch === 'arm64'

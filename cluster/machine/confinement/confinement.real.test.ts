@@ -139,6 +139,22 @@ describe.for([
     ])
   })
 
+  available('a process that hides its memory changes no file of the user, and is reported', async () => {
+    const node = nodeIn('/tmp')
+    const code = `import { call } from '${join(import.meta.dirname, 'libc.ts')}'
+      const setDumpable = 4
+      call('prctl', setDumpable, 0)
+      call('unlink', '../../mine/journal')`
+    const { seen } = await run(
+      enforcement,
+      [process.execPath, '--experimental-ffi', '--input-type=module', '-e', code],
+      node,
+    )
+    expect(readdirSync(join(node.project, 'mine'))).toEqual(['journal'])
+    // Root and the owner of a user namespace can still read the memory.
+    expect(seen[0]?.type).toBeOneOf(['unseen', 'refused'])
+  })
+
   available('the kernel refuses a write that the watcher lets pass', async () => {
     const { directory, project, rule } = nodeIn('/var/tmp')
     // The launcher cannot open a folder that is created later.

@@ -21,6 +21,8 @@ export interface LaunchSettings {
   readonly enforcement: Enforcement
   readonly node: string
   readonly rule: WriteRule
+  /** Whether a call whose path the watcher cannot see is left to the kernel. Otherwise it is refused. */
+  readonly isTrusted?: boolean
   /** The descriptor that leads to the watcher. Without it, the launcher only tries whether it can confine itself. */
   readonly socket?: number
 }
@@ -73,7 +75,7 @@ export class Confinement {
   }
 
   /** The confined command keeps the process id of the returned one. */
-  command({ env, words }: Command, settings: Pick<LaunchSettings, 'node' | 'rule'>): Command {
+  command({ env, words }: Command, settings: Pick<LaunchSettings, 'isTrusted' | 'node' | 'rule'>): Command {
     const hidden = Object.entries({ ...process.env, ...env }).filter(
       ([name, value]) => value !== null && ofLauncher.test(name),
     )

@@ -25,12 +25,12 @@ export type Observation =
   | { readonly type: 'refused'; readonly path: string; readonly folder: string }
   /** A rename or link fails, because only the node sees the two paths on different mounts. */
   | { readonly type: 'crossing'; readonly from: string; readonly to: string }
-  /** The kernel does not show the memory of the process. */
-  | { readonly type: 'unseen' }
+  /** The path is unknown, because the kernel hides the memory of the process, or because the call is in a ring. */
+  | { readonly type: 'unseen'; readonly why: 'memory' | 'io_uring' }
 
 /** Without an error, the kernel performs the call. */
 export interface Decision {
-  readonly error?: 'EACCES' | 'ENOENT'
+  readonly error?: 'EACCES' | 'EINVAL' | 'ENOENT'
   readonly observation?: Observation
 }
 
@@ -47,9 +47,45 @@ const [atWorkingDirectory, atFollow, unixFamily, pathOnly, mostLinks] = [-100, 0
 /** Python and npm do without these caches if they cannot write them. */
 const optionalCache = /\/(__pycache__|\.npm)(\/|$)/
 
-/** Throws if the process has ended, or has passed an invalid address. */
+const unseen = (why: 'memory' | 'io_uring'): Decision => ({ error: 'EACCES', observation: { type: 'unseen', why } })
+
+/** An invalid address or path is left to the kernel, which fails on it too. */
 export function decide(request: Request, rule: WriteRule): Decision {
+  try {
+    return decideByPaths(request, rule)
+  } catch {
+    return isHidden(request.pid) ? unseen('memory') : {}
+  }
+}
+
+function isHidden(pid: number): boolean {
+  try {
+    return withOpen(`/proc/${pid}/mem`, 0, () => false)
+  } catch (error) {
+    return ['EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')
+  }
+}
+
+/**
+ * A ring may read, write and sync open files. The kernel lists the waiting entries only of a ring with an array of indexes.
+ * Linux before 6.6 refuses any other ring too, so liburing and libuv have a fallback.
+ */
+function decideOnRing({ args: [ring, parameters = 0n, , flags = 0n], pid }: Request, name: string): Decision {
+  const [hasPollingThread, hasNoArray, isRegistered] = [2, 1 << 16, 16n]
+  if (name === 'io_uring_setup') {
+    const kind = memoryAt(pid, parameters).readUInt32LE(8)
+    if (kind & hasNoArray) return { error: 'EINVAL' }
+    return kind & hasPollingThread ? unseen('io_uring') : {}
+  }
+  const usesPath = /opcode:(OPENAT|RENAMEAT|UNLINKAT|MKDIRAT|SYMLINKAT|LINKAT|F?SETXATTR)/
+  return flags & isRegistered || usesPath.test(readFileSync(`/proc/${pid}/fdinfo/${ring}`, 'utf8'))
+    ? unseen('io_uring')
+    : {}
+}
+
+function decideByPaths(request: Request, rule: WriteRule): Decision {
   const { name = '', operands = [] } = calls.get(request.number) ?? {}
+  if (name.startsWith('io_uring')) return decideOnRing(request, name)
   const targets = operands.flatMap((operand) => targetOf(request, name, operand) ?? [])
   if (targets.some(({ effect, exists }) => effect === 'create' && exists)) return {}
   const refused = targets.find(

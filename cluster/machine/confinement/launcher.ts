@@ -25,8 +25,9 @@ try {
   if (socket !== undefined) execute(socket)
 } catch (error) {
   writeSync(2, `faultline: ${error instanceof Error ? error.message : error}\n`)
-  process.exitCode = 127
+  call('_exit', 127)
 }
+call('_exit', 0) // An orderly exit of Node.js calls io_uring, which fails under a filter without a listener.
 
 /** See `landlock(7)`. The rights are all that change files, up to truncation, which Linux 6.2 has added. */
 function restrictTo(roots: readonly string[]): void {
@@ -56,7 +57,7 @@ function mountReadOnlyExcept(roots: readonly string[]): void {
   process.chdir(directory)
 }
 
-/** Returns the descriptor on which the calls arrive. Since Linux 5.19, no signal interrupts a call that the watcher has. */
+/** Returns the descriptor on which the calls arrive. Since Linux 5.19, a signal interrupts a call only until the watcher has it. */
 function listenToCalls(): number {
   const [setFilter, newListener, keepsSpeculation, waitsKillably] = [1, 8, 4, 32]
   const program = filterProgram()

@@ -5,7 +5,7 @@
 import { constants } from 'node:os'
 import { workerData } from 'node:worker_threads'
 import type { LaunchSettings, WatcherSetup } from './confinement.ts'
-import { type Decision, decide, type Request } from './decide.ts'
+import { decide } from './decide.ts'
 import { call, checked, messageOf, structOf } from './libc.ts'
 
 const { port, socket }: WatcherSetup = workerData
@@ -55,10 +55,8 @@ function answer(listener: number, settings: LaunchSettings): void {
   const notice = Buffer.alloc(80)
   if (call('ioctl', listener, receiveCall, notice) < 0) return // The caller was interrupted.
   const args = Array.from({ length: 6 }, (_none, at) => notice.readBigUInt64LE(32 + 8 * at))
-  const { error, observation } = decisionOn(
-    { pid: notice.readUInt32LE(8), number: notice.readInt32LE(16), args },
-    settings,
-  )
+  const decision = decide({ pid: notice.readUInt32LE(8), number: notice.readInt32LE(16), args }, settings.rule)
+  const { error, observation } = settings.isTrusted && decision.observation?.type === 'unseen' ? {} : decision
   // The files in /proc of a process that has died meanwhile are hidden too.
   if (observation && call('ioctl', listener, isWaiting, notice) === 0) {
     const seen = reported.getOrInsert(observation.type, new Set())
@@ -69,15 +67,4 @@ function answer(listener: number, settings: LaunchSettings): void {
   const goesOn = 1n << 32n
   const result = error ? BigInt.asUintN(32, BigInt(-constants.errno[error])) : goesOn
   call('ioctl', listener, sendResponse, structOf(notice.readBigUInt64LE(0), 0, result))
-}
-
-/** A path that cannot be read or resolved is left to the kernel, which has its own limits. */
-function decisionOn(request: Request, { rule }: LaunchSettings): Decision {
-  try {
-    return decide(request, rule)
-  } catch (error) {
-    const { code, path, syscall } = error as NodeJS.ErrnoException
-    const isHidden = syscall === 'open' && path?.endsWith('/mem') && (code === 'EACCES' || code === 'EPERM')
-    return isHidden ? { observation: { type: 'unseen' } } : {}
-  }
 }

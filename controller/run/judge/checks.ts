@@ -58,7 +58,7 @@ export function nodeReasonsOf(result: NodeResult): Reason[] {
 
 /** Any failure may follow from a write that faultline has prevented. A node that ignores a refusal has not been tested either. */
 function withWriteError(reasons: Reason[], { writeError }: NodeResult): Reason[] {
-  if (writeError === undefined || (writeError.kind === 'overlay' && reasons.length === 0)) return reasons
+  if (writeError === undefined || (writeError.kind !== 'write' && reasons.length === 0)) return reasons
   const reason = setupReason(writeError.kind, writeError.message)
   return writeError.kind === 'write' || reasons.some((each) => isProblem(each) || each.setupError)
     ? [reason]

@@ -570,6 +570,13 @@ test.each<[OutcomeName, Partial<SessionResult>]>([
   expect(headlineOf(judged).title.includes('overlay')).toBe(outcome === 'harness')
 })
 
+test('an interrupted call voids a crash, but not a pass', () => {
+  const writeError = { kind: 'signal', message: 'EINTR' } as const
+  const outcomeOf = (result: Partial<SessionResult>) =>
+    judge(plan, workloads.register, left({ ...result, writeError })).outcome
+  expect([outcomeOf({}), outcomeOf({ crashes: [crash('n1', 'exit 1')] })]).toEqual(['valid', 'harness'])
+})
+
 test.each<Partial<SessionResult>>([{}, { crashes: [crash('n1', 'exit 1')] }, { history: stale() }])(
   'a refused write is a mistake in the set-up, whatever else has happened (%#)',
   (result) => {

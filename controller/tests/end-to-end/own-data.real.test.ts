@@ -29,6 +29,7 @@ require('node:http').createServer(async (request, response) => {
 }).listen(process.argv[2])`
 
 const mine = '["mine",1]\n'
+const withPython = test.skipIf(!isInstalled('python3'))
 const withNamespaces = test.skipIf(whyNoNamespaces() !== undefined)
 
 function project(env: string, fields = '', parent = '/var/tmp', more = {}) {
@@ -136,15 +137,43 @@ test('a node may remove and create its directory, and write to /dev/stdout', asy
   expect(await run()).toMatchObject({ verdict: 'valid' })
 })
 
-test.skipIf(!isInstalled('python3'))('Python needs no line for its compiled modules (needs python3)', async () => {
+/** A project whose node runs this code of Python, and then the store. */
+function afterPython(code: string, parent?: string) {
+  const starts = "os.execvp('node', ['node', sys.path[0] + '/kv.cjs', sys.argv[1]])"
+  const made = project('', '', parent, { 'kv.py': `import os, sys\n${code}\n${starts}`, 'helper.py': '' })
+  const yaml = join(made.cwd, 'kv.yaml')
+  writeFileSync(yaml, readFileSync(yaml, 'utf8').replace('node --env-file=.env kv.cjs', 'env IN_NODE=1 python3 kv.py'))
+  return made
+}
+
+withPython('Python needs no line for its compiled modules (needs python3)', async () => {
   vi.stubEnv('PYTHONDONTWRITEBYTECODE', undefined)
   onTestFinished(() => void vi.unstubAllEnvs())
-  const starts = "import os, sys, helper\nos.execvp('node', ['node', sys.path[0] + '/kv.cjs', sys.argv[1]])"
-  const { cwd, run } = project('', '', '/var/tmp', { 'kv.py': starts, 'helper.py': '' })
-  const yaml = join(cwd, 'kv.yaml')
-  writeFileSync(yaml, readFileSync(yaml, 'utf8').replace('node --env-file=.env kv.cjs', 'env IN_NODE=1 python3 kv.py'))
+  const { cwd, run } = afterPython('import helper')
   expect(await run()).toMatchObject({ verdict: 'valid' })
   expect(readdirSync(cwd)).not.toContain('__pycache__')
+})
+
+withPython('a crash on an interrupted rename is no finding, and has a line (needs python3)', async () => {
+  const code = `import signal
+signal.signal(signal.SIGALRM, lambda *_: None)
+os.mkdir('a')
+signal.setitimer(signal.ITIMER_REAL, 0.0001, 0.0001)
+for _ in range(20000): os.rename('a', 'a')
+signal.setitimer(signal.ITIMER_REAL, 0)`
+  const { problems, setupError, verdict } = await afterPython(code).run()
+  expect([verdict, problems, setupError.kind]).toEqual(['harness', [], 'signal'])
+  const { add, run } = afterPython(code)
+  add(lineIn(setupError.message))
+  expect(await run()).toMatchObject({ verdict: 'valid' })
+})
+
+withPython('a node cannot change a project in /tmp through io_uring (needs python3)', async () => {
+  const writer = join(import.meta.dirname, '../../../cluster/machine/confinement/fixtures/ring-writer.py')
+  const { cwd, run } = afterPython(`os.system(f'python3 ${writer} {sys.path[0]}/data')`, '/tmp')
+  const { setupError } = await run()
+  expect([setupError.kind, lineIn(setupError.message)]).toEqual(['write', "allowOutside: ['/']"])
+  expect(readdirSync(join(cwd, 'data'))).toEqual(['journal'])
 })
 
 test('check-system prints the line, and leaves no folder behind', async () => {

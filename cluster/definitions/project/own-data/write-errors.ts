@@ -20,6 +20,8 @@ export function writeErrorOf(
 ): WriteError | undefined {
   const refused = seen.filter((each) => each.type === 'refused')
   const crossing = seen.find((each) => each.type === 'crossing')
+  const unseen = seen.find((each) => each.type === 'unseen')
+  if (unseen) return { kind: 'write', message: unseenText(unseen, project) }
   if (refused.length === 0) return crossing && { kind: 'overlay', message: shown(crossingText(crossing)) }
   const paths = [...new Set(refused.map(({ path }) => path))]
   const nodes = [...new Set(refused.map(({ node }) => node))].sort()
@@ -50,8 +52,26 @@ export function unconfinedError(problem: string, project: Project): DefinitionEr
   return new DefinitionError(lines.join('\n'))
 }
 
-export function unseenWarning(node: string): string {
-  return `The kernel hides the memory of a process of ${node} from faultline. A write of that process outside its directory may fail without a report.`
+/** The kernel tells only the process that a signal has interrupted a call which waited for the watcher. */
+export function interruptionIn(log: readonly string[], node: string, project: Project): WriteError | undefined {
+  const line = log.findLast((each) => /\bEINTR\b|Interrupted system call/i.test(each))
+  if (line === undefined) return undefined
+  const lines = [
+    `${node} has logged an interrupted call: ${shown(line.trim())}`,
+    'A signal can interrupt a call such as rename while faultline checks its path, so the failure says nothing about the store.',
+    'Install the handler of the signal with SA_RESTART. Or, if the nodes may write anywhere, add this field:',
+    ...allowance(project, ['/']),
+  ]
+  return { kind: 'signal', message: lines.join('\n') }
+}
+
+function unseenText({ node, why }: Seen & { type: 'unseen' }, project: Project): string {
+  const cause = why === 'memory' ? 'the kernel hides the memory of its process' : 'it names files through io_uring'
+  return [
+    `faultline cannot see where ${node} writes, because ${cause}. The call was refused, so the run says nothing about the store.`,
+    'If the nodes may write anywhere, add this field:',
+    ...allowance(project, ['/']),
+  ].join('\n')
 }
 
 function crossingText({ from, node, to }: Seen & { type: 'crossing' }): string {
