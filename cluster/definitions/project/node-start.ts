@@ -29,8 +29,6 @@ export interface NodeStart {
   readonly commands: Readonly<Record<string, NodeCommand>>
   /** The files of the project that the node finds in its directory, by their names there. */
   readonly files: ReadonlyMap<string, string>
-  /** The words of all commands, as the definition has them. */
-  readonly written: readonly string[]
   /** These limit what a pass means. */
   readonly warnings: readonly string[]
 }
@@ -51,12 +49,10 @@ export function startOf(definition: Definition, node: DefinedNode, given = defin
   const lines = Object.entries(commandsOf(given)).map(
     ([name, line]) => [name, startWords(name, line, project)] as const,
   )
-  const written = lines.flatMap(([, words]) => words)
   if (project === undefined)
     return {
       commands: Object.fromEntries(lines.map(([name, words]) => [name, { words }])),
       files: new Map(),
-      written,
       warnings: [],
     }
   useProject(project)
@@ -71,7 +67,7 @@ export function startOf(definition: Definition, node: DefinedNode, given = defin
     const safe = checkEnvFiles(command, files, context)
     for (const [name, path] of files) files.set(name, safe.get(path) ?? path)
   }
-  return { commands, files, written, warnings }
+  return { commands, files, warnings }
 }
 
 /** The variables that a command sets, with `env` or in its line for a shell. */

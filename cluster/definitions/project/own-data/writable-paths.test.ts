@@ -59,10 +59,7 @@ test.for([
   ['allowOutside: [DATA_DIR]', 'kv/data/log', true],
   ['allowOutside: [DB]', 'kv/data/kv.db', true],
   ['start: node a.js --data data\nallowOutside: [--data]', 'kv/data/log', true],
-  ['start: node a.js --data=@@/beside/{id}', 'beside/n1/log', true],
-  ['start: node a.js --data=@@/beside/{id}', 'beside/log', false],
-  ['start: env PYTHONPATH=@@/kv/data python3 -m kv', 'kv/data/log', false],
-  ["start: sh -c 'cd @@ && exec node kv/a.js'", 'beside/log', false],
+  ['start: node a.js --seed @@/beside/log', 'beside/log', false],
 ] as const)('with %j, a node may create %s: %s', ([fields, path, isAllowed]) => {
   expect(setUp(fields, 'DATA_DIR=./data\nDB=file:./data/kv.db?mode=rwc').mayCreate(path)).toBe(isAllowed)
 })
@@ -76,6 +73,7 @@ test('an address, a route and a variable without a value open nothing', () => {
 test.for([
   ['kv/data/log', "['OTHER', '.']"],
   ['home/.kv/log', "['OTHER', '~/.kv']"],
+  ['home/.kv/n1/log', "['OTHER', '~/.kv']"],
 ])('a refused write of %s has the line that allows it', ([path = '', list]) => {
   const line = /allowOutside: .*/.exec(setUp('allowOutside: [OTHER]').errorAt(path) ?? '')?.[0] ?? ''
   expect(line).toBe(`allowOutside: ${list}`)

@@ -1,9 +1,9 @@
-/** A node can write only in its own directory, in temporary space, and in the paths that its definition names. */
+/** A node can write only in its own directory, in temporary space, and in the paths that `allowOutside` names. */
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { homeDirectory, userDirectory } from '../../../base/user-directories.ts'
-import { isWithin, type WriteRule } from '../../../machine/confinement/write-rule.ts'
+import type { WriteRule } from '../../../machine/confinement/write-rule.ts'
 import type { DefinedNode } from '../../definition.ts'
 import { realPathOf, upwardsFrom } from '../list-files.ts'
 import { type NodeStart, variablesIn } from '../node-start.ts'
@@ -20,7 +20,7 @@ export interface Project {
 export function writeRuleOf(project: Project, node: DefinedNode, start: NodeStart): WriteRule {
   const nodes = withoutLinks(dirname(node.dir))
   const temporary = temporarySpace(project)
-  const named = [...allowedPaths(project, start), ...pathsInStart(project, start, nodes)]
+  const named = allowedPaths(project, start)
   return {
     named: [withoutLinks(node.dir), ...named],
     // The folder of the nodes also has the files through which faultline sets their clocks.
@@ -89,18 +89,6 @@ function allowedPaths(project: Project, start: NodeStart): string[] {
       ...pathsOf(entry).filter((path, at) => existsSync(path) || (at === 0 && !isSetting)),
     ]
   })
-}
-
-/** The full paths outside the project, such as a folder on another disk. Those around the project or the home name programs. */
-function pathsInStart(project: Project, start: NodeStart, nodes: string): string[] {
-  const own = [...projectsOf(project, start), nodes]
-  const paths = start.written.flatMap((word) => word.match(/(?<=^|[\s='"])\/[^\s'",;:]+/g) ?? []).map(withoutLinks)
-  return paths.filter(
-    (path) =>
-      nearestExisting(path) !== '/' &&
-      !own.some((each) => isWithin(path, each)) &&
-      ![...own, home()].some((each) => isWithin(each, path)),
-  )
 }
 
 function home(): string {

@@ -1,5 +1,5 @@
 /** What the user is told about the writes of nodes, with the line of the definition that allows them. */
-import { relative } from 'node:path'
+import { dirname, relative } from 'node:path'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { masked } from '../../../base/secrets.ts'
 import { homeDirectory } from '../../../base/user-directories.ts'
@@ -27,7 +27,7 @@ export function writeErrorOf(
   const nodes = [...new Set(refused.map(({ node }) => node))].sort()
   // A node often ends at its first refusal, so only the whole project is sure to include its next file.
   const folders = outermost(
-    refused.map(({ folder, path }) => outermost(projects).find((each) => isWithin(path, each)) ?? folder),
+    refused.map((each) => outermost(projects).find((folder) => isWithin(each.path, folder)) ?? forAllNodes(each)),
   )
   const entries = folders.map((folder) =>
     entryFor(folder, projects.includes(folder) ? directoryOf(project) : undefined),
@@ -79,6 +79,11 @@ function crossingText({ from, node, to }: Seen & { type: 'crossing' }): string {
     `${node} could not rename or link ${from} to ${to}, because faultline has mounted these folders separately. ` +
     "That says nothing about the store. Keep the node's files in {dir}, for example with `env TMPDIR={dir}` before the command in `start`."
   )
+}
+
+/** Later runs may have more nodes. */
+function forAllNodes({ folder, node }: Seen & { type: 'refused' }): string {
+  return folder.endsWith(`/${node}`) ? dirname(folder) : folder
 }
 
 function entryFor(folder: string, base: string | undefined): string {
