@@ -10,9 +10,10 @@ import { existsSync, readFileSync } from 'node:fs'
 import module from 'node:module'
 import { fileURLToPath } from 'node:url'
 
-if (Number.parseInt(process.versions.node, 10) < 26) {
+const [major, minor] = process.versions.node.split('.').map(Number)
+if (major < 26 || (major === 26 && minor < 1)) {
   console.error(
-    `faultline needs Node.js 26 or later, and this is ${process.version}. Install it from https://nodejs.org.`,
+    `faultline needs Node.js 26.1 or later, and this is ${process.version}. Install it from https://nodejs.org.`,
   )
   process.exit(254)
 }

@@ -431,15 +431,16 @@ test('a command ends when the npm that started it is killed', { tags: ['slow'] }
   await eventually('the end of the server', () => processesOf(cwd).length === 0, 60_000)
 })
 
-test.each(['../launch.js', '../../checker/cli/porcupine-ts.js'])(
-  '%s refuses an older Node.js in one line',
-  async (file) => {
-    const older = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "24.0.0" })'
-    const launcher = join(import.meta.dirname, file)
-    const { exitCode, stderr } = await execa(process.execPath, ['--import', older, launcher, 'list'], { reject: false })
-    expect([exitCode, stderr]).toEqual([254, expect.stringMatching(/^\S+ needs Node\.js 26 or later.*$/)])
-  },
-)
+test.each([
+  ['../launch.js', '24.9.0'],
+  ['../launch.js', '26.0.0'],
+  ['../../checker/cli/porcupine-ts.js', '24.0.0'],
+])('%s refuses Node.js %s in one line', async (file, version) => {
+  const older = `data:text/javascript,Object.defineProperty(process.versions, "node", { value: "${version}" })`
+  const launcher = join(import.meta.dirname, file)
+  const { exitCode, stderr } = await execa(process.execPath, ['--import', older, launcher, 'list'], { reject: false })
+  expect([exitCode, stderr]).toEqual([254, expect.stringMatching(/^\S+ needs Node\.js 26(\.1)? or later.*$/)])
+})
 
 /** Returns the options of a help text, each as one line. */
 function optionsIn(help: string): string[] {

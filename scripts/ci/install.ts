@@ -42,7 +42,7 @@ export async function installAll(): Promise<void> {
 export async function installOldestNode(): Promise<string> {
   const name = `node-${process.platform}-${process.arch}`
   const folder = join(tmpdir(), 'faultline-oldest-node')
-  await sh`npm install --silent --prefix ${folder} ${name}@26.0.0`
+  await sh`npm install --silent --prefix ${folder} ${name}@26.1.0`
   return join(folder, 'node_modules', name, 'bin/node')
 }
 
