@@ -153,7 +153,7 @@ export function checkedSystem(
     throw new UsageError({
       given: setting('nodes', nodes),
       expected: `${min === max ? min : `${min} to ${max}`} ${max === 1 ? 'node' : 'nodes'} for ${name}`,
-      type: setting('nodes', kind.nodes.default),
+      type: setting('nodes', Math.max(min, Math.min(kind.nodes.default, max))),
     })
   }
   const written = { ...preset.options, ...systemOptions }
