@@ -223,6 +223,12 @@ test('a file that git ignores counts once a simulated node has opened it, which 
   expect(await fingerprintIn(dir)).not.toBe(first)
 })
 
+test('a huge .gitignore is skipped', async () => {
+  const dir = project(script, { 'main.js': '', '.gitignore': '' })
+  fs.truncateSync(join(dir, '.gitignore'), 2 ** 32)
+  expect(await fingerprintIn(dir)).toEqual(expect.any(String))
+})
+
 test('a store in an ignored folder of another repository has its files', async () => {
   const dir = project("['node', 'play/main.js']", { '.git/HEAD': '', '.gitignore': 'play', 'play/main.js': '' })
   const first = await fingerprintIn(dir)

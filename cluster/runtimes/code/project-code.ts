@@ -97,8 +97,8 @@ export function ignoredIn(folder: string): Filter {
   const isShared = isSharedFolder(folder)
   const rules = new Map<string, Ignore>()
   const rulesIn = (directory: string): Ignore => {
-    const texts = ['.git/info/exclude', '.gitignore'].map((name) => textOf(join(directory, name)))
-    const found = ignore({ ignorecase: false }).add(texts.join('\n'))
+    const patterns = ['.git/info/exclude', '.gitignore'].flatMap((name) => patternsIn(join(directory, name)))
+    const found = ignore({ ignorecase: false }).add(patterns)
     // A store may lie in an ignored folder of another project.
     const hidesAll =
       above.includes(directory) && directory !== folder && found.ignores(`${relative(directory, folder)}/`)
@@ -158,6 +158,13 @@ export function isWrittenByHand(path: string): boolean {
 }
 
 /** Without a byte order mark, which Git skips too. */
-function textOf(path: string): string {
-  return statsOf(path)?.isFile() ? new TextDecoder().decode(readFileSync(path)) : ''
+/** Like git, this skips an excessively large file. A longer pattern than any path would overflow its regular expression. */
+function patternsIn(path: string): string[] {
+  const [mostBytes, longestPath] = [1_000_000, 4096]
+  const stats = statsOf(path)
+  if (!stats?.isFile() || stats.size > mostBytes) return []
+  return new TextDecoder()
+    .decode(readFileSync(path))
+    .split(/\r?\n/)
+    .filter((line) => line.length <= longestPath)
 }

@@ -39,6 +39,8 @@ const networkScheme = /^(https?|wss?|tcp|udp|tls|grpcs?|s?ftp|ssh|s3|gs)$/i
 const scalar =
   /^(true|false|yes|no|on|off|none|null|auto|default|any|all|(en|dis)abled|:memory:|std(out|err)|-|\d+(\.\d+)?[a-z%]{0,3})$/i
 const loopback = /^(localhost|.*\.localhost|127(\.\d+){3}|0\.0\.0\.0|\[?::1?\]?|\*|)$/i
+/** A longer word is a key or a certificate, on which the patterns would take minutes. */
+const longestAddress = 4096
 
 /** Returns `undefined` if the setting is harmless. `hostnames` are those of the nodes. */
 export function destinationOf({ name, value }: Setting, hostnames: readonly string[]): Destination | undefined {
@@ -46,6 +48,7 @@ export function destinationOf({ name, value }: Setting, hostnames: readonly stri
   if (mention.test(words) || /^(jdbc:)?(file|sqlite3?|level(db)?|unix):/.test(value)) return undefined
   return value
     .split(/[\s,;"()]+/)
+    .filter((part) => part.length <= longestAddress)
     .map((part) => hostOf(words, part, hostnames))
     .find(Boolean)
 }

@@ -153,6 +153,13 @@ test("the tester's own environment overrides .env, and is checked in its place",
   expect(refusalOf(directory, start)).toContain('DB_HOST in your environment')
 })
 
+test.for([
+  ['is too large', `A=${'x'.repeat(3_000_000)}`],
+  ['expands without bounds', `A=${'$A'.repeat(100)}`],
+])('a .env that %s is refused', { tags: ['slow'] }, ([, text = '']) => {
+  expect(refusalOf(project(text), start)).toMatch(/\.env take more than 2 MB/)
+})
+
 const withNpm = test.skipIf(!isInstalled('npm'))
 
 withNpm.for([

@@ -2,9 +2,10 @@
  * Stops a test whose nodes would reach the user's own servers. The settings of a project are made for its ordinary start, so
  * `.env` or a script may name a database in production. What the definition says is never doubted.
  */
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
+import { DefinitionError } from '../../../base/definition-error.ts'
 import { scratchFile } from '../../../base/scratch.ts'
 import { maskSecretVariables } from '../../../base/secrets.ts'
 import type { Written } from '../../../interfaces/system-kind.ts'
@@ -29,6 +30,9 @@ export interface Escape extends Setting {
   /** Whether only a change of the script can override it. */
   readonly isFixed?: boolean
 }
+
+/** Linux passes no larger environment to a program. */
+const mostBytes = 2_000_000
 
 /** The variables of the package managers describe the package. */
 const ofManager =
@@ -59,15 +63,26 @@ export function settingsInFile(path: string, env: Variables): Setting[] {
   const values = parseEnv(textOf(path))
   maskSecretVariables(values, basename(path))
   const known = { ...values, ...process.env, ...env }
-  const expanded = (value: string, depth = 0): string =>
-    value.replace(/\$(\w+)|\$\{(\w+)(?::?-([^}]*))?\}/g, (_found, short?: string, long = '', fallback = '') =>
-      depth > 5 ? '' : expanded(known[short ?? long] || fallback, depth + 1),
+  let bytes = 0
+  const expanded = (value: string, depth = 0): string => {
+    bytes += value.length
+    checkSize(path, bytes)
+    return value.replace(
+      /\$(\w+)|\$\{(\w+)(?::?-([^}]{0,4096}))?\}/g,
+      (_found, short?: string, long = '', fallback = '') =>
+        depth > 5 ? '' : expanded(known[short ?? long] || fallback, depth + 1),
     )
+  }
   return Object.entries(values).map(([name, value = '']) => ({ name, value: expanded(value) }))
 }
 
 function textOf(path: string): string {
+  checkSize(path, statSync(path).size)
   return new TextDecoder().decode(readFileSync(path))
+}
+
+function checkSize(path: string, bytes: number): void {
+  if (bytes > mostBytes) throw new DefinitionError(`the variables in ${path} take more than ${mostBytes / 1e6} MB`)
 }
 
 /** The escapes among the variables that a script has set. If the definition sets one in `own`, it overrides the script. */
