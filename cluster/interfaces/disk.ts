@@ -70,6 +70,8 @@ export interface DiskHit {
   readonly offset?: number
   readonly askedBytes?: number
   readonly keptBytes?: number
+  /** The model lets this call succeed: it needed no space, or its file is outside the directory. `strace` cannot spare each one. */
+  readonly isStray?: true
 }
 
 /** The calls that fail until the repair. On a full disk, a write fails only if it needs space. */

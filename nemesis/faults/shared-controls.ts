@@ -200,7 +200,8 @@ export class SharedControls {
   /** Must be called with every event of the system. */
   observe(event: SystemEvent): void {
     if (event.type === 'message-held') this.#struck.add(event.id)
-    if (event.type === 'disk-hit' && event.call) for (const { id } of this.#on('disk', event.node)) this.#struck.add(id)
+    if (event.type === 'disk-hit' && event.call && !event.isStray)
+      for (const { id } of this.#on('disk', event.node)) this.#struck.add(id)
     if (event.type === 'node-started' || event.type === 'node-ready') this.#down.delete(event.node)
     if (event.type === 'node-ready') this.#unready.delete(event.node)
     if (event.type === 'node-ready' && this.#is('frozen', event.node) && !this.#is('dead', event.node))

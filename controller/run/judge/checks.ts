@@ -45,7 +45,7 @@ const checks: readonly Check[] = [
 
 export function reasonsOf(facts: Facts): Reason[] {
   const reasons = checks.flatMap((check) => check(facts)).map((reason) => withFailedElections(reason, facts))
-  return withWriteError(reasons, facts.result)
+  return withStrayHit(withWriteError(reasons, facts.result), facts.result)
 }
 
 /** The part of the judge that the probe shares with runs. */
@@ -63,6 +63,21 @@ function withWriteError(reasons: Reason[], { writeError }: NodeResult): Reason[]
   return writeError.kind === 'write' || reasons.some((each) => isProblem(each) || each.setupError)
     ? [reason]
     : [...reasons, reason]
+}
+
+/** A store may rely on a call that the model lets succeed, so a failure proves nothing once faultline has failed such a call. */
+function withStrayHit(reasons: Reason[], { events }: NodeResult): Reason[] {
+  const hit = events.filter((event) => event.type === 'disk-hit').find(({ isStray }) => isStray)
+  const problem = reasons.find(isProblem)
+  if (hit === undefined || problem === undefined) return reasons
+  const why = hit.effect === 'enospc' ? 'although it needed no space' : "which is outside the node's directory"
+  const cause =
+    `a disk fault failed a ${hit.call} of ${hit.node} on ${hit.file}, ${why}. strace cannot spare such a call. ` +
+    `If the store need not survive that, name \`disk\` in \`vary.exclude\`. Otherwise this is a bug: ${problem.cause}`
+  return [
+    reasonFor('unknown', cause, 'a disk fault failed a call that should succeed'),
+    ...reasons.filter((each) => !isProblem(each)),
+  ]
 }
 
 function faultMistakes({ result }: NodeFacts): Reason[] {

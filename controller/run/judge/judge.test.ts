@@ -577,6 +577,18 @@ test('an interrupted call voids a crash, but not a pass', () => {
   expect([outcomeOf({}), outcomeOf({ crashes: [crash('n1', 'exit 1')] })]).toEqual(['valid', 'harness'])
 })
 
+test.each<[OutcomeName, isStray: boolean, Partial<SessionResult>]>([
+  ['unknown', true, { history: stale() }],
+  ['unknown', true, { crashes: [crash('n1', 'exit 1')] }],
+  ['unknown', true, { recovery: notServed }],
+  ['valid', true, {}],
+  ['illegal', false, { history: stale() }],
+])('a run is %s after a failed write that was stray: %s (%#)', (outcome, isStray, result) => {
+  const hit = { timeUs: 1, type: 'disk-hit', node: 'n1', effect: 'enospc', file: 'db', call: 'write' } as const
+  const judged = judge(plan, workloads.register, left({ ...result, events: [{ ...hit, ...(isStray && { isStray }) }] }))
+  expect([judged.outcome, judged.problems.length > 0]).toEqual([outcome, !isStray])
+})
+
 test.each<Partial<SessionResult>>([{}, { crashes: [crash('n1', 'exit 1')] }, { history: stale() }])(
   'a refused write is a mistake in the set-up, whatever else has happened (%#)',
   (result) => {

@@ -101,10 +101,12 @@ export function filesOf({ name, text, thread }: Call, pid: number | undefined): 
     const path = targetOf(`${name}(${text}`)?.path
     return [path?.startsWith('/') ? path : '/']
   }
-  // A thread without a working directory has exited, so its call is not held back.
-  return Array.from(text.matchAll(/(?:<((?:\\x..)+)>, )?"((?:\\x..)*)"/g), ([, folder, path = '']) =>
-    resolve(folder === undefined ? (workingDirectoryOf(caller) ?? '/') : decode(folder), decode(path)),
-  )
+  return Array.from(text.matchAll(/(?:<((?:\\x..)+)>, )?"((?:\\x..)*)"/g), ([, folder, hex = '']) => {
+    const path = decode(hex)
+    // A thread without a working directory has exited, so its relative paths are unknown.
+    const start = folder === undefined ? workingDirectoryOf(caller) : decode(folder)
+    return start === undefined && !path.startsWith('/') ? '/' : resolve(start ?? '/', path)
+  })
 }
 
 export interface Write {

@@ -7,6 +7,7 @@
  *
  * Example: a store appends to `log`, and overwrites a record in `vote`. The write to `vote` is held back, needs no space, and
  * goes on. The write to `log` fills the disk. From then on, `log` fails, and `vote` works unless it grows.
+ * An overwrite in `log` would fail too. It is reported as a stray hit, after which the run blames the store for nothing.
  */
 import { realpathSync, type Stats } from 'node:fs'
 import { join } from 'node:path'
@@ -17,6 +18,8 @@ import { writableFilesOf } from './proc-files.ts'
 import { type HeldWrite, hasTakenSpace, isSparse, needsSpace, reservedEnd } from './space.ts'
 
 const doubtfulCalls = [...fileWrites, ...streams]
+/** In this time, the tester looks where a failed write would have written. */
+const afterFailure = 'delay_exit=20000'
 
 export class FullDisk {
   readonly #top: string
@@ -66,6 +69,7 @@ export class FullDisk {
     return {
       calls: [...callsOf.write, ...streams, 'fallocate'].filter((name) => this.#fails(name)),
       error: 'enospc',
+      delay: afterFailure,
       seen: doubtfulCalls,
       isFiltered: true,
       spares: (file) => !this.#growing.has(file.name) && !hasNoRoom(file),

@@ -25,7 +25,7 @@ import { FullDisk } from './full-disk.ts'
 import { callsOf, type Injection, kindOf, maxHoldUs, otherChanges, socketCalls, streams } from './options.ts'
 import { mapsFileIn } from './proc-files.ts'
 import { shorten } from './short-write.ts'
-import { type HeldWrite, heldWriteOf } from './space.ts'
+import { type HeldWrite, heldWriteOf, isInAllocatedSpace } from './space.ts'
 
 export interface ImpairmentOptions {
   readonly directory: string
@@ -35,6 +35,8 @@ export interface ImpairmentOptions {
   readonly isWatched: boolean
   count(effect: keyof DiskCounts): void
   report(hit: DiskHit): void
+  /** A call has failed that the model lets succeed. The node may exit, but the fault has not taken effect. */
+  onStray(): void
 }
 
 /** `replace`: the fault needs another `strace`. `stall`: the present one must stay, as it holds the call back. */
@@ -56,6 +58,7 @@ export class Impairment {
   #stage: 'search' | 'trap' | 'done' = 'done'
   /** How many calls must pass before the one that is struck. */
   #skips = 0
+  #hasStrayed = false
   readonly #full: FullDisk | undefined
   readonly #failing: FailingDisk | undefined
   /** The writes that the trap of a full disk holds back. `filling` exists for those that need space. */
@@ -181,14 +184,32 @@ export class Impairment {
 
   #strike(use: FileUse, isTrapped: boolean): Reaction {
     const fault = this.#fault
-    // An injection without a filter also meets files outside the node's directory. The node may exit if one of them fails.
+    // An injection without a filter also meets files outside the node's directory.
     if (use.file.startsWith('/') && 'slowUs' in fault) return undefined
     this.#stage = 'done'
-    this.#options.count('fails' in fault ? 'failed' : 'slowed')
-    if ('slowUs' in fault) return undefined
+    if ('slowUs' in fault) return void this.#options.count('slowed')
     const effect = 'fails' in fault ? fault.fails : 'stall'
-    if (isTrapped || use.file !== '/') this.#report({ effect, file: use.file, call: kindOf(use.call.name) ?? 'write' })
+    const hit = { effect, file: use.file, call: kindOf(use.call.name) ?? 'write' } as const
+    if (effect !== 'stall' && this.#isStray(use)) this.#reportStray(hit)
+    else {
+      this.#options.count(effect === 'stall' ? 'slowed' : 'failed')
+      if (isTrapped || use.file !== '/') this.#report(hit)
+    }
     if (effect === 'stall') return 'stall'
     return isTrapped ? 'replace' : undefined
+  }
+
+  /** Whether the model lets a call succeed that `strace` has failed. */
+  #isStray({ call, file, thread }: FileUse): boolean {
+    if (file.startsWith('/')) return file !== '/'
+    const write = this.#full && heldWriteOf(call, thread)
+    return write !== undefined && isInAllocatedSpace(write)
+  }
+
+  /** The verdict of the run depends on this hit, so the limit of hits does not apply. */
+  #reportStray(hit: DiskHit): void {
+    if (!this.#hasStrayed) this.#options.report({ ...hit, isStray: true })
+    this.#hasStrayed = true
+    this.#options.onStray()
   }
 }

@@ -42,6 +42,11 @@ export function needsSpace({ bytes = 1, offset, path }: HeldWrite): boolean {
   return false
 }
 
+/** Whether the write certainly needs no space. Its thread may be gone by now, and its length may be unknown. */
+export function isInAllocatedSpace(write: HeldWrite): boolean {
+  return Boolean(write.bytes) && !needsSpace(write) && sizeOf(write.path) !== undefined
+}
+
 /** Whether the writes between two looks at a file needed space. A file that has only reserved more space does not count. */
 export function hasTakenSpace(path: string, before: Stats, now: Stats): boolean {
   if (now.ino !== before.ino) return false

@@ -177,6 +177,9 @@ export class TracedDisk implements BreakableDisk {
         this.#hits.push(hit)
         if (!this.#isAiming || hit.effect === 'stall') this.#reportHits()
       },
+      onStray: () => {
+        this.#hasFailed = true
+      },
     })
     this.#unreported = faultOf(fault)
     this.#endStall()

@@ -11,7 +11,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { execa } from 'execa'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { isInstalled } from '../../../definitions/check-definition.ts'
-import type { DiskImpairment } from '../../../interfaces/disk.ts'
+import type { DiskHit, DiskImpairment } from '../../../interfaces/disk.ts'
 import { TracedDisk, whyNoTracing } from '../../../machine/disk/tracer/traced-disk.ts'
 import { expectedResults, type Language, programs } from './failing-calls.fixture.ts'
 import { Machines } from './machines.ts'
@@ -78,7 +78,11 @@ async function simulated(script: string, impairment: DiskImpairment, afterSecond
 }
 
 /** Yields the lines of a command, which must wait for the end of its input. */
-async function* traced([file = '', ...words]: readonly string[], impairment: DiskImpairment): AsyncGenerator<string> {
+async function* traced(
+  [file = '', ...words]: readonly string[],
+  impairment: DiskImpairment,
+  hits: DiskHit[] = [],
+): AsyncGenerator<string> {
   const directory = projectWith({})
   const node = execa(file, [...words, 'wait'], { cwd: directory, reject: false })
   await once(node.stderr, 'data')
@@ -88,7 +92,10 @@ async function* traced([file = '', ...words]: readonly string[], impairment: Dis
     pids: () => [node.pid ?? 0],
     kill: () => node.kill('SIGKILL'),
     isPaused: () => false,
-    emit: ({ type }) => type === 'disk-broken' && node.stdin.end(),
+    emit(event) {
+      if (event.type === 'disk-broken') node.stdin.end()
+      if (event.type === 'disk-hit') hits.push(event)
+    },
   })
   disk.nodeStarted()
   disk.break(impairment)
@@ -107,6 +114,34 @@ test.for(Object.entries(firstWrites))('%s fills each disk as it fills a tmpfs', 
   expect(linux, stderr).toContain(`${diskBytes},"ENOSPC"`)
   expect(await simulated(script, fault)).toBe(linux)
   expect(await Array.fromAsync(traced([process.execPath, script], fault))).toEqual([linux.trim()])
+})
+
+test.for([
+  {
+    call: 'an overwrite in a file that has run out of space',
+    fails: 'enospc',
+    first: 'attempt(() => fs.writeSync(fd, data, 0, 64, fs.fstatSync(fd).size))',
+    stray: 'fs.writeSync(fd, data, 0, 8, 0)',
+  },
+  {
+    call: 'a sync outside the directory',
+    fails: 'eio',
+    first: "fs.writeFileSync('new', ''); fs.unlinkSync('new')",
+    stray: "fs.fsyncSync(fs.openSync(__filename, 'r'))",
+  },
+] as const)('a traced disk reports that it has failed $call', async ({ fails, first, stray }, { skip }) => {
+  skip(whyNoTracing() !== undefined, 'needs strace')
+  const program = `
+    const fs = require('node:fs')
+    const [fd, data] = [fs.openSync('db', 'w+'), Buffer.alloc(64, 'x')]
+    fs.writeSync(fd, data)
+    const attempt = (call) => { try { call() } catch ({ code }) { return code } }
+    process.stdin.on('end', () => setInterval(() => { ${first}; console.log(attempt(() => ${stray})) }, 50)).resume()
+    console.error('waiting')`
+  const hits: DiskHit[] = []
+  const script = join(projectWith({ 'main.cjs': program }), 'main.cjs')
+  for await (const line of traced([process.execPath, script], { fails }, hits)) if (line === fails.toUpperCase()) break
+  await expect.poll(() => hits.filter(({ isStray }) => isStray)).toMatchObject([{ effect: fails }])
 })
 
 describe('the table of failing calls in the manual', () => {
@@ -140,7 +175,8 @@ describe('the table of failing calls in the manual', () => {
       const expected = expectedResults(language, name)
       const seen: Record<string, string> = {}
       let rounds = 0
-      for await (const line of traced(commandOf(language), faults[name])) {
+      const hits: DiskHit[] = []
+      for await (const line of traced(commandOf(language), faults[name], hits)) {
         for (const [code, result] of Object.entries<string>(JSON.parse(line))) {
           expect(result, code).toBeOneOf(['succeeds', expected[code]])
           if (result !== 'succeeds' || !(code in seen)) seen[code] = result
@@ -148,6 +184,7 @@ describe('the table of failing calls in the manual', () => {
         if (++rounds === maxRounds || (rounds >= minRounds && isDeepStrictEqual(seen, expected))) break
       }
       expect(seen).toEqual(expected)
+      expect(hits.filter(({ isStray }) => isStray)).toEqual([])
     },
   )
 })
