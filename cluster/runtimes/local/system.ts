@@ -57,6 +57,8 @@ export interface ProcessSystemOptions extends ControlsOptions {
   readonly expectedCrashes?: readonly string[] | undefined
   /** May replace the error of a failed start, for example by a `UsageError`. */
   readonly explainStart?: (error: Error) => Error
+  /** Returns advice if the tester may have caused a crash after the start. The run then ends as a mistake in its set-up. */
+  readonly explainDeath?: (node: NodeId) => string | undefined
   /** Audits what the nodes have recorded in the directory of the logs. Absent if they record nothing. */
   readonly audit?: (logDirectory: string, startUs?: number) => AuditResult
   createRunner(site: RunnerSite): NodeRunner
@@ -89,6 +91,7 @@ class ProcessSystem implements System {
   #runner: NodeRunner | undefined
   /** Lets `start` fail, unless it has ended. */
   #failStart: (error: Error) => void = () => undefined
+  #hasStarted = false
   #stopped: Promise<void> | undefined
   /** Exists if the nodes report their status. */
   status?: NonNullable<System['status']>
@@ -129,7 +132,10 @@ class ProcessSystem implements System {
     void Promise.race([failed, this.#begin()])
       .finally(cancel)
       .then(
-        () => done(),
+        () => {
+          this.#hasStarted = true
+          done()
+        },
         (error: unknown) => {
           done(explainStart(error instanceof Error ? error : new Error(String(error))))
         },
@@ -329,6 +335,14 @@ class ProcessSystem implements System {
   }
 
   #onNodeEvent(node: NodeId, event: NodeEvent): void {
+    if (event.type === 'node-dead' && !event.wanted && this.#hasStarted) {
+      const advice = this.#options.explainDeath?.(node)
+      if (advice !== undefined) {
+        this.#emit({ ...event, node, wanted: true })
+        const what = `${node} exited (${event.how}). Its log ends with:\n${event.logEnd ?? ''}\n\n${advice}`
+        return this.#emit({ type: 'harness', what, isInDefinition: true })
+      }
+    }
     this.#emit(event.type === 'harness' ? event : { ...event, node })
     if (event.type === 'node-ready') {
       this.#readyNodes.add(node)

@@ -34,3 +34,16 @@ test.for<[string, string[], string[]]>([
   for (const line of lines.map(hex)) descriptors.begin(line, '7')(line)
   expect(synced).toEqual(expected)
 })
+
+test.for<[string, string[], boolean]>([
+  ['no other descriptor', [synchronous], false],
+  ['one that has not written', [synchronous, open(4, 'O_RDWR')], false],
+  ['one that has written', [synchronous, open(4, 'O_RDWR'), write(4)], true],
+  ['one that may have written earlier', [open(4, 'O_RDWR'), write(4), synchronous], true],
+  ['one that has synced', [synchronous, open(4, 'O_RDWR'), write(4), 'fdatasync(4<@{/e/a}>) = 0'], false],
+])('a synchronous write says whether it spares plain writes, beside %s', ([, lines, expected]) => {
+  const spares: boolean[] = []
+  const descriptors = new Descriptors((_, { hasPlainWrites }) => spares.push(hasPlainWrites))
+  for (const line of [...lines, write(3)].map(hex)) descriptors.begin(line, '7')(line)
+  expect(spares).toEqual([expected])
+})

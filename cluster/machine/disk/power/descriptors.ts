@@ -22,6 +22,8 @@ interface Opening {
 
 interface KnownFile {
   wasSynchronous: boolean
+  /** Whether a descriptor without the flag may have written since the last `fsync`. Linux would not sync those bytes. */
+  hasPlainWrites: boolean
   /** The latest opening of each descriptor. */
   readonly openings: Map<number, Opening>
 }
@@ -38,8 +40,8 @@ export class Descriptors {
   #hasSynchronous = false
 
   /** `onSync` gets the path of a file that may have been synced until now. */
-  constructor(onSync: (path: string) => void) {
-    this.#onSync = onSync
+  constructor(onSync: (path: string, file: Pick<KnownFile, 'hasPlainWrites'>) => void) {
+    this.#onSync = (path) => onSync(path, this.#fileOf(path))
   }
 
   /** Whether the node has ever opened a file with one of the flags. */
@@ -59,10 +61,19 @@ export class Descriptors {
     }
     // Another thread can write under the new name before the call has returned.
     if (/^(rename|link)/.test(call)) this.#renamed(call)
-    if (!this.#hasSynchronous || !/^(p?write|sendfile|splice|copy_file_range|ftruncate|fallocate)/.test(call))
+    if (
+      !this.#hasSynchronous ||
+      !/^(p?write|sendfile|splice|copy_file_range|ftruncate|fallocate|f(data)?sync)/.test(call)
+    )
       return ignore
     const target = targetOf(call)
-    if (target === undefined || !this.#isSynchronous(target)) return ignore
+    if (target === undefined) return ignore
+    const isSync = /^f(data)?sync/.test(call)
+    if (isSync || !this.#isSynchronous(target)) {
+      const file = this.#files.get(basename(target.path))
+      if (file) file.hasPlainWrites = !isSync
+      return ignore
+    }
     const path = target.isDeleted ? `${target.path} (deleted)` : target.path
     return (whole) => (whole.includes(' = -1 ') ? undefined : this.#onSync(path))
   }
@@ -96,6 +107,8 @@ export class Descriptors {
     }
     file.openings.set(fd, opening)
     file.wasSynchronous ||= opening.isSynchronous
+    // Writes are not followed before the first descriptor with the flag.
+    file.hasPlainWrites ||= !this.#hasSynchronous && !opening.isSynchronous
     this.#hasSynchronous ||= opening.isSynchronous
   }
 
@@ -111,6 +124,7 @@ export class Descriptors {
     if (source === undefined) return
     const target = this.#fileOf(to)
     target.wasSynchronous ||= source.wasSynchronous
+    target.hasPlainWrites ||= source.hasPlainWrites
     for (const [fd, opening] of source.openings) {
       if (!target.openings.get(fd)?.isSynchronous) target.openings.set(fd, opening)
     }
@@ -120,6 +134,10 @@ export class Descriptors {
     if (this.#files.size === maxNames) {
       for (const [name, { wasSynchronous }] of this.#files) if (!wasSynchronous) this.#files.delete(name)
     }
-    return this.#files.getOrInsertComputed(basename(path), () => ({ wasSynchronous: false, openings: new Map() }))
+    return this.#files.getOrInsertComputed(basename(path), () => ({
+      wasSynchronous: false,
+      hasPlainWrites: false,
+      openings: new Map(),
+    }))
   }
 }

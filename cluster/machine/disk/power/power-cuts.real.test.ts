@@ -107,6 +107,11 @@ describe.skipIf(!hasPython || whyNoPower() !== undefined)(
     })
 
     test.each([
+      [
+        'a write with O_DSYNC',
+        'os.pwrite(os.open(name, os.O_RDWR | os.O_DSYNC), b"n", 0)',
+        'log (up to its last write with O_DSYNC)',
+      ],
       ['msync', 'memory = mmap.mmap(fd, 3); memory.flush()', 'log (up to the last msync of any file)'],
       [
         'asynchronous I/O',
@@ -137,11 +142,12 @@ memory = mmap.mmap(fd, 3); os.rename("tmp", "index"); memory.flush()`)
 
     test('cannot miss a sync through io_uring, which the program does not get', async () => {
       const { disk, run } = newDisk()
+      const calls: string[] = []
+      disk.onCall = (call) => calls.push(call)
       await run(`libc = ctypes.CDLL(None, use_errno=True)
 assert libc.syscall(425, 8, ctypes.create_string_buffer(120)) == -1 and ctypes.get_errno() == 38`)
-      expect(disk.ioUring).toBe('refused')
       await run('os.fsync(os.open(".", os.O_RDONLY))')
-      expect(disk.ioUring).toBe('replaced')
+      expect(calls).toEqual(['io_uring_setup', 'sync'])
     })
 
     test('spares all files if the last lines of a tracer are missing', async () => {

@@ -40,19 +40,19 @@ const lastLinesUs = 5_000_000
 /** A directory of this size is taken to hold data, which saves reading it. */
 const comparedBytes = 2 ** 20
 
-/** `refused`: the node has asked for io_uring. `replaced`: it has synced a file since, so it has a fallback. */
-export type IoUringUse = 'none' | 'refused' | 'replaced'
-
 export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   readonly calls = calls
-  ioUring: IoUringUse = 'none'
+  /** Called when the node asks for io_uring, which it does not get, and when it has synced a file. */
+  onCall: (call: 'io_uring_setup' | 'sync') => void = () => undefined
   readonly #directory: string
   readonly #clock: Clock
   readonly #random: Random
   /** Exists only in runs with power cuts. */
   #worker: DiskWorker | undefined
   #appends: Appends | undefined
-  readonly #descriptors = new Descriptors((path) => this.#record({ type: 'synced', path }))
+  readonly #descriptors = new Descriptors((path, { hasPlainWrites }) =>
+    this.#record({ type: 'synced', path, ...(hasPlainWrites && { whyAssumed: 'up to its last write with O_DSYNC' }) }),
+  )
   /** The real path of the directory, once there is a worker. */
   #top = ''
   /** Whether the node has ever synced in a way that a filtered trace hides: by a call that names no file, or asynchronously. */
@@ -138,7 +138,7 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   }
 
   #beginCall(call: string, thread: string): CallEnd {
-    if (call.startsWith('io_uring_setup(')) this.ioUring = 'refused'
+    if (call.startsWith('io_uring_setup(')) this.onCall('io_uring_setup')
     // The order of the lines of two tracers is not known.
     const endAppend = this.#openTraces.size === 1 ? this.#appends?.begin(call, thread) : this.#appends?.forget()
     const endUse = this.#descriptors.begin(call, thread)
@@ -157,7 +157,7 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   }
 
   #onTraced(event: FileEvent): void {
-    if (event.type === 'synced' && this.ioUring === 'refused') this.ioUring = 'replaced'
+    if (event.type === 'synced') this.onCall('sync')
     const isOfAll = event.type === 'mapping-synced' || (event.type === 'synced' && event.path === undefined)
     this.#mayHideSyncs ||= isOfAll || event.type === 'untraceable'
     if (isOfAll || event.type === 'untraceable') this.#record(event)
@@ -172,11 +172,12 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
 
   /** A filtered trace has shown all syncs of the files that had their names from its beginning. Others may be synced. */
   #recordHidden(shown: readonly NodeEntry[]): void {
+    const assumed = { type: 'synced', whyAssumed: 'up to the end of a fault that hid its syncs' } as const
     // The filter compares the path in `open` as it is written, so it can hide the flags of a descriptor.
-    if (this.#mayHideSyncs || this.#descriptors.hasSynchronous) return this.#record({ type: 'synced' })
+    if (this.#mayHideSyncs || this.#descriptors.hasSynchronous) return this.#record(assumed)
     const identities = new Map(shown.map((file) => [file.name, identityOf(file)]))
     for (const file of entriesIn(this.#directory)) {
-      if (identities.get(file.name) !== identityOf(file)) this.keep(file.name)
+      if (identities.get(file.name) !== identityOf(file)) this.#record({ ...assumed, path: join(this.#top, file.name) })
     }
   }
 

@@ -6,8 +6,8 @@ import type { CallEnd } from './appends.ts'
 
 /** A `path` is absolute, as the kernel knows it. `from` and `to` are as the program gave them, so they may be relative. */
 export type FileEvent =
-  /** Without a path, all files were synced. */
-  | { readonly type: 'synced'; readonly path?: string }
+  /** Without a path, all files were synced. `whyAssumed` exists if some of their data may not have been. */
+  | { readonly type: 'synced'; readonly path?: string; readonly whyAssumed?: string }
   /** The file or folder that had the name `from` may have the name `to` now. */
   | { readonly type: 'renamed'; readonly from: string; readonly to: string }
   /** The file is mapped into memory, so `msync` can sync it. */
@@ -128,7 +128,8 @@ function eventsOf(call: string): FileEvent[] {
   if (name === 'msync') return call.includes('MS_SYNC') ? [{ type: 'mapping-synced' }] : []
   if (name === 'pwritev2' && !/\bRWF_D?SYNC\b/.test(call)) return []
   const [path] = name === 'syncfs' ? [] : pathsIn(call)
-  return [path === undefined ? { type: 'synced' } : { type: 'synced', path }]
+  if (path === undefined) return [{ type: 'synced' }]
+  return [{ type: 'synced', path, ...(name === 'pwritev2' && { whyAssumed: 'up to its last write with RWF_DSYNC' }) }]
 }
 
 function nameEvents(name: string, call: string): FileEvent[] {

@@ -18,7 +18,7 @@ const maxNames = 300_000
 export interface LastSync {
   /** `Infinity` if the file may be synced at any time without a line in the trace. */
   readonly timeMs: number
-  /** Why the trace may miss syncs of the file. */
+  /** Why the trace may miss syncs of the file, or why this one is only assumed. */
   readonly whyUntraced?: string
 }
 
@@ -52,7 +52,10 @@ export class SyncLedger {
       return this.#add(undefined, { timeMs: Infinity, whyUntraced: 'the program used too many file names' })
     switch (event.type) {
       case 'synced':
-        return this.#add(event.path, { timeMs })
+        return this.#add(event.path, {
+          timeMs,
+          ...(event.whyAssumed !== undefined && { whyUntraced: event.whyAssumed }),
+        })
       case 'mapped':
         return void this.#mappedNames.add(nameOf(event.path))
       case 'mapping-synced':
@@ -60,10 +63,7 @@ export class SyncLedger {
         return
       case 'gap':
         this.#hasGaps = true
-        return this.#add(undefined, {
-          timeMs,
-          ...(event.whyUntraced !== undefined && { whyUntraced: event.whyUntraced }),
-        })
+        return this.#add(undefined, { timeMs, whyUntraced: event.whyUntraced ?? 'up to a gap in the trace' })
       case 'untraceable':
         return this.#add(event.path, { timeMs: Infinity, whyUntraced: event.why })
       case 'renamed':

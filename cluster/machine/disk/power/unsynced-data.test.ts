@@ -55,7 +55,8 @@ test.for([
     data.record({ type: 'synced', path: path('log') })
     await data.scan({ isRoutine })
     overwrite('log', 'new')
-    expect(data.losePower()).toEqual({ lostBytes })
+    const spared = 'log (not copied since its last sync, so only appended data can be lost)'
+    expect(data.losePower()).toEqual({ lostBytes, ...(isRoutine && { spared }) })
   },
 )
 

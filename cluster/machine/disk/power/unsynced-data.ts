@@ -70,6 +70,8 @@ export class UnsyncedData {
   #baselines = new Map<string, Baseline>()
   /** When the last scan began. */
   #scannedMs = -Infinity
+  /** When all files were last known to be synced, on the wall clock. */
+  #cleanMs = 0
 
   constructor(directory: string, random: Random, limits: Partial<Limits> = {}) {
     this.#directory = realpathSync(directory)
@@ -80,6 +82,7 @@ export class UnsyncedData {
 
   record(event: FileEvent): void {
     this.#ledger.record(event, performance.now())
+    if (event.type === 'synced' && (event.path ?? event.whyAssumed) === undefined) this.#cleanMs = Date.now()
     if (event.type === 'gap') this.#renewBaselines() // A crash point can follow at once.
     if (event.type !== 'synced' || !event.path?.startsWith(`${this.#directory}/`)) return
     // The next scan would be too late for a program that syncs many times a second.
@@ -118,8 +121,10 @@ export class UnsyncedData {
     const spared: { readonly name: string; readonly why: string }[] = []
     for (const file of this.#renewBaselines()) {
       const { name, stats } = file
-      const { whyUntraced } = this.#ledger.lastSync(name)
-      if (whyUntraced !== undefined) spared.push({ name, why: whyUntraced })
+      const { timeMs, whyUntraced } = this.#ledger.lastSync(name)
+      // A file that has not changed had nothing to lose. Its time may be a tick behind.
+      const mayHaveChanged = timeMs === Infinity || stats.mtimeMs > this.#cleanMs - clockTickMs
+      if (whyUntraced !== undefined && mayHaveChanged) spared.push({ name, why: whyUntraced })
       else if (this.#ledger.isSyncedByMapping(name)) spared.push({ name, why: 'up to the last msync of any file' })
       const baseline = this.#baselines.get(identityOf(file))
       if (baseline === undefined) continue
@@ -135,10 +140,13 @@ export class UnsyncedData {
       if (stats.mtimeMs === baseline.modifiedMs) continue
       if (lost === undefined) spared.push({ name, why: 'faultline cannot write to it' })
       else if (baseline.isTooLarge) spared.push({ name, why: 'too large to copy, so only appended data can be lost' })
+      else if (baseline.copy === undefined && mayBeOverwritten(baseline, stats))
+        spared.push({ name, why: 'not copied since its last sync, so only appended data can be lost' })
     }
     // Start again: the data that survived the cut counts as synced, and the dead node has no open files.
     this.#ledger = new SyncLedger(this.#directory, performance.now())
     this.#baselines.clear()
+    this.#cleanMs = Date.now()
     return spared.length === 0 ? { lostBytes } : { lostBytes, spared: listOf(spared) }
   }
 
@@ -189,6 +197,11 @@ export class UnsyncedData {
       closeSync(fd)
     }
   }
+}
+
+/** For a changed file. A small one that has grown is soon copied, so another power cut would undo its overwrites. */
+function mayBeOverwritten(baseline: Baseline, { size }: Stats): boolean {
+  return baseline.size > smallBytes || (baseline.size > 0 && size === baseline.size)
 }
 
 function baselineOf({ size, mtimeMs }: Stats, timeMs: number): Baseline {
