@@ -85,6 +85,10 @@ const keptAnyway = 'kept, whether synced or not,'
 export const keptNamesText =
   'No power cut undid the creation or rename of a file, so a missing sync of a directory would pass.'
 
+/** What all power cuts leave to chance. */
+export const unsyncedLoadText =
+  'No power cut was aimed at a node that had just restarted, so a missing sync of the data that it loads may pass.'
+
 /** Why power cuts with `hasNoData` had no effect, and what changes that. */
 export const noDataReason =
   'the nodes wrote nothing in their directories while they served, so the power cuts tested no more than `kill`'

@@ -79,6 +79,9 @@ export interface Coverage {
   readonly diskSteps?: { readonly seen: number; readonly missed: readonly string[] }
   /** Power cuts took effect, but none could undo the creation, rename or removal of a file. */
   readonly hasKeptNames?: true
+  /** Power cuts took effect. */
+  readonly hasPowerCuts?: true
+  readonly hasSparedFiles?: Tally['hasSparedFiles']
 }
 
 const unreadable =
@@ -132,14 +135,20 @@ export function paceOf(tally: Tally, seconds: number): Pace {
   }
 }
 
-export function diskCoverage(tally: Tally): Pick<Coverage, 'diskSteps' | 'hasKeptNames'> {
+export function diskCoverage(
+  tally: Tally,
+): Pick<Coverage, 'diskSteps' | 'hasKeptNames' | 'hasPowerCuts' | 'hasSparedFiles'> {
   const hasEffect = (name: string, picks?: readonly string[]): boolean =>
     countOf({ kind: 'fault', name, ...(picks && { picks }) }, tally).effects > 0
   const isCut = hasEffect('power') || hasEffect('disk-step', ['power'])
-  const names = isCut && !hasEffect('disk-step', ['names']) ? ({ hasKeptNames: true } as const) : {}
-  if (tally.diskSteps === undefined) return names
+  const cuts: Pick<Coverage, 'hasKeptNames' | 'hasPowerCuts' | 'hasSparedFiles'> = {
+    ...(isCut && { hasPowerCuts: true }),
+    ...(isCut && !hasEffect('disk-step', ['names']) && { hasKeptNames: true }),
+    ...(tally.hasSparedFiles && { hasSparedFiles: true }),
+  }
+  if (tally.diskSteps === undefined) return cuts
   const { hit, seen } = tally.diskSteps
-  return { ...names, diskSteps: { seen: seen.length, missed: seen.filter((step) => !hit.includes(step)) } }
+  return { ...cuts, diskSteps: { seen: seen.length, missed: seen.filter((step) => !hit.includes(step)) } }
 }
 
 /** What the user has named, and never took effect. */

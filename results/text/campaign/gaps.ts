@@ -2,7 +2,7 @@
 
 import { messageRules } from '../../../cluster/interfaces/audit-settings.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
-import { keptNamesText, noDataAdvice, noDataReason } from '../../../nemesis/faults/node-faults.ts'
+import { keptNamesText, noDataAdvice, noDataReason, unsyncedLoadText } from '../../../nemesis/faults/node-faults.ts'
 import { linkFaults, nameIn, traitsOf } from '../../../nemesis/registry.ts'
 import { type CoveragePointName, isOfRaft } from '../../analysis/coverage/count.ts'
 import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
@@ -36,6 +36,7 @@ const finders: readonly Finder[] = [
   openWait,
   unrepeatedBreakdown,
   ({ untestedInHost }) => hostGap(untestedInHost),
+  sparedFiles,
   singleNode,
   withPeers(noRuleChecked),
   withPeers((summary) => rulesUnchecked(summary, (share) => share < 0.5)),
@@ -50,6 +51,7 @@ const finders: readonly Finder[] = [
   withPeers((summary) => missedCoveragePoint(summary, 'snapshot-installed', 'snapshot transfer to a follower')),
   withPeers((summary) => rulesUnchecked(summary, (share) => share >= 0.5)),
   keptNames,
+  unsyncedLoad,
   unplayedScenarios,
   uncalledFunctions,
   withPeers(lackingFields),
@@ -192,6 +194,19 @@ function noRealRuns(summary: CampaignSummary): Gap | undefined {
     text: 'No run used real processes, sockets and disks.',
     fix: summary.onlySimulated ?? runLine({ ...summary, mode: 'real' }, '--for 10m'),
   }
+}
+
+function sparedFiles({ coverage }: CampaignSummary): Gap | undefined {
+  if (!coverage?.hasSparedFiles) return undefined
+  return {
+    text: 'Power cuts kept data of some files whether it was synced or not, so a missing sync there may pass.',
+    fix: 'The notes of the runs name each file and the reason. Check how the store syncs those files',
+  }
+}
+
+function unsyncedLoad({ coverage, system = '' }: CampaignSummary): Gap | undefined {
+  if (!coverage?.hasPowerCuts || !isDefinitionFile(system)) return undefined
+  return { text: unsyncedLoadText, fix: 'Check that a node syncs its files after a restart, before it serves' }
 }
 
 /** The disk of the built-in store has its own model of names. */

@@ -2,7 +2,7 @@ import { mkdirSync, rmdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } 
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { type CoverageRow, diskCoverage } from '../../analysis/coverage/coverage.ts'
-import { emptyTally } from '../../analysis/coverage/tally.ts'
+import { emptyTally, type Tally, withTally } from '../../analysis/coverage/tally.ts'
 import { freshRoot } from '../../catalog/runs.fixture.ts'
 import { migratedSummary } from '../../store/migrations/campaign.ts'
 import { campaignMarkdown } from './campaign-markdown.ts'
@@ -296,4 +296,13 @@ test.for([
   const faults = Object.fromEntries(Object.entries(effects).map(([name, each]) => [name, { tries: 1, effects: each }]))
   const { gaps } = overviewOf(summaryOf({}, diskCoverage({ ...emptyTally, faults })))
   expect(gaps.some(({ text }) => text.includes('a missing sync of a directory would pass'))).toBe(isGap)
+})
+
+test.for([
+  ['of the data that it loads', { faults: { 'power:all': { tries: 1, effects: 1 } } }],
+  ['whether it was synced or not', { hasSparedFiles: true }],
+] as const)('a gap with "%s" follows from %j, and only from that', ([words, facts]) => {
+  const hasGap = (tally: Tally): boolean =>
+    overviewOf(summaryOf({}, diskCoverage(tally))).gaps.some(({ text }) => text.includes(words))
+  expect([hasGap(withTally(emptyTally, { ...emptyTally, ...facts })), hasGap(emptyTally)]).toEqual([true, false])
 })

@@ -1,6 +1,6 @@
 /** What the pass of one run leaves out. */
 import { isDefinitionFile } from '../../../../cluster/systems/load.ts'
-import { keptNamesText } from '../../../../nemesis/faults/node-faults.ts'
+import { keptNamesText, unsyncedLoadText } from '../../../../nemesis/faults/node-faults.ts'
 import { scenarioOf } from '../../../../nemesis/plan/fault-id.ts'
 import { effectiveKinds, faultsOf } from '../../../../nemesis/plan/plan.ts'
 import { plural } from '../../../format/figures.ts'
@@ -27,7 +27,8 @@ export function notCoveredList({ evidence, outcome, plan }: LoadedRun): Html | u
     names.length === 0 ? undefined : html`<li>${title}: <b>${[...new Set(names)].sort().join(', ')}</b>.</li>`,
   )
   const undoesNames = begun.some(({ fault, target }) => fault === 'disk-step' && target.pick === 'names')
-  const hasKeptNames = effective.includes('power') && !undoesNames && isDefinitionFile(plan.system.name)
-  return html`<h2>Not covered by this pass</h2><ul id="not-covered">${items}${hasKeptNames ? html`<li>${keptNamesText}</li>` : undefined}
+  const hasCuts = effective.includes('power') && isDefinitionFile(plan.system.name)
+  const ofCuts = hasCuts ? [...(undoesNames ? [] : [keptNamesText]), unsyncedLoadText] : []
+  return html`<h2>Not covered by this pass</h2><ul id="not-covered">${items}${ofCuts.map((text) => html`<li>${text}</li>`)}
 <li>Only the workload ${plan.workload.name} ran, on ${plural(plan.system.nodes, 'node')}. ${effective.length === 0 ? 'No fault took effect' : `Only these faults took effect: ${effective.join(', ')}`}.</li></ul>`
 }
