@@ -140,7 +140,10 @@ test.each([
 })
 
 /** Plays these steps once, at a leader that acknowledges its first `accepted` writes. Returns what happened, in order. */
-function playedOnce(steps: readonly Step[], { accepted = Infinity, durationMs = 30_000, snapshotEvery = 0 } = {}) {
+function playedOnce(
+  steps: readonly Step[],
+  { accepted = Infinity, durationMs = 30_000, snapshotEvery = 0, struckAfter = 0 } = {},
+) {
   const clock = new Scheduler()
   const system = new ScriptedSystem({ nodes, scheduler: clock })
   const happened: string[] = []
@@ -164,7 +167,7 @@ function playedOnce(steps: readonly Step[], { accepted = Infinity, durationMs = 
     hasOddList: () => false,
     begin() {
       note('fault')
-      return { end: (lacks) => lacks && note(`no ${lacks}`), isDone: () => true }
+      return { end: (lacks) => lacks && note(`no ${lacks}`), isDone: () => acknowledged >= struckAfter }
     },
     checkLiveness: () => note('check'),
     onPlayed: () => note('end'),
@@ -212,6 +215,22 @@ test.each([
 ])('with %j, each fill waits for its own snapshot, or tells the faults what it lacks', (store, first, second) => {
   const { bursts, happened } = playedOnce(compacting, store)
   expect([bursts[0], happened[1], happened[4]]).toEqual(['10 at n2', first, second])
+})
+
+test.each([
+  [{ struckAfter: 50 }, false],
+  [{ struckAfter: 1 }, true],
+  [{ struckAfter: Infinity, snapshotEvery: 50 }, true],
+])('with %j, the fault that waits for a snapshot has missed its aim: %s', (store, isMissed) => {
+  const { happened } = playedOnce(
+    [
+      ...compacting.slice(0, 2),
+      { step: 'fill', count: 1, outside: [] },
+      { step: 'fill', count: 100, outside: [], fault: 'first', snapshotOf: 'node', needsSnapshot: true },
+    ],
+    store,
+  )
+  expect(happened[1]).toMatch(isMissed ? /^no aim/ : /^check/)
 })
 
 test('scenarios that end the main phase are each played once, also after its estimated duration', () => {

@@ -50,7 +50,7 @@ export interface DirectorOptions {
 }
 
 export interface DirectedFault {
-  /** `lacks` says why its scenario ends early. */
+  /** `lacks` says why its scenario has missed its aim. */
   end(lacks?: FaultEvidence['lacks']): void
   /** Whether a fault that works towards a goal, such as a change of members, a hold or a disk error, has reached it. True for other faults. */
   isDone(): boolean
@@ -65,6 +65,8 @@ interface Play {
   /** Exists while the clients are silent. */
   endSilence?: (() => void) | undefined
   lacks?: FaultEvidence['lacks']
+  /** The disk fault that must strike a snapshot, and whether it had struck before the writes that lead to one. */
+  aimed?: { readonly fault: DirectedFault; readonly isEarly: boolean }
 }
 
 /** Until a fault has taken effect, acknowledgements say nothing about it. */
@@ -165,6 +167,7 @@ export class Director {
       if (step.step !== 'failover' && step.step !== 'fill') yield* this.#take(step, play)
       else if (!(yield* step.step === 'fill' ? this.#fill(step, play) : this.#failover(step, play))) break
     }
+    if (play.aimed && (play.aimed.isEarly || !play.aimed.fault.isDone())) play.lacks ??= 'aim'
     for (const fault of play.faults.values()) fault.end(play.lacks)
     play.endSilence?.()
   }
@@ -281,6 +284,8 @@ export class Director {
   }
 
   *#fill(step: FillStep, play: Play): Waiting<boolean> {
+    const fault = play.faults.get(step.fault ?? '')
+    if (step.needsSnapshot && fault) play.aimed = { fault, isEarly: fault.isDone() }
     play.lacks = yield* this.#lackAfter(step, play)
     return play.lacks === undefined
   }

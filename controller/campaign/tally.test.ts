@@ -49,6 +49,7 @@ test.each([
 test.each([
   ['writes', { why: 'the nodes stopped acknowledging its writes' }],
   ['snapshot', { why: 'its writes led to no snapshot', lacksSnapshot: true }],
+  ['aim', { why: expect.stringContaining('missed the snapshot') }],
 ] as const)('a scenario that lacks its %s does not count, although all its faults took effect', (lacks, count) => {
   const run = played('short-backlog', [])
   const evidence = run.evidence.map((each) => ({ ...each, lacks }))

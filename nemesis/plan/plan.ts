@@ -222,8 +222,11 @@ export interface FaultEvidence {
    * that they keep their state in memory. The cut has tested no more than a kill, so it counts as having had no effect.
    */
   readonly hasNoData?: true
-  /** Its scenario ended early, because a step `fill` did not get its writes acknowledged, or saw no snapshot. */
-  readonly lacks?: 'writes' | 'snapshot'
+  /**
+   * Its scenario ended early, because a step `fill` did not get its writes acknowledged, or saw no snapshot. `aim`: it went on,
+   * but the disk fault that waited for a snapshot struck before that step, or never.
+   */
+  readonly lacks?: 'writes' | 'snapshot' | 'aim'
   /** The distinct steps of disk work that `disk-step` has seen, and those at which a node died. */
   readonly diskSteps?: { readonly seen: readonly string[]; readonly hit: readonly string[] }
   /** What shows that the fault did not happen, although its commands succeeded. */

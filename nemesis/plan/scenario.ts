@@ -95,7 +95,10 @@ export interface FillStep {
   readonly fault?: string
   /** The writes stop as soon as one of these nodes has reported a snapshot since the latest fault began. */
   readonly snapshotOf?: Label
-  /** If all `count` writes pass without that call or that snapshot, the scenario ends. Default: it goes on. */
+  /**
+   * If all `count` writes pass without that call or that snapshot, the scenario ends. Default: it goes on. A `fault` that has
+   * struck before this step has met another file, so the scenario misses its aim.
+   */
   readonly needsSnapshot?: true
   /** The writes that are sent at once. Default: 25, or 5 with a `fault`. */
   readonly burst?: number

@@ -143,7 +143,7 @@ function rangesFor({ ranges, workloads }: Suite, test: SuiteTest | undefined, { 
     workloadOptions: (each) => ({ ...ranges.workloadOptions(each), ...Object.fromEntries(own) }),
   }
   if (setup !== 'payloads' || !drawsPayloads(ranges)) return usual
-  return { ...usual, ...rangesOfPayloads(usual, { rate: [2] }), backlogBytes: 1.8e6 }
+  return { ...usual, ...rangesOfPayloads(usual, { rate: [2] }) }
 }
 
 interface ScenarioOptions {

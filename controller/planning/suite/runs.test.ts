@@ -91,7 +91,7 @@ test.each(['1', '2', '3', '4'])('with the seed %s, the short backlog has the lar
   )
   expect(run?.plan.scenarios?.list.map(({ name, steps }) => [name, steps.at(-1)?.step])).toEqual([
     ['short-backlog', 'fill'],
-    ['long-backlog', 'fill'],
+    ...Array(3).fill(['long-backlog', 'fill']),
   ])
 })
 

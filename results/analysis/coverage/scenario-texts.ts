@@ -80,7 +80,7 @@ const texts: Readonly<Record<string, string>> = {
   'long-log': 'a follower misses the end of 2,000 writes, and is needed after the leader has failed',
   crowd: 'many clients write over slow links, and all nodes restart',
   'quiet-cut': 'a follower of a quiet cluster loses only its link to the leader',
-  'long-backlog': 'a follower misses hundreds of writes, is needed for a majority and leads, and all nodes restart',
+  'long-backlog': 'a follower misses many writes, is needed for a majority and leads, and all nodes restart',
 }
 
 /** Plans store the name on the right. Flags and options accept both names. */

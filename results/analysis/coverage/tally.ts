@@ -41,6 +41,8 @@ export interface Tally {
   /** The rules that it has checked. Absent like `understood`. */
   readonly checkedRules?: readonly string[]
   readonly diskSteps?: FaultEvidence['diskSteps']
+  /** A power cut has kept data that may not have been synced. */
+  readonly hasSparedFiles?: true
 }
 
 type Counts = Readonly<Record<string, Count>>
@@ -100,6 +102,7 @@ export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
     ...checkFaults(ofChecks.map(({ planned }) => [planned.fault, 1])),
     ...(audited && { understood: audited.understood, checkedRules: checkedRulesOf(audited) }),
     ...allDiskSteps(run.evidence),
+    ...(run.evidence.some(({ loss }) => loss?.hasSparedFiles) && { hasSparedFiles: true }),
   }
 }
 
@@ -133,6 +136,7 @@ export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
       checkedRules: [...new Set([sum, run].flatMap((each) => each.checkedRules ?? []))].sort(),
     }),
     ...allDiskSteps([sum, run]),
+    ...((sum.hasSparedFiles || run.hasSparedFiles) && { hasSparedFiles: true }),
   }
 }
 
@@ -199,6 +203,8 @@ function isNeedless({ beganUs, planned }: FaultEvidence, { outcome, plan }: Coun
   return beganUs !== undefined && isSilent && linkFaults.includes(planned.fault)
 }
 
+const missedSnapshot = 'its disk fault missed the snapshot, or struck a file that the node also writes without one'
+
 /** Faults that belong to no scenario of the plan are left out, and so are scenarios that the plan has cut short. */
 function scenarioCounts(run: CountedRun, known: KnownScenarios): Named[] {
   const plays = Map.groupBy(run.evidence, ({ planned }) => parseFaultId(planned.id).play)
@@ -208,6 +214,7 @@ function scenarioCounts(run: CountedRun, known: KnownScenarios): Named[] {
     if (scenario === undefined || scenario.isCutShort) return []
     const lacks = faults[0]?.lacks
     if (lacks === 'writes') return [[scenario.name, oneTry(false, 'the nodes stopped acknowledging its writes')]]
+    if (lacks === 'aim') return [[scenario.name, oneTry(false, missedSnapshot)]]
     if (lacks === 'snapshot')
       return [[scenario.name, { ...oneTry(false, 'its writes led to no snapshot'), lacksSnapshot: true }]]
     const why = whyIneffective({ ...scenario, needs: known[scenario.name]?.needs ?? [] }, faults, run)

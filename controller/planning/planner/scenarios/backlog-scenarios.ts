@@ -9,18 +9,27 @@ import type { Scenario } from './script.ts'
  * in vain is slow to simulate. Its bursts are small, so that the other followers keep up.
  */
 export const backlogScenarios: Readonly<Record<string, Scenario>> = {
-  'short-backlog': backlogOf({ bursts: 8, writes: 2, rank: 4 }),
-  'long-backlog': backlogOf({ bursts: 10, writes: 24, rank: 5 }),
+  'short-backlog': backlogOf({ bursts: 8, writes: 2, test: { rank: 4, plays: 1, count: 16 } }),
+  // A compaction replaces a backlog by a snapshot. So the test has over 1 MB in few entries, and tries three times.
+  'long-backlog': backlogOf({ bursts: 10, writes: 24, test: { rank: 5, plays: 3, count: 64 } }),
 }
 
-function backlogOf({ bursts, rank, writes }: Record<'bursts' | 'writes' | 'rank', number>): Scenario {
+interface Backlog {
+  readonly bursts: number
+  /** In each burst. */
+  readonly writes: number
+  /** A test has `count` writes in each play. */
+  readonly test: Readonly<Record<'rank' | 'plays' | 'count', number>>
+}
+
+function backlogOf({ bursts, test: { count, ...test }, writes }: Backlog): Scenario {
   return {
     needs: ['partition'],
     uses: ['kill'],
     keepsLinks: true,
     hasNoOverlap: true,
     checks: ['lead', 'bare-restart'],
-    test: { setup: 'payloads', rank },
+    test: { setup: 'payloads', ...test },
     write(s) {
       // Meanwhile, the ordinary clients write to many keys, and read what the last play has left.
       s.wait(0, 0, 1000)
@@ -29,7 +38,7 @@ function backlogOf({ bursts, rank, writes }: Record<'bursts' | 'writes' | 'rank'
       // Behind a cut link, each unanswered request would keep its copy of the backlog in the leader's memory.
       s.hit(s.has('kill') ? 'kill' : 'partition', node)
       s.wait(0.1, 0.1)
-      if (s.isTest) return s.fillInBursts(bursts * writes, [node], writes)
+      if (s.isTest) return s.fillInBursts(count, [node], writes)
       const leader = s.choose('leader', 1, [node])
       for (let left = bursts; left > 0; left--) {
         s.write(leader, writes)

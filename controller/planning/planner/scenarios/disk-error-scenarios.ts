@@ -141,6 +141,11 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
         s.ready(node)
         s.election([])
         const fault = s.strike(strike, node)
+        if (s.isTest && at === 0) {
+          // A file that the node changes for each write, or by a timer, takes the fault now. That shows the miss.
+          s.write(s.choose('leader', 1), 1)
+          s.wait(0.5, 0.5, 1100)
+        }
         if (s.isTest) s.fillUntilSnapshot(node, { outside: [], fault, ...(at === 0 && { needsSnapshot: true }) })
         else s.fill(250, [], fault)
         s.wait(0.1, 0.2, 100)
