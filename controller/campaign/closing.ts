@@ -229,7 +229,7 @@ function resultLines(closing: Closing, layout: Layout): Line[] {
   const missing = missingText(summary)
   const unstored = closing.isLoop ? undefined : unstoredText(summary)
   const warnings = [
-    mistake && 'The definition seems to misread a response, as described above.',
+    mistake && 'Either the definition misreads a response or the store is wrong, as described above.',
     missing && `The campaign has not passed: ${missing}`,
     setupWarnings && `${plural(setupWarnings.length, 'warning')} about the setup, listed in ${summaryFiles.markdown}`,
     summary.lacksFailover && noFailoverText,

@@ -67,6 +67,7 @@ export class ResponseTests {
       [
         withheld(plan, misread),
         misread.text,
+        'If the definition is right, `npx faultline run` with the same system and settings reports the bug of the store.',
         ...others.map(({ cause }) => `The run also showed this failure of the store: ${cause}`),
       ].join('\n'),
     )

@@ -61,8 +61,10 @@ const linesAbove = 4
 const interrupted = 'The test was interrupted.'
 
 export function brokenResult(asked: Asked, setup: Setup): TestResult {
-  const next = again(asked, 'Fix that, and run')
-  const text = ['The store could not be tested, so this is no finding.', ...stepLines(next)].join('\n')
+  const { doubted } = setup
+  const next = doubted ? stepsAfterDoubt(asked, doubted) : again(asked, 'Fix that, and run')
+  const what = doubted ? 'Either the definition or the store is wrong' : 'The store could not be tested'
+  const text = [`${what}, so this is no finding.`, ...stepLines(next)].join('\n')
   console.log(`\n${text}`)
   return { ...factsOf(asked, setup, { outcome: 'harness', reason: failedChecks(setup), next }), ...nothingTested, text }
 }
@@ -189,12 +191,9 @@ function failedChecks({ checks = [] }: Setup): string {
 }
 
 /** One command: the confirmation of the fixes, or else a longer search. */
-function stepsAfterPass({ bug, root, set, system }: Asked, earlier: readonly Standing[]): NextStep[] {
-  const flags = [
-    ...Object.entries(set).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
-    ...(root === defaultRoot ? [] : ['--root', root]),
-  ]
-  const command = (...words: readonly string[]): string => typedCommand([...words, ...flags])
+function stepsAfterPass(asked: Asked, earlier: readonly Standing[]): NextStep[] {
+  const { bug, root, system } = asked
+  const command = (...words: readonly string[]): string => commandWith(asked, words)
   const fixes = earlier.flatMap(({ finding, status }) => (status === 'passes' ? finding : []))
   // Without a name, `verify` also takes the findings of other systems.
   const hasOthers = readFindings(root).some(
@@ -213,6 +212,25 @@ function stepsAfterPass({ bug, root, set, system }: Asked, earlier: readonly Sta
       ? { purpose: 'These runs may have missed a bug. Confirm the fix', command: command('verify', fix) }
       : { purpose: 'These runs may have missed a bug. Confirm the fixes', command: command('verify') },
   ]
+}
+
+/** A single run trusts the definition. */
+function stepsAfterDoubt(asked: Asked, { nodes, workload }: NonNullable<Setup['doubted']>): NextStep[] {
+  const flags = Object.entries({ system: asked.system, nodes, workload, faults: 'none' }).flatMap(([name, value]) =>
+    value === undefined ? [] : [`--${name}`, String(value)],
+  )
+  return [
+    ...again(asked, 'Fix the one that is wrong, and run'),
+    { purpose: 'If the definition is right, get a report of the bug', command: commandWith(asked, ['run', ...flags]) },
+  ]
+}
+
+function commandWith({ root, set }: Asked, words: readonly string[]): string {
+  return typedCommand([
+    ...words,
+    ...Object.entries(set).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
+    ...(root === defaultRoot ? [] : ['--root', root]),
+  ])
 }
 
 function haveSameSystem(a: FindingName, b: FindingName): boolean {

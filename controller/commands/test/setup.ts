@@ -38,6 +38,8 @@ export interface Setup {
   readonly exitCode?: number
   /** The nodes served no request, or the probe doubts the definition, so no run would say anything. */
   readonly isBroken?: boolean
+  /** Present if the probe doubts the definition, with the choices of the user that it has followed. */
+  readonly doubted?: Pick<PlanOptions, 'nodes' | 'workload'>
   /** Present after a pass. */
   readonly payloads?: AcceptedPayloads | undefined
 }
@@ -81,7 +83,7 @@ export async function setUp({ given, label, obstacle, root, yes }: SetupOptions)
   if (exitCode === 0) noteTested(root, label, { passed: { definition, mode: setup.mode } })
   const isDoubted = firstMisread([...facts.leaders, ...facts.responses]) !== undefined
   const isBroken = exitCode === outcomes.harness.exitCode && (facts.startMs === undefined || isDoubted)
-  return { ...setup, checks: lines, exitCode, isBroken }
+  return { ...setup, checks: lines, exitCode, isBroken, ...(isDoubted && { doubted: asked }) }
 }
 
 /** Prints only a check that fails. Throws `NotSimulated` if simulated runs do not repeat. */
