@@ -37,9 +37,9 @@ test.for<[string, string[], string[]]>([
 
 test.for<[string, string[], boolean]>([
   ['no other descriptor', [synchronous], false],
-  ['one that has not written', [synchronous, open(4, 'O_RDWR')], false],
+  ['one that has not written', [open(4, 'O_RDWR'), synchronous], false],
   ['one that has written', [synchronous, open(4, 'O_RDWR'), write(4)], true],
-  ['one that may have written earlier', [open(4, 'O_RDWR'), write(4), synchronous], true],
+  ['one that has written earlier', [open(4, 'O_RDWR'), write(4), synchronous], true],
   ['one that has synced', [synchronous, open(4, 'O_RDWR'), write(4), 'fdatasync(4<@{/e/a}>) = 0'], false],
 ])('a synchronous write says whether it spares plain writes, beside %s', ([, lines, expected]) => {
   const spares: boolean[] = []

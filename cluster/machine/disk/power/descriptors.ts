@@ -22,7 +22,7 @@ interface Opening {
 
 interface KnownFile {
   wasSynchronous: boolean
-  /** Whether a descriptor without the flag may have written since the last `fsync`. Linux would not sync those bytes. */
+  /** Whether a descriptor without the flag has written since the last `fsync`. Linux would not sync those bytes. */
   hasPlainWrites: boolean
   /** The latest opening of each descriptor. */
   readonly openings: Map<number, Opening>
@@ -30,6 +30,9 @@ interface KnownFile {
 
 /** Bounds the memory. Above it, the files that never had the flag are forgotten. */
 const maxNames = 10_000
+
+/** `\x2f` begins an absolute path. */
+const changeOfFile = /^(p?write|sendfile|splice|copy_file_range|ftruncate|fallocate|f(data)?sync).*<\\x2f/
 
 const ignore: CallEnd = () => undefined
 
@@ -61,11 +64,8 @@ export class Descriptors {
     }
     // Another thread can write under the new name before the call has returned.
     if (/^(rename|link)/.test(call)) this.#renamed(call)
-    if (
-      !this.#hasSynchronous ||
-      !/^(p?write|sendfile|splice|copy_file_range|ftruncate|fallocate|f(data)?sync)/.test(call)
-    )
-      return ignore
+    // Most writes go to sockets, and need not be parsed.
+    if (!changeOfFile.test(call)) return ignore
     const target = targetOf(call)
     if (target === undefined) return ignore
     const isSync = /^f(data)?sync/.test(call)
@@ -107,8 +107,6 @@ export class Descriptors {
     }
     file.openings.set(fd, opening)
     file.wasSynchronous ||= opening.isSynchronous
-    // Writes are not followed before the first descriptor with the flag.
-    file.hasPlainWrites ||= !this.#hasSynchronous && !opening.isSynchronous
     this.#hasSynchronous ||= opening.isSynchronous
   }
 
