@@ -46,6 +46,13 @@ test('no payload spells a word of a response', () => {
   expect(payloads.filter((payload) => /nil|ok|no/.test(payload))).toEqual([])
 })
 
+test('the default budget gives each long backlog of the suite more than 1 MiB', () => {
+  const { send, written } = storeWith(payloadKinds, 90_000)
+  for (let number = 100; number < 100 + 16 + 3 * 72; number++) send('write', number)
+  for (const from of [16, 88, 160])
+    expect(Buffer.byteLength(written.slice(from, from + 72).join(''))).toBeGreaterThan(2 ** 20)
+})
+
 test('values are small once the budget is spent', () => {
   const { send, written } = storeWith(['letters', 'large'], 90_000)
   for (let number = 1; number < 500; number++) send('write', number)

@@ -11,7 +11,7 @@ import type { Scenario } from './script.ts'
 export const backlogScenarios: Readonly<Record<string, Scenario>> = {
   'short-backlog': backlogOf({ bursts: 8, writes: 2, test: { rank: 4, plays: 1, count: 16 } }),
   // A compaction replaces a backlog by a snapshot. So the test has over 1 MB in few entries, and tries three times.
-  'long-backlog': backlogOf({ bursts: 10, writes: 24, test: { rank: 5, plays: 3, count: 64 } }),
+  'long-backlog': backlogOf({ bursts: 10, writes: 24, test: { rank: 5, plays: 3, count: 72 } }),
 }
 
 interface Backlog {
