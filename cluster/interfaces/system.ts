@@ -168,6 +168,8 @@ export interface NodeAccess {
    * rejects with `SimulationRefused`, and the simulation goes on.
    */
   readonly guard?: <Result>(run: () => Promise<Result>) => Promise<Result>
+  /** Exists if nodes could otherwise miss a file that the code of a fault has created or removed. */
+  readonly refreshFiles?: () => Promise<void>
   /** Asks a node `leads`. Absent if the definition has no `leads`. */
   claimOf?(node: DefinedNode): Promise<LeaderClaim>
   /**

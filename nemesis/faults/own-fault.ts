@@ -159,7 +159,7 @@ export class Occurrence {
     const hung = { mistake: `hung: ${late}` }
     const run = async (): Promise<Called> => {
       const call = () => code[step]?.(this.#context(signal, attempts))
-      const { guard = (guarded) => guarded() } = this.#access
+      const { guard = (guarded) => guarded(), refreshFiles } = this.#access
       try {
         // This limit stops an endless loop before the first `await`.
         return { returned: await guard(async () => withinTime(call, code.timeoutMs)) }
@@ -169,6 +169,8 @@ export class Occurrence {
         if (isOverTime(error)) return hung
         const what = error instanceof DefinitionError ? error.message : describeThrown(error)
         return { mistake: `threw in ${step}: ${what}` }
+      } finally {
+        if (refreshFiles) await refreshFiles()
       }
     }
     return this.#within(code.timeoutMs, run, () => {

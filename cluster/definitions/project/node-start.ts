@@ -149,7 +149,7 @@ function withoutShell(command: readonly string[]): readonly string[] {
 function managedWarning(why: string): string {
   return (
     `The package manager runs the script in \`start\` at each start of a node, because ${why}. ` +
-    "All nodes share the project's directory, and no disk fault reaches its files. Pass them {dir} for their data."
+    "All nodes share the project's directory, so pass them {dir} for their data."
   )
 }
 

@@ -105,6 +105,14 @@ test.for(['/var/tmp', '/tmp'])('in %s, a node sees the file that a fault creates
   expect(await run({ faults: ['maintenance'], durationMs: 5000 })).toMatchObject({ verdict: 'illegal' })
 })
 
+test('a node sees the file that a fault creates in /tmp, outside the project', async () => {
+  const file = join(projectWith({}, '/tmp'), 'maintenance')
+  const commands = `begin: touch ${file}, end: rm -f ${file}, evidence: { command: ls ${file} }`
+  const more = { 'kv.cjs': store.replace("__dirname + '/data/maintenance'", `'${file}'`) }
+  const { run } = project('IN_NODE=1', `faults: { maintenance: { ${commands} } }`, '/var/tmp', more)
+  expect(await run({ faults: ['maintenance'], durationMs: 5000 })).toMatchObject({ verdict: 'illegal' })
+})
+
 test.for(['/var/tmp', '/tmp'])('in %s, a node reaches a Unix socket of the user', async (parent) => {
   const connects = "require('node:net').connect(__dirname + '/data/socket').resume()"
   const { cwd, run } = project('IN_NODE=1', '', parent, { 'kv.cjs': `${store}\n${connects}` })
