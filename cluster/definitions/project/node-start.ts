@@ -30,8 +30,6 @@ export interface NodeStart {
   readonly commands: Readonly<Record<string, NodeCommand>>
   /** The files of the project that the node finds in its directory, by their names there. */
   readonly files: ReadonlyMap<string, string>
-  /** The words of all commands, as the definition has them. */
-  readonly written: readonly string[]
   /** These limit what a pass means. */
   readonly warnings: readonly string[]
 }
@@ -53,12 +51,10 @@ export function startOf(definition: Definition, node: DefinedNode, given = defin
   const lines = Object.entries(commandsOf(given)).map(
     ([name, line]) => [name, startWords(name, line, project)] as const,
   )
-  const written = lines.flatMap(([, words]) => words)
   if (project === undefined)
     return {
       commands: Object.fromEntries(lines.map(([name, words]) => [name, { words }])),
       files: new Map(),
-      written,
       warnings: [],
     }
   useProject(project)
@@ -73,7 +69,7 @@ export function startOf(definition: Definition, node: DefinedNode, given = defin
     const safe = checkEnvFiles(command, files, context)
     for (const [name, path] of files) files.set(name, safe.get(path) ?? path)
   }
-  return { commands, files, written, warnings }
+  return { commands, files, warnings }
 }
 
 /** The variables that a command sets, with `env` or in its line for a shell. */
@@ -155,7 +151,7 @@ function withoutShell(command: readonly string[]): readonly string[] {
 function managedWarning(why: string): string {
   return (
     `The package manager runs the script in \`start\` at each start of a node, because ${why}. ` +
-    "All nodes share the project's directory, and no disk fault reaches its files. Pass them {dir} for their data."
+    "All nodes share the project's directory, so pass them {dir} for their data."
   )
 }
 

@@ -42,6 +42,8 @@ export interface Setup {
   readonly exitCode?: number
   /** The nodes served no request, or the probe doubts the definition, so no run would say anything. */
   readonly isBroken?: boolean
+  /** Present if the probe doubts the definition, with the choices of the user that it has followed. */
+  readonly doubted?: Pick<PlanOptions, 'nodes' | 'workload'>
   /** Present after a pass. */
   readonly payloads?: AcceptedPayloads | undefined
 }
@@ -91,7 +93,7 @@ export async function setUp(options: SetupOptions, refusal?: string): Promise<Se
   const isBroken = exitCode === outcomes.harness.exitCode && (facts.startMs === undefined || isDoubted)
   if (exitCode !== 0 && !isBroken)
     console.log(pc.yellow('The check of the definition has failed. A run may show whether the store is at fault.'))
-  return { ...setup, checks: lines, exitCode, isBroken }
+  return { ...setup, checks: lines, exitCode, isBroken, ...(isDoubted && { doubted: asked }) }
 }
 
 /** Prints only a check that fails. Throws `NotSimulated` if simulated runs do not repeat. */

@@ -577,6 +577,25 @@ test.each<[OutcomeName, Partial<SessionResult>]>([
   expect(headlineOf(judged).title.includes('overlay')).toBe(outcome === 'harness')
 })
 
+test('an interrupted call voids a crash, but not a pass', () => {
+  const writeError = { kind: 'signal', message: 'EINTR' } as const
+  const outcomeOf = (result: Partial<SessionResult>) =>
+    judge(plan, workloads.register, left({ ...result, writeError })).outcome
+  expect([outcomeOf({}), outcomeOf({ crashes: [crash('n1', 'exit 1')] })]).toEqual(['valid', 'harness'])
+})
+
+test.each<[OutcomeName, isStray: boolean, Partial<SessionResult>]>([
+  ['unknown', true, { history: stale() }],
+  ['unknown', true, { crashes: [crash('n1', 'exit 1')] }],
+  ['unknown', true, { recovery: notServed }],
+  ['valid', true, {}],
+  ['illegal', false, { history: stale() }],
+])('a run is %s after a failed write that was stray: %s (%#)', (outcome, isStray, result) => {
+  const hit = { timeUs: 1, type: 'disk-hit', node: 'n1', effect: 'enospc', file: 'db', call: 'write' } as const
+  const judged = judge(plan, workloads.register, left({ ...result, events: [{ ...hit, ...(isStray && { isStray }) }] }))
+  expect([judged.outcome, judged.problems.length > 0]).toEqual([outcome, !isStray])
+})
+
 test.each<Partial<SessionResult>>([{}, { crashes: [crash('n1', 'exit 1')] }, { history: stale() }])(
   'a refused write is a mistake in the set-up, whatever else has happened (%#)',
   (result) => {

@@ -1,5 +1,5 @@
 /** What the user is told about the writes of nodes, with the line of the definition that allows them. */
-import { relative } from 'node:path'
+import { dirname, relative } from 'node:path'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { masked } from '../../../base/secrets.ts'
 import { homeDirectory } from '../../../base/user-directories.ts'
@@ -20,12 +20,14 @@ export function writeErrorOf(
 ): WriteError | undefined {
   const refused = seen.filter((each) => each.type === 'refused')
   const crossing = seen.find((each) => each.type === 'crossing')
+  const unseen = seen.find((each) => each.type === 'unseen')
+  if (unseen) return { kind: 'write', message: unseenText(unseen, project) }
   if (refused.length === 0) return crossing && { kind: 'overlay', message: shown(crossingText(crossing)) }
   const paths = [...new Set(refused.map(({ path }) => path))]
   const nodes = [...new Set(refused.map(({ node }) => node))].sort()
   // A node often ends at its first refusal, so only the whole project is sure to include its next file.
   const folders = outermost(
-    refused.map(({ folder, path }) => outermost(projects).find((each) => isWithin(path, each)) ?? folder),
+    refused.map((each) => outermost(projects).find((folder) => isWithin(each.path, folder)) ?? forAllNodes(each)),
   )
   const entries = folders.map((folder) =>
     entryFor(folder, projects.includes(folder) ? directoryOf(project) : undefined),
@@ -50,8 +52,26 @@ export function unconfinedError(problem: string, project: Project): DefinitionEr
   return new DefinitionError(lines.join('\n'))
 }
 
-export function unseenWarning(node: string): string {
-  return `The kernel hides the memory of a process of ${node} from faultline. A write of that process outside its directory may fail without a report.`
+/** The kernel tells only the process that a signal has interrupted a call which waited for the watcher. */
+export function interruptionIn(log: readonly string[], node: string, project: Project): WriteError | undefined {
+  const line = log.findLast((each) => /\bEINTR\b|Interrupted system call/i.test(each))
+  if (line === undefined) return undefined
+  const lines = [
+    `${node} has logged an interrupted call: ${shown(line.trim())}`,
+    'A signal can interrupt a call such as rename while faultline checks its path, so the failure says nothing about the store.',
+    'Install the handler of the signal with SA_RESTART. Or, if the nodes may write anywhere, add this field:',
+    ...allowance(project, ['/']),
+  ]
+  return { kind: 'signal', message: lines.join('\n') }
+}
+
+function unseenText({ node, why }: Seen & { type: 'unseen' }, project: Project): string {
+  const cause = why === 'memory' ? 'the kernel hides the memory of its process' : 'it names files through io_uring'
+  return [
+    `faultline cannot see where ${node} writes, because ${cause}. The call was refused, so the run says nothing about the store.`,
+    'If the nodes may write anywhere, add this field:',
+    ...allowance(project, ['/']),
+  ].join('\n')
 }
 
 function crossingText({ from, node, to }: Seen & { type: 'crossing' }): string {
@@ -59,6 +79,11 @@ function crossingText({ from, node, to }: Seen & { type: 'crossing' }): string {
     `${node} could not rename or link ${from} to ${to}, because faultline has mounted these folders separately. ` +
     "That says nothing about the store. Keep the node's files in {dir}, for example with `env TMPDIR={dir}` before the command in `start`."
   )
+}
+
+/** Later runs may have more nodes. */
+function forAllNodes({ folder, node }: Seen & { type: 'refused' }): string {
+  return folder.endsWith(`/${node}`) ? dirname(folder) : folder
 }
 
 function entryFor(folder: string, base: string | undefined): string {
