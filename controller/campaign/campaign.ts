@@ -9,6 +9,8 @@ import { warn } from '../../cluster/base/warnings.ts'
 import type { Refusal } from '../../cluster/interfaces/runtime.ts'
 import { removeRun } from '../../results/catalog/prune.ts'
 import { readRow } from '../../results/catalog/run-list.ts'
+import { findingNamed } from '../../results/findings/causes.ts'
+import type { CampaignRun } from '../../results/findings/finding.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { rowOf } from '../../results/findings/rows.ts'
 import { newestRunOf, shownRunOf } from '../../results/findings/shown-run.ts'
@@ -130,6 +132,18 @@ export class Campaign {
     if (!isKept && run.outcome === 'valid' && run.dir !== undefined && existsSync(run.dir))
       removeRun(root, readRow(root, basename(run.dir)))
     return { type: 'run ended', run, isFirstOfKind, ...this.totals }
+  }
+
+  /** Replaces a run by its repetition, if it has one. A new finding whose failure has not repeated is deleted. */
+  revise(run: CampaignRun, repeated: FinishedRun | undefined): void {
+    const { failedRuns, findings, results } = this
+    const before = results.findings()
+    results.revise(run.id, repeated?.run)
+    results.unrepeatedFailure ??= repeated?.unrepeatedFailure
+    failedRuns.remove(run.id)
+    if (repeated) failedRuns.add(repeated)
+    const lost = before.filter(({ signature }) => !findingNamed(results.findings(), signature))
+    findings.record(...lost.map(({ signature }) => ({ type: 'deleted', signature }) as const))
   }
 
   /** Removes old results if the limit calls for that. No run may be in progress. */

@@ -162,28 +162,25 @@ export class CampaignResults implements Results {
     if (run.tests || run.isRerun) this.order.tellTests(result)
   }
 
+  /** Changes the result of a listed run, or removes it. What the run has covered still counts. */
+  revise(id: string, run: CampaignRun | undefined): void {
+    if (run) this.#runs.set(id, listedOf(run))
+    else this.#runs.delete(id)
+  }
+
   #list(whole: CampaignRun): void {
     const { planned } = this.order
     this.totals.add(whole, { isFirstTry: this.order.add(whole) })
     if (isPlanned(whole) && planned) this.#coverage.addPlanned(planned)
-    const { setupWarnings: _warnings, ...run } = whole
+    const run = listedOf(whole)
     const { id, mode, outcome, seconds, seedNumber = 0 } = run
-    const {
-      situations: _situations,
-      tally: _tally,
-      hints: _hints,
-      usualLogErrors: _usual,
-      blindSpots: _blindSpots,
-      auditLimits: _limits,
-      ...listed
-    } = run
     const { validListed = 10_000 } = this.#options
     // A suite has its own seeds, and its runs are always listed.
     const isLate = !run.tests && seedNumber - numberOf(planned?.idAt(0) ?? '') >= validListed
     if (mode === 'sim' && outcome === 'valid' && isLate) {
       this.#onlyCounted++
       this.#onlyCountedUs += Math.round(seconds * 1e6)
-    } else this.#runs.set(id, mode === 'sim' ? listed : run)
+    } else this.#runs.set(id, run)
   }
 
   /** The results, without the valid runs that are only counted: simulated runs first, then the suite, then by seed, then the tries. */
@@ -353,6 +350,20 @@ export class CampaignResults implements Results {
       notRun: missing.ids,
     }
   }
+}
+
+/** Leaves out what the summary has only as a sum. A real run keeps its counts, which a resumed campaign needs. */
+function listedOf({ setupWarnings: _warnings, ...run }: CampaignRun): CampaignRun {
+  const {
+    situations: _situations,
+    tally: _tally,
+    hints: _hints,
+    usualLogErrors: _usual,
+    blindSpots: _blindSpots,
+    auditLimits: _limits,
+    ...listed
+  } = run
+  return run.mode === 'sim' ? listed : run
 }
 
 /** A summary lists each run under the names of its findings, which may have a worse outcome than the run. */

@@ -46,7 +46,7 @@ const rows: readonly Row[] = [
   [
     'commands',
     'computing',
-    'controller/campaign/{early-failure,work/failed-runs}.real',
+    'controller/campaign/{early-failure,postponed,work/failed-runs}.real',
     'controller/commands/{cli,platforms,released,stored-data,check-system/simulation,test/screen}.real',
     'controller/commands/investigate/{bisect,newest-failure,replay-edits,shrink,verify}.real',
     'controller/commands/{recorded,results,setup}/*.real',

@@ -67,6 +67,11 @@ export class FailedRuns {
     return added.length > 0 || failures.some(({ signature }) => !seen.includes(signature))
   }
 
+  remove(id: string): void {
+    for (const runs of [this.#first, this.#firstWithKind])
+      for (const [kind, { run }] of runs) if (run.id === id) runs.delete(kind)
+  }
+
   /** The directories of the runs that may still become a reproducer, start a search or confirm a finding. */
   dirs(): string[] {
     return [...this.#first.values(), ...this.#firstWithKind.values()].flatMap(({ run }) => run.dir ?? [])

@@ -7,11 +7,13 @@ import { findingNamed } from '../../../results/findings/causes.ts'
 import { described } from '../../../results/findings/described.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { exampleIn, isSeen } from '../../../results/findings/findings.ts'
+import { findingOf } from '../../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { hasName } from '../../../results/findings/relation.ts'
 import { rowOf } from '../../../results/findings/rows.ts'
 import { shownBy, showsOtherCode } from '../../../results/findings/shown-run.ts'
 import { StoreError } from '../../../results/store/disk.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
 import { keepingOthers, showing, withTimeLimit } from '../../investigate/try-plans.ts'
 import { rateEvents } from '../../investigate/verify/stored-rates.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
@@ -34,11 +36,25 @@ export class WorkQueue {
   readonly #done = new Set<string>()
   /** The findings for which a task has stored a run in place of the one that failed. */
   readonly #replaced = new Set<string>()
+  /** The failed simulations that count although they have not been repeated yet. */
+  readonly #postponed: FinishedRun[] = []
   #saved: Promise<void> = Promise.resolve()
 
   constructor(campaign: Campaign, emit: Emit) {
     this.#campaign = campaign
     this.#emit = emit
+  }
+
+  /** Whether a failed simulation is explained only after a task has looked for a shorter one. Then `save` does that. */
+  postpones(finished: FinishedRun): boolean {
+    const { hasKnownIssues, options, results } = this.#campaign
+    const { failures, mode, outcome } = finished.run
+    if (mode !== 'sim' || outcomes[outcome].exitCode !== 1) return false
+    if (!options.policy.tasks.some(({ precedesStoring }) => precedesStoring)) return false
+    // Only a new finding can be taken back without a trace.
+    if (hasKnownIssues || failures.some((failure) => findingOf(failure, results.earlier))) return false
+    this.#postponed.push(finished)
+    return true
   }
 
   /** Stores the failures so far, and a run for each kind that has none. They are then known even if the campaign is killed. */
@@ -144,16 +160,27 @@ export class WorkQueue {
 
   async #save(budget: Budget): Promise<void> {
     const { options, results } = this.#campaign
+    const waits = (finding: Finding): boolean => this.#nextTask(finding, this.#partOf(budget))?.precedesStoring === true
+    if (this.#postponed.length > 0 && !results.findings().some(waits)) await this.#explainPostponed()
     const seen = results.findings().filter(isSeen)
     if (seen.length === 0) return
     const events: FindingEvent[] = [{ type: 'failed', campaign: results.soFar() }]
     const forMs = options.policy.keepsNewest ? Number.POSITIVE_INFINITY : budget.leftMs
     const signal = forMs > 0 ? withTimeLimit(options.signal, forMs) : AbortSignal.abort()
-    for (const finding of seen.filter(({ signature }) => !this.#replaced.has(signature))) {
-      const waits = this.#nextTask(finding, this.#partOf(budget))?.precedesStoring
-      events.push(...(waits ? this.#planOnly(finding) : await this.#storeRuns(finding, seen, signal)))
-    }
+    for (const finding of seen.filter(({ signature }) => !this.#replaced.has(signature)))
+      events.push(...(waits(finding) ? this.#planOnly(finding) : await this.#storeRuns(finding, seen, signal)))
     this.#record(events)
+  }
+
+  /** A task that has stored a run has shown that the failure repeats. Otherwise the failed run has to show that. */
+  async #explainPostponed(): Promise<void> {
+    const { failedRuns, options, results } = this.#campaign
+    const { signal } = options
+    for (const played of this.#postponed.splice(0)) {
+      if (this.#replaced.size > 0 || !results.runs().some(({ id }) => id === played.run.id)) continue
+      const explained = await failedRuns.explained(played, { signal }).catch((error: unknown) => this.#tolerate(error))
+      this.#campaign.revise(played.run, explained)
+    }
   }
 
   /** A finding needs a plan for its reruns, even if the campaign is killed before its run is stored. */

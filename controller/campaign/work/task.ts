@@ -17,7 +17,7 @@ export type TaskName = 'confirm by run' | 'confirm' | 'recheck' | 'try alone' | 
 export interface Task {
   readonly name: TaskName
   /**
-   * The failed run is stored and explained only after this task. If the task returns a reproducer with a stored run, that
+   * The failed run is explained and stored only after this task. If the task returns a reproducer with a stored run, that
    * run describes the finding instead. For a policy that stops at a failure, since tasks wait for the runs. Default: false.
    */
   readonly precedesStoring?: boolean
