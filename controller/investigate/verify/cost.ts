@@ -1,10 +1,11 @@
 /** Estimates what `verify` still has to run for a true fix. The estimate orders the findings, and decides no answer. */
 import { plural } from '../../../results/format/figures.ts'
+import { isIsolated } from '../../run/simulate/simulate.ts'
 import { passesNeeded, simulatedPassesNeeded } from '../ledger/chance.ts'
 import { usualOverheadMs } from '../try-plans.ts'
 import { nearbyMs } from './nearby/nearby.ts'
 import { enough, isThin } from './next.ts'
-import { type Reproducer, runOf } from './reproducer.ts'
+import type { Reproducer } from './reproducer.ts'
 import type { Progress } from './verifier.ts'
 
 export interface Cost {
@@ -17,8 +18,8 @@ export interface Cost {
   readonly ms: number
 }
 
-/** Simulated seconds in one second, if the run has not stored that. */
-const usualSpeed = 50
+/** Simulated seconds in one second. The speed that a failed run stores is far lower, because it takes stacks in a new process. */
+const speeds = { programs: 8, builtIn: 50 }
 const usualStretch = 2
 
 export function costOf(reproducer: Reproducer, progress: Progress): Cost {
@@ -30,7 +31,7 @@ export function costOf(reproducer: Reproducer, progress: Progress): Cost {
   const othersMs = otherPlans.slice(0, otherPlansLeft).reduce((sum, { durationMs }) => sum + durationMs, 0)
   const plannedMs = (measured + passes) * plan.durationMs + othersMs + nearbyLeft * nearbyMs(reproducer)
   const runsMs = plannedMs * stretchOf(reproducer, progress) + (measured + passes + others) * usualOverheadMs
-  const speed = mode === 'real' ? 1 : (runOf(reproducer)?.environment.speed ?? usualSpeed)
+  const speed = mode === 'real' ? 1 : speeds[isIsolated(plan.system.name) ? 'programs' : 'builtIn']
   return { measured, passes, otherPlans: others, ms: runsMs / speed }
 }
 
