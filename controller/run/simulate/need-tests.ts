@@ -17,10 +17,11 @@ type Try = (plan: Plan) => Promise<Outcome>
 /** The fields that the tests have decided. `undefined` removes one. */
 type Needs = { [Field in 'payloadNeed' | 'diskNeed']?: Outcome[Field] | undefined }
 
-/** A run with a stall gets no tests, because each of them could wait out that stall again. */
+/** A stall gets no tests, because each of them could wait it out again. A failed recovery after a worse failure is no stall. */
 export async function withNeedTests(plan: Plan, outcome: Outcome, options: SimulateOptions): Promise<Outcome> {
-  const hasStall = outcome.problems.some(({ name, type }) => type === 'recovery' || name === 'no progress')
-  if (hasStall || !isIsolated(plan.system.name)) return outcome
+  const [worst] = outcome.problems
+  const isStall = worst?.type === 'recovery' || worst?.name === 'no progress'
+  if (isStall || !isIsolated(plan.system.name)) return outcome
   const tried: Try = async (other) => (await runSimulated(other, options)).outcome
   try {
     const needs = { ...(await payloadTests(outcome, plan, tried)), ...(await diskTest(outcome, plan, tried)) }

@@ -40,6 +40,11 @@ test('an outcome of 0.1.0 keeps its words, and gets the facts of today', () => {
   expect(outcome.traits).toEqual(['partitioned'])
 })
 
+test('a run that was stored without its trail keeps the note that says so', () => {
+  const outcome = migratedOutcome(stored({ lacksTrail: true, notes: ['this run was played only once'] }))
+  expect([outcome.lacksTrail, outcome.notes]).toEqual([undefined, ['this run was played only once']])
+})
+
 test('quoted logs, values and evidence stay as they are', () => {
   const cause = `the system did not start: n1 exited. Its log ends with:\n${log}`
   const texts = { cause, why: `n1 read "${log}" before it died (${log} (twice)).`, notes: [`also harness: ${cause}`] }
