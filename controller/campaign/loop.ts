@@ -210,7 +210,8 @@ class PartRuns {
     const { emit, queue, waits } = this.#shared
     const { planned } = this.#part
     if (this.#isOutdated(played)) return emit({ type: 'run outdated', run: played.run })
-    const finished = queue.postpones(played) ? played : await failedRuns.explained(played, { signal: this.#signal })
+    const proven = waits.proven(played)
+    const finished = queue.postpones(proven) ? proven : await failedRuns.explained(proven, { signal: this.#signal })
     const { run } = finished
     if (!(await this.#counts(finished))) return emit({ type: 'run dropped', run })
     const hasFailed = isFailure(run.outcome)

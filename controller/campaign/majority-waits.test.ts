@@ -6,6 +6,7 @@ import { campaignMarkdown } from '../../results/text/campaign/campaign-markdown.
 import { campaignSummary } from '../../results/text/campaign/of-campaign.ts'
 import { closingText } from '../commands/run/screen/closing.ts'
 import { planOf } from '../planning/planner/planner.ts'
+import type { FinishedRun } from '../run/parallel/finished-run.ts'
 import type { PlannedRun } from '../run/parallel/planned-run.ts'
 import { MajorityWaits } from './majority-waits.ts'
 
@@ -41,6 +42,25 @@ test('a store that promises progress gets the whole bound until one run has used
   expect(waits.learn(finished(run, 'illegal', 120))).toBe(120_000)
   expect(waits.limited(run).ending?.majorityMs).toBe(16_000)
   expect(waits.limited(planned(raft, 'b', 'sim')).ending?.majorityMs).toBeUndefined()
+})
+
+test('after one run has waited for a node that answers nothing, later ones can only show that finding again', () => {
+  const waits = new MajorityWaits(600_000)
+  const run = planned(raft, 'a')
+  const stuck = (kind: string, more: object = {}) => {
+    const base = finished(run, 'stuck', 120)
+    const failures = [{ signature: `kv/stuck/${kind}`, outcome: 'stuck', explains: [] }]
+    const outcome = { ...base.outcome, problems: [], recovery: { silent: { nodes: ['n2'], forMs: 9000, ...more } } }
+    return { ...base, outcome, run: { ...base.run, mode: 'real', failures } } as unknown as FinishedRun
+  }
+  waits.learn(finished(run, 'stuck', 120))
+  expect(waits.limited(run).ending?.isHangKnown).toBe(false)
+  waits.learn(stuck('nodes-still-behind'))
+  expect(waits.limited(run).ending?.isHangKnown).toBe(true)
+  const outcomeOf = (...given: Parameters<typeof stuck>) => waits.proven(stuck(...given)).run.outcome
+  expect(outcomeOf('nodes-still-behind', { isHangKnown: true })).toBe('stuck')
+  expect(outcomeOf('no-service', { isHangKnown: true })).toBe('vacuous')
+  expect(outcomeOf('no-service')).toBe('stuck')
 })
 
 test.each([

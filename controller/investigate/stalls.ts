@@ -60,7 +60,7 @@ export function mayHaveStalled(failure: Wanted, { outcome }: FinishedRun): boole
 }
 
 /** A hurried try without the other failures that a longer wait might have prevented. */
-export function withoutHasteFailures(finished: FinishedRun, { stall }: Hurry): FinishedRun {
+export function withoutHasteFailures(finished: FinishedRun, { stall }: Pick<Hurry, 'stall'>): FinishedRun {
   // The final reads of a set may miss elements that were still on their way. A confirmed anomaly needs no such assumption.
   const areProven = finished.outcome.problems.every(({ anomaly, stall: kind }) => kind || anomaly?.confirmed !== false)
   const isCertain = (failure: RunFailure): boolean =>

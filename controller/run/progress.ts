@@ -27,5 +27,7 @@ export function waitText({ nowUs, wait }: RunProgress): string | undefined {
   if (wait === undefined || nowUs - wait.sinceUs < noticeableUs) return undefined
   const { limitMs, nodes = [], sinceUs, what } = wait
   const limit = limitMs === undefined ? '' : ` of ${Math.ceil(limitMs / 1000)} s`
-  return `waiting for ${awaited[what](nodes.join(', '))}: ${Math.floor((nowUs - sinceUs) / 1e6)} s${limit}`
+  // A limit does not count the time in which the tester ran late, and the last requests may outlast it.
+  const waitedMs = Math.min((nowUs - sinceUs) / 1000, limitMs ?? Infinity)
+  return `waiting for ${awaited[what](nodes.join(', '))}: ${Math.floor(waitedMs / 1000)} s${limit}`
 }

@@ -182,7 +182,8 @@ function* awaitMajority(
 ): Waiting<Absence | undefined> {
   const { exemptionFor, health, timeLimits, system } = liveness.context
   const nodes = servingNodesOf(system).filter((node) => majority.nodes.includes(node))
-  if (nodes.length === 0 || !majority.nodes.every((node) => health.isFit(node))) return undefined
+  const isFit = (node: NodeId): boolean => health.isFit(node) && !timeLimits.silence?.isGivenUp(node)
+  if (nodes.length === 0 || !majority.nodes.every(isFit)) return undefined
   const changes = health.changesOf(majority.nodes)
   const hasChanged = (): boolean => health.changesOf(majority.nodes) !== changes
   const [attempt, sinceUs] = [liveness.ask(nodes), liveness.context.clock.monotonicUs()]
@@ -205,6 +206,8 @@ function* awaitMajority(
   const absence = { ...soFar(), ...(exemption && { excuse: exemption }) }
   liveness.absences.push(absence)
   timeLimits.learn(absence)
+  // A correct system may stall in any other exempt state, and its nodes may then answer nothing.
+  if (hasFailed(absence) || exemption?.remedy) timeLimits.ranOut(nodes, { sinceUs, limitMs: limitMs() })
   return absence
 }
 

@@ -145,11 +145,15 @@ export class ActiveLivenessCheck {
 
   /** Waits until the whole cluster serves, and returns the node that did. */
   *serve(): Waiting<NodeId | undefined> {
-    const { timeLimits, system } = this.context
-    const attempt = this.ask(servingNodesOf(system))
-    const limitMs = timeLimits.recoveryMs()
-    const served = polling(() => attempt.isOver, limitMs)
-    yield* this.awaiting({ what: 'service', limitMs }, served)
+    const { clock, timeLimits, system } = this.context
+    const nodes = servingNodesOf(system)
+    const attempt = this.ask(nodes)
+    const wait = { what: 'service', sinceUs: clock.monotonicUs(), limitMs: timeLimits.recoveryMs() } as const
+    const hasHung = (): boolean => timeLimits.isHangKnown && timeLimits.hungAmong(nodes).length > 0
+    timeLimits.silence?.giveChance()
+    const served = polling(() => attempt.isOver || hasHung(), wait.limitMs)
+    if (!(yield* this.awaiting(wait, served))) timeLimits.ranOut(nodes, wait)
+    timeLimits.silence?.giveChance()
     attempt.stop()
     this.servedBy = attempt.servedBy
     if (this.servedBy === undefined) this.giveUp('no node served after the faults had ended')

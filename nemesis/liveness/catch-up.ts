@@ -3,7 +3,7 @@ import { type NodeId, type NodeStatus, type System, servingNodesOf } from '../..
 import type { Replication } from '../../cluster/messages/audit/replication.ts'
 import { polling, type Waiting } from '../coroutine.ts'
 import { type Lag, lagFields } from '../recovery/lag.ts'
-import type { ActiveLivenessCheck } from './active.ts'
+import type { ActiveLivenessCheck, Context } from './active.ts'
 
 /** A cluster is idle for so many failovers. If it elects a leader, it is watched for longer. */
 const idleFailovers = { usual: 2.5, longest: 15 }
@@ -12,16 +12,19 @@ const pollMs = { shortest: 20, longest: 500 }
 
 /** After one write, every member must catch up. Each node is then read. */
 export function* catchUp(liveness: ActiveLivenessCheck): Waiting<boolean> {
-  const { health, timeLimits, system } = liveness.context
+  const { clock, health, timeLimits, system } = liveness.context
   // Some stores send the commit index only with the next entry, so the write itself need not be applied everywhere.
   const targets = health.catchesUp === false ? undefined : yield* highestApplied(system)
   const servedBy = yield* liveness.serve()
   if (servedBy === undefined) return false
   if (targets !== undefined) {
     const limitMs = health.catchesUp ? timeLimits.catchUpMs(awayMs(liveness)) : 2 * timeLimits.failoverMs
-    const { behind } = lagFields(yield* stillBehind(liveness, targets, limitMs))
-    if (behind.length > 0 && health.catchesUp)
+    const sinceUs = clock.monotonicUs()
+    const { behind, lagging = [] } = lagFields(yield* stillBehind(liveness, targets, limitMs))
+    if (behind.length > 0 && health.catchesUp) {
+      timeLimits.ranOut(lagging, { sinceUs, limitMs })
       return liveness.giveUp(`a node did not catch up after a write (${behind.join('; ')})`)
+    }
     health.catchesUp = behind.length === 0
   }
   health.caughtUpUs = liveness.nowUs
@@ -94,19 +97,23 @@ export function stillBehind(
   limitMs: number,
   nodes?: readonly NodeId[],
 ): Waiting<Lag[]> {
-  return liveness.awaiting({ what: 'catch-up', limitMs }, pollLags(liveness.context.system, targets, limitMs, nodes))
+  return liveness.awaiting({ what: 'catch-up', limitMs }, pollLags(liveness.context, targets, limitMs, nodes))
 }
 
-function* pollLags(system: System, targets: Targets, limitMs: number, nodes?: readonly NodeId[]): Waiting<Lag[]> {
+function* pollLags(context: Context, targets: Targets, limitMs: number, nodes?: readonly NodeId[]): Waiting<Lag[]> {
+  const { clock, system, timeLimits } = context
   for (let waitedMs = 0; ;) {
+    const askedUs = clock.monotonicUs()
     const statuses = [...(yield* statusesOf(system, nodes ?? servingNodesOf(system)))]
     const behind = statuses.flatMap(([node, status]) => {
       if (status === undefined) return { node, text: 'no response' }
       const target = targets.get(status.group) ?? 0
       return status.applied < target ? { node, text: `applied ${status.applied} of ${target}` } : []
     })
-    if (behind.length === 0 || waitedMs >= limitMs) return behind
     const hasWaited = statuses.some(([, status]) => status === undefined)
+    if (hasWaited) waitedMs += Math.min(statusTimeoutMs, (clock.monotonicUs() - askedUs) / 1000)
+    const hung = timeLimits.hungAmong(behind.map(({ node }) => node))
+    if (hung.length === behind.length || waitedMs >= limitMs) return behind
     const ms = hasWaited ? pollMs.longest : Math.min(pollMs.longest, Math.max(pollMs.shortest, waitedMs / 4))
     waitedMs += ms
     yield { ms }

@@ -1,7 +1,9 @@
 /** All time limits of the liveness checks and the recovery of one run. They grow with the failovers that the run has measured. */
 
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 import { type Absence, type Exemption, isFailover, type Majority } from '../plan/liveness-check.ts'
 import type { Plan } from '../plan/plan.ts'
+import type { Silence } from '../recovery/silence.ts'
 import { failoverBoundMs, stallMs } from './bound.ts'
 
 /** The waits that the caller of a run has changed. */
@@ -13,6 +15,8 @@ export interface Waits {
   readonly majorityMs?: number | undefined
   /** Replaces the whole bound, in a try of a known stall. A slow failover lengthens it. */
   readonly boundMs?: number | undefined
+  /** An earlier run of the campaign has waited in vain for a node that answered nothing, so this one does not. Default: false. */
+  readonly isHangKnown?: boolean | undefined
 }
 
 export interface TimeLimitsOptions extends Waits {
@@ -24,6 +28,8 @@ export interface TimeLimitsOptions extends Waits {
   readonly isSimulated: boolean
   /** The promise that members catch up on an idle cluster. If it is neither made nor denied, a lag is worth a hint. */
   readonly catchesUpIdle: boolean | undefined
+  /** Absent unless all nodes of a black box have answered before the faults. */
+  readonly silence?: Silence | undefined
   /** For how much longer TCP may be silent on healed links. */
   backoffMs(): number
 }
@@ -137,6 +143,39 @@ export class TimeLimits {
     if (this.#failure && plan.end?.recovery) return this.stallMs + backoffMs()
     const electionsMs = plan.end?.recovery ? 1000 * Math.floor((8 * this.#slowestMs) / 1000) : 0
     return plan.recoveryMs + electionsMs + Math.min(awayMs, this.#boundMs) + backoffMs()
+  }
+
+  /** How much longer a node may go on answering nothing. Only one that has used up a limit before has less than `Infinity`. */
+  silenceLeftMs(node: NodeId): number {
+    const { backoffMs, isHangKnown, silence } = this.#options
+    const silentMs = silence?.silentMs(node)
+    if (silentMs === undefined || !(isHangKnown || silence?.isGivenUp(node))) return Infinity
+    return Math.max(0, this.stallMs + backoffMs() - silentMs)
+  }
+
+  /** Those of the nodes for which no wait needs to go on. The result of the run names them. */
+  hungAmong(nodes: readonly NodeId[]): NodeId[] {
+    const hung = nodes.filter((node) => this.silenceLeftMs(node) === 0)
+    this.silence?.abandon(hung)
+    return hung
+  }
+
+  get silence(): Silence | undefined {
+    return this.#options.silence
+  }
+
+  get isHangKnown(): boolean {
+    return this.#options.isHangKnown === true
+  }
+
+  /** Whether a majority has not served, and the recovery has yet to begin with its whole time. */
+  get hasFailedMajority(): boolean {
+    return this.#waitedMs === 0
+  }
+
+  /** A wait for these nodes has run out. A node may have hung only at one of its first requests. */
+  ranOut(nodes: readonly NodeId[], { sinceUs, limitMs }: { readonly sinceUs: number; readonly limitMs: number }): void {
+    this.silence?.giveUp(nodes, sinceUs + (1000 * limitMs) / 10)
   }
 
   learn(absence: Absence): void {

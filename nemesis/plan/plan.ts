@@ -295,6 +295,13 @@ export interface Recovery {
   }
   /** Absent if no node of a black box has stopped responding. */
   readonly hung?: HungNodes
+  /** The nodes that let every request time out for `forMs`, so that later waits did not go on for them. Absent if none did. */
+  readonly silent?: {
+    readonly nodes: readonly NodeId[]
+    readonly forMs: number
+    /** An earlier run of the campaign has waited for such a node, so they did not get a whole limit. */
+    readonly isHangKnown?: true
+  }
   /** The nodes that count as working only because of an error that may or may not be a response. Absent if none does. */
   readonly unclear?: readonly UnclearError[]
   /** The clients' operations that succeeded after the heal although the check failed. Absent if there were none. */

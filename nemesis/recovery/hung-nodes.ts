@@ -91,13 +91,12 @@ export function hungLimitMs(suspects: readonly NodeId[], options: HungOptions): 
 /** Sends requests to each suspect until it works or the time is over. Calls `done` asynchronously, unless it is cancelled. */
 export function checkHungNodes(
   suspects: readonly NodeId[],
-  options: HungOptions,
+  options: HungOptions & { readonly limitMs: number },
   done: (result: HungResult) => void,
 ): Cancel {
-  const { clock, probes, system, timeoutMs } = options
+  const { clock, limitMs: boundMs, probes, system, timeoutMs } = options
   const works = signOfLife(options, mayHaveResponded)
   const surelyWorks = signOfLife(options, hasSurelyResponded)
-  const boundMs = hungLimitMs(suspects, options)
   const silent = new Set(suspects)
   const working: NodeId[] = []
   const errors = new Map<NodeId, Refusal>()

@@ -36,6 +36,8 @@ export interface RecoveryOptions {
   readonly baseline?: { readonly hasOneLeader: boolean; readonly behind: readonly string[] } | undefined
   /** What else must be over before the system has recovered, in words. */
   readonly unsettled?: () => readonly Lag[]
+  /** Asked before each repetition whether to end the wait now. `behind` is absent until the system has served. */
+  readonly isHopeless?: (behind: readonly Lag[] | undefined) => boolean
   /** Called when the check begins to wait for something else. */
   readonly onWait?: (what: RunWait['what']) => void
   /** Called once, unless the check was cancelled. Always called asynchronously. `failures` has the last error of each node. */
@@ -157,7 +159,6 @@ class Check {
   }
 
   #tryNext(node: NodeId, reply: Exclude<Reply, { type: 'ok' }>): void {
-    const { clock } = this.#options
     this.#lastErrors.set(node, { node, error: reply.error, contact: reply.contact })
     if (reply.type === 'info') {
       this.#connections.get(node)?.close()
@@ -166,7 +167,7 @@ class Check {
     const hinted = reply.type === 'fail' ? this.#nodes.indexOf(reply.leader ?? '') : -1
     // Every third attempt ignores the named leader, because two nodes may name each other forever.
     this.#node = hinted >= 0 && this.#attempt % 3 !== 0 ? hinted : this.#node + 1
-    this.#retry = clock.after(this.#isLate ? lateUs : retryUs, () => this.#probe())
+    this.#repeat(this.#isLate ? lateUs : retryUs, () => this.#probe())
   }
 
   /**
@@ -175,7 +176,7 @@ class Check {
   #awaitOneLeader(): void {
     this.#compareLeaders()
     if (this.#behind.length === 0) this.#finish()
-    else this.#retry = this.#options.clock.after(pollUs, () => this.#awaitOneLeader())
+    else this.#repeat(pollUs, () => this.#awaitOneLeader())
   }
 
   #compareLeaders(): void {
@@ -188,7 +189,7 @@ class Check {
 
   /** Requests the status of all nodes, repeatedly, until each has applied the log up to its target. */
   #poll(): void {
-    const { system, clock } = this.#options
+    const { system } = this.#options
     const nodes = this.#nodes
     const statuses: (NodeStatus | undefined)[] = nodes.map(() => undefined)
     let open = nodes.length
@@ -200,7 +201,7 @@ class Check {
         if (open > 0) return
         this.#compare(nodes, statuses)
         if (this.#behind.length === 0) this.#finish(this.#elapsedMs())
-        else this.#retry = clock.after(this.#isLate ? lateUs : pollUs, () => this.#poll())
+        else this.#repeat(this.#isLate ? lateUs : pollUs, () => this.#poll())
       })
     }
   }
@@ -219,6 +220,13 @@ class Check {
     if (this.#behind.length === 0) this.#compareLeaders()
   }
 
+  #repeat(afterUs: number, step: () => void): void {
+    const { clock, isHopeless } = this.#options
+    if (isHopeless?.(this.#servedMs === undefined ? undefined : this.#behind))
+      this.#finish(undefined, 1000 * Math.floor(this.#elapsedMs() / 1000))
+    else this.#retry = clock.after(afterUs, step)
+  }
+
   get #isLate(): boolean {
     return this.#elapsedMs() > lateAfterMs
   }
@@ -227,8 +235,8 @@ class Check {
     return Math.round((this.#options.clock.monotonicUs() - this.#startUs) / 1000)
   }
 
-  #finish(caughtUpMs?: number): void {
-    const { awaitOp, boundMs, done, probes } = this.#options
+  #finish(caughtUpMs?: number, boundMs = this.#options.boundMs): void {
+    const { awaitOp, done, probes } = this.#options
     const failures = [...this.#lastErrors.values()]
     const errors = refusalsText(failures)
     const unserved =

@@ -17,7 +17,7 @@ import { isAboutLiveness } from '../../../results/store/problems.ts'
 import { contactIn } from '../../../workloads/clients/responses.ts'
 import { expectedCrashNotes } from './crashes.ts'
 import { electionsIn } from './liveness/failover.ts'
-import { hungNotes, needlessFaults } from './reasons.ts'
+import { hungNotes, needlessFaults, shortWaitNotes } from './reasons.ts'
 import type { SessionResult } from './session-result.ts'
 
 const untestedWriteNote =
@@ -50,6 +50,7 @@ export function notesOf(plan: Plan, result: SessionResult): string[] {
     ),
     ...(result.recovery?.isWriteUntested ? [untestedWriteNote] : []),
     ...hungNotes(result),
+    ...shortWaitNotes(result),
     ...unclearNotes(result.recovery?.unclear ?? []),
     ...silentNotes(result),
     ...sparedNotes(events),

@@ -148,6 +148,16 @@ export function hungNotes(result: SessionResult): string[] {
   return exemption === undefined ? [] : [`${hungText(hung)}. This does not count as stuck, because ${exemption}`]
 }
 
+/** Says why a failed recovery may have had less than its whole time. */
+export function shortWaitNotes(result: SessionResult): string[] {
+  const { silent } = result.recovery ?? {}
+  if (silent === undefined || recoveryProblems(result).length === 0) return []
+  const why = silent.isHangKnown
+    ? 'An earlier run of the campaign has waited for the whole limit, so this one did not'
+    : 'Later waits were cut short for that reason'
+  return [`${silent.nodes.join(', ')} let every request time out for ${Math.round(silent.forMs / 1000)} s. ${why}`]
+}
+
 function hungText({ forMs, nodes, refusals }: HungNodes): string {
   const when = `for ${forMs / 1000} s at the end of the run`
   if (refusals === undefined) return `${nodes.join(', ')} had responded earlier, but let every request time out ${when}`

@@ -2,7 +2,9 @@
  * The steps of a session after its faults. Each calls `next` to go on, or `skipRest` if the later steps would show nothing.
  * `Session.start` has their order.
  */
+
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
+import { servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import type { LivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
 import type { Recovery } from '../../../nemesis/plan/plan.ts'
 import type { HungResult } from '../../../nemesis/recovery/hung-nodes.ts'
@@ -69,15 +71,20 @@ export class FinalChecks {
   }
 
   readAllKeys(next: () => void): void {
-    const { baseline, clock, enter, finalReads, timeLimits, plan, skipRest, state } = this.#options
-    const boundMs = timeLimits.recoveryMs()
+    const { baseline, clock, enter, finalReads, timeLimits, plan, skipRest, state, system } = this.#options
+    const nodes = servingNodesOf(system)
+    const hasHung = !hasRecovered(this.#recovery) && timeLimits.hungAmong(nodes).length > 0
+    const boundMs = Math.min(timeLimits.recoveryMs(), hasHung ? timeLimits.stallMs : Infinity)
     // The run has failed, and reads that no node serves would only time out.
     const isDecided = (plan.end?.hasOpenPace && state.hasViolation) || timeLimits.isHurried
     if (isDecided && this.#recovery?.servedMs === undefined) return skipRest()
     enter('final')
     this.#readsBeganUs = clock.monotonicUs()
     state.wait = { what: 'reads', sinceUs: this.#readsBeganUs, limitMs: Math.max(boundMs, finalMs) }
-    finalReads.run({ baseline, boundMs }, next)
+    finalReads.run({ baseline, boundMs }, () => {
+      if (finalReads.unread.length > 0) timeLimits.ranOut(nodes, { sinceUs: this.#readsBeganUs, limitMs: boundMs })
+      next()
+    })
   }
 
   /** Only a black box needs this, as the status of built-in nodes shows a hang. */

@@ -1,6 +1,6 @@
 /** Runs a session against a model of a replicated store, which has elections and quorums but no messages. */
 
-import type { NodeId, NodeStatus } from '../../../cluster/interfaces/system.ts'
+import type { NodeId, NodeStatus, System } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { Scheduler } from '../../../cluster/runtimes/sim/scheduler.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
@@ -32,6 +32,8 @@ export interface Model {
   readonly idleMs?: number
   /** Replaces the response of a node that runs. */
   instead?(call: Call, state: { hasRestarted: boolean }): Answer | undefined
+  /** A node that hangs lets each request time out, also that for its status. It takes no part in the cluster. */
+  readonly hangs?: { readonly node: NodeId; readonly fromUs: number; readonly toUs?: number }
   readonly forwards?: boolean
   /** The definition has neither `leads` nor `applied`. */
   readonly isBare?: boolean
@@ -130,8 +132,12 @@ class ModelCluster {
       nodes,
       scheduler,
       answer: (call) => this.#answer(call),
-      ...(!model.isBare && { status }),
     })
+    const askStatus: System['status'] = (node, timeoutMs, done) => {
+      if (this.#hangs(node)) scheduler.after(1000 * timeoutMs, () => done(undefined))
+      else scheduler.after(1000, () => done(status(node)))
+    }
+    if (!model.isBare) Object.assign(this.system, { status: askStatus })
     const erase = (node: NodeId, done: () => void): void => {
       this.#applied.delete(node)
       this.system.emit({ type: 'node-wiped', node })
@@ -175,6 +181,7 @@ class ModelCluster {
     const { forwards, instead, slowMs = 0, toCommit = this.#majority, toRead = toCommit } = this.#model
     const { node, request } = call
     if (this.#away.has(node)) return { type: 'fail', error: 'connection refused', contact: 'not-sent' }
+    if (this.#hangs(node)) return 'silent'
     const other = instead?.(call, { hasRestarted: this.#restarted.has(node) })
     if (other !== undefined) return other
     const peers = this.#peersOf(this.#leader)
@@ -213,8 +220,14 @@ class ModelCluster {
   }
 
   #peersOf(node: NodeId | undefined): NodeId[] {
-    if (node === undefined || this.#away.has(node)) return []
-    return this.system.nodes.filter((other) => !this.#away.has(other) && !this.#cuts.has(`${node} ${other}`))
+    const works = (each: NodeId): boolean => !this.#away.has(each) && !this.#hangs(each)
+    if (node === undefined || !works(node)) return []
+    return this.system.nodes.filter((other) => works(other) && !this.#cuts.has(`${node} ${other}`))
+  }
+
+  #hangs(node: NodeId): boolean {
+    const { node: hung, fromUs = 0, toUs = Infinity } = this.#model.hangs ?? {}
+    return node === hung && fromUs <= this.#clock.monotonicUs() && this.#clock.monotonicUs() < toUs
   }
 
   get #majority(): number {

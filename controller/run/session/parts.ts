@@ -1,13 +1,16 @@
 /** Creates the clients, the schedule and the checks of a session when its nodes have started, and connects them. */
+
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Random } from '../../../cluster/base/random.ts'
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
+import { servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { probeValue } from '../../../cluster/interfaces/workload-spec.ts'
 import { TimeLimits } from '../../../nemesis/liveness/time-limits.ts'
 import { openingOf } from '../../../nemesis/plan/plan.ts'
-import { type Baseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
+import { type Baseline, hasTimedOut, probesOf } from '../../../nemesis/recovery/baseline.ts'
 import { remainingBackoffMs } from '../../../nemesis/recovery/recovery.ts'
+import { Silence } from '../../../nemesis/recovery/silence.ts'
 import { Schedule } from '../../../nemesis/schedule.ts'
 import { isAcknowledgedWrite } from '../../../nemesis/triggers.ts'
 import { History } from '../../../workloads/clients/history.ts'
@@ -49,7 +52,9 @@ export interface PartsOptions extends SessionOptions, Startup {
 }
 
 /** The schedule sets its timers at once. Simulated histories depend on the order in which the parts are created. */
-export function createParts(options: PartsOptions): SessionParts {
+export function createParts(given: PartsOptions): SessionParts {
+  const silence = silenceOf(given)
+  const options = { ...given, system: silence?.system ?? given.system }
   const { baseline, clock, events, isSimulated = false, kind, leaders, parts, plan, random, state, system } = options
   const { workload } = parts
   const { startUs } = state
@@ -73,7 +78,7 @@ export function createParts(options: PartsOptions): SessionParts {
     isInMemory: kind.audit && kind.audit.durable === false,
     rotation: plan.rotation,
     checkLiveness: (livenessCheck, aftermath) => livenessChecks.checkLiveness(livenessCheck, aftermath),
-    system,
+    system: given.system,
     clock,
     startUs,
     onMistake: options.onMistake,
@@ -84,6 +89,7 @@ export function createParts(options: PartsOptions): SessionParts {
     ...options.ending,
     plan,
     isSimulated,
+    silence,
     startMs: options.startMs,
     timeoutMs: probes.timeoutMs,
     catchesUpIdle: kind.promises?.catchesUpIdle,
@@ -93,6 +99,13 @@ export function createParts(options: PartsOptions): SessionParts {
   const recoveryCheck = new RecoveryCheck({ ...run, ...probes })
   const livenessChecks = new LivenessChecks(run)
   return { clients, schedule, timeLimits, livenessChecks, recoveryCheck, finalReads, baseline }
+}
+
+/** In some systems, a healthy follower answers nothing. */
+function silenceOf({ baseline, clock, system }: PartsOptions): Silence | undefined {
+  if (baseline === undefined || baseline.refusals.some(hasTimedOut)) return undefined
+  const { responding = system.nodes } = baseline
+  return servingNodesOf(system).every((node) => responding.includes(node)) ? new Silence(system, clock) : undefined
 }
 
 /** The requests that show whether the system serves. */

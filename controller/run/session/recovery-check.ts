@@ -17,6 +17,7 @@ import {
   suspectsOf,
   unclearNodes,
 } from '../../../nemesis/recovery/hung-nodes.ts'
+import type { Lag } from '../../../nemesis/recovery/lag.ts'
 import type { RecoveryOptions } from '../../../nemesis/recovery/recovery.ts'
 import { refusalsText } from '../../../nemesis/recovery/refusals.ts'
 import type { Schedule } from '../../../nemesis/schedule.ts'
@@ -46,6 +47,8 @@ export class RecoveryCheck {
   readonly #mainWrite: string | undefined
   /** When the last check began, on the history's clock. */
   #healedUs = 0
+  /** A check has ended before its limit, because it waited for a node that answers nothing. */
+  #isCutShort = false
 
   constructor(options: RecoveryCheckOptions) {
     this.#options = options
@@ -66,11 +69,14 @@ export class RecoveryCheck {
    * further op will be recorded.
    */
   begin({ isHistoryOver }: { readonly isHistoryOver: boolean }, done: (recovery: Recovery) => void): Cancel {
-    const { clock, timeLimits, probes, schedule, startUs, system } = this.#options
+    const { clock, timeLimits, probes, schedule, startUs, state, system } = this.#options
     let cancel: Cancel
     const end = (recovery: Recovery): void => {
       const hasFailed = !hasRecovered(recovery) || recovery.absent !== undefined
       const boundMs = recovery.boundMs + (hasFailed ? timeLimits.waitedMs : 0)
+      // The nodes may only have waited for the absent ones, so this short wait proves nothing.
+      if (this.#isCutShort && recovery.servedMs === undefined && timeLimits.hasFailedMajority)
+        state.hasBriefRecovery = true
       timeLimits.sawRecovery({ hasFailed })
       done({ ...recovery, boundMs })
     }
@@ -111,15 +117,31 @@ export class RecoveryCheck {
     }
     const suspects = suspectsOf(options)
     if (suspects.length === 0) return unclearNodes(options)
-    const limitMs = hungLimitMs(suspects, options)
+    const leftMs = Math.max(2 * timeoutMs, ...suspects.map((node) => timeLimits.silenceLeftMs(node)))
+    const limitMs = Math.min(hungLimitMs(suspects, options), 1000 * Math.ceil(leftMs / 1000))
+    if (leftMs < Infinity) timeLimits.silence?.abandon(suspects)
     this.#options.state.wait = { what: 'response', nodes: suspects, sinceUs: clock.monotonicUs(), limitMs }
-    return checkHungNodes(suspects, options, done)
+    return checkHungNodes(suspects, { ...options, limitMs }, done)
+  }
+
+  /** The nodes that were not waited for any longer. */
+  get #silent(): Pick<Recovery, 'silent'> {
+    const { isHangKnown, silence } = this.#options.timeLimits
+    // A node that has answered since matters only if its silence has shortened the recovery.
+    const silent = [...(silence?.abandoned ?? [])].filter(
+      ([node]) => silence?.isGivenUp(node) || this.#isCutShort || isHangKnown,
+    )
+    if (silent.length === 0) return {}
+    const nodes = silent.map(([node]) => node).sort()
+    const forMs = Math.round(Math.min(...silent.map(([, ms]) => ms)))
+    return { silent: { nodes, forMs, ...(isHangKnown && { isHangKnown }) } }
   }
 
   /** Adds what the rest of the history shows about a recovery. */
   completed(recovery: Recovery): Recovery {
     const { clients, system } = this.#options
-    return withLaterService(recovery, { history: clients.history.events, healedUs: this.#healedUs, system })
+    const served = withLaterService(recovery, { history: clients.history.events, healedUs: this.#healedUs, system })
+    return { ...served, ...this.#silent }
   }
 
   /** Whether the probes only read, although the system has accepted writes. A run that has failed needs no such proof. */
@@ -171,6 +193,10 @@ export class RecoveryCheck {
   #check(given: Pick<RecoveryOptions, 'done'> & Partial<RecoveryOptions>): Cancel {
     const { baseline, clients, clock, probes, schedule, state, system, timeLimits, timeoutMs } = this.#options
     const [sinceUs, boundMs] = [clock.monotonicUs(), timeLimits.recoveryMs()]
+    const done: RecoveryOptions['done'] = (recovery, failures) => {
+      if (!hasRecovered(recovery)) timeLimits.ranOut(servingNodesOf(system), { sinceUs, limitMs: boundMs })
+      given.done(recovery, failures)
+    }
     return checkFullRecovery({
       system,
       clock,
@@ -180,13 +206,28 @@ export class RecoveryCheck {
       baseline,
       unsettled: () => schedule.unsettled(),
       awaitOp: this.hasProbes ? undefined : (served) => this.#awaitOp(() => true, served),
+      isHopeless: (behind) => {
+        this.#isCutShort = this.#isHopeless(behind)
+        return this.#isCutShort
+      },
       onWait: (what) => {
+        timeLimits.silence?.giveChance()
         state.wait = { what, sinceUs, limitMs: boundMs }
         // Further writes could cure a node that is behind.
         if (what !== 'service' && this.hasProbes) clients.stop()
       },
       ...given,
+      done,
     })
+  }
+
+  /** A system that has yet to serve keeps its whole time, unless the run or its campaign has already failed. */
+  #isHopeless(behind: readonly Lag[] | undefined): boolean {
+    const { system, timeLimits } = this.#options
+    const hung = timeLimits.hungAmong(servingNodesOf(system))
+    if (hung.length === 0) return false
+    if (behind === undefined) return timeLimits.hasFailedMajority || timeLimits.isHangKnown
+    return behind.every(({ node }) => node === undefined || hung.includes(node))
   }
 }
 
