@@ -14,7 +14,7 @@ import { doRunsWith, passedRun, type WhyMissed } from '../../campaign/schedule/s
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { definitionWith } from '../../planning/suite/suite.fixture.ts'
 import type { DoRuns } from '../../run/parallel/do-runs.ts'
-import { resultOf } from './result.ts'
+import { brokenResult, resultOf } from './result.ts'
 
 beforeAll(() => assumeMachine({}))
 
@@ -135,4 +135,16 @@ test('an undecided call says why, and its line for the definition makes the next
   const second = await call({ system: definitionWith(line), doRuns })
   expect([second.outcome, inState(second.tests, 'not reached')]).toEqual(['passed', []])
   expect(inState(second.tests, 'does not apply').map(testTitle)).toEqual(expect.arrayContaining(unreached))
+})
+
+test('a doubt of the probe blames neither side, and offers the run that reports a bug of the store', () => {
+  const log = vi.spyOn(console, 'log').mockReturnValue()
+  onTestFinished(() => log.mockRestore())
+  const asked = { system: 'kv.yaml', root: 'runs', firstSeed: '1', set: { bug: 'x' }, typed: [], isWatched: false }
+  const result = brokenResult(asked, { mode: 'sim', doubted: { nodes: 1 } })
+  expect(result.text).toMatch(/^Either the definition or the store is wrong/)
+  expect(commandsIn(result)).toEqual([
+    '  npx faultline test kv.yaml',
+    '  npx faultline run --system kv.yaml --nodes 1 --faults none --set bug=x --root runs',
+  ])
 })
