@@ -220,7 +220,7 @@ async function expectRepeat(dir: string, root: string, typedThere: typeof typed)
   const { exitCode } = jsonIn(dir, 'summary.json')
   const repeated = await typedThere('simulate', '--plan', join(dir, 'plan.json'), '--root', root)
   expect(repeated).toMatchObject({ code: exitCode })
-  expect(jsonIn(root, 'latest/plan.json')).toEqual(jsonIn(dir, 'plan.json'))
+  expect(jsonIn(root, 'latest/plan.json')).toEqual(migratedPlan(jsonIn(dir, 'plan.json')))
 }
 
 describe('the project that 4cf280b has left', { tags: ['slow'] }, () => {
