@@ -7,7 +7,7 @@ import { faultIn } from './registry.ts'
 
 /** `known` has the faults that the plan may name. */
 export function setupOf(plan: Plan, workload: WorkloadSpec, known: Readonly<Record<string, Fault>>): Setup {
-  const { clientBehavior: { sessionTtl } = {}, opTimeoutMs, seed, system } = plan
+  const { retries: { sessionTtl } = {}, opTimeoutMs, seed, system } = plan
   const names = new Set(faultsOf(plan).map(({ fault }) => fault))
   return {
     nodes: nodeNames(system),

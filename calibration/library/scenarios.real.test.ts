@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { storedPlan } from '../../controller/tests/fixtures/stored-plans.ts'
-import { withClientBehavior } from '../../nemesis/plan/plan.ts'
+import { withRetries } from '../../nemesis/plan/plan.ts'
 
 const system = join(import.meta.dirname, 'kv.yaml')
 const flags = '--seed v6-plain-1 --clients 3 --with rate=10 --set snapshotEvery=10'
@@ -54,7 +54,7 @@ test('split-vote gives a hint for same-term-clears-vote, and none for the correc
 test('an append that was applied twice is shown as repeated', { tags: ['long'] }, async () => {
   const more = '--workload append --faults kill:all --time 8 --with opsPerKey=100 --set bug=sessions-not-in-snapshot'
   const [plan] = plansOfCommand(['simulate', '--system', system, ...`${flags} ${more}`.split(' ')])
-  const { outcome } = await runSimulated(withClientBehavior(plan!, { repeatShare: 0.5 }))
+  const { outcome } = await runSimulated(withRetries(plan!, { repeatShare: 0.5 }))
   expect(outcome.cause).toMatch(/double apply.* was sent again with the same client id and serial/)
   expect(outcome.repeatedWrites).toBeGreaterThan(0)
 })

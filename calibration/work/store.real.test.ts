@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { runsFor } from '../../controller/planning/suite/runs.ts'
 import { suiteOf } from '../../controller/planning/suite/suite.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
-import { type Plan, withClientBehavior } from '../../nemesis/plan/plan.ts'
+import { type Plan, withRetries } from '../../nemesis/plan/plan.ts'
 import type { Step } from '../../nemesis/plan/scenario.ts'
 
 const system = join(import.meta.dirname, 'kv.yaml')
@@ -47,7 +47,7 @@ test.for([
   const plan = planOfTest('reboot', bug)
   const scenarios = { ...plan.scenarios!, list: [{ id: 's1', name: 'stall', steps }] }
   const { outcome, repeatedWrites } = await outcomeOf(
-    withClientBehavior({ ...plan, scenarios, opTimeoutMs: 200 }, { repeatShare: 0 }),
+    withRetries({ ...plan, scenarios, opTimeoutMs: 200 }, { repeatShare: 0 }),
   )
   expect([outcome, Number(repeatedWrites) > 0]).toEqual([expected, true])
 })

@@ -11,6 +11,7 @@ import { rowOf } from '../../results/findings/rows.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
 import { listRuns, readRun } from '../../results/store/load.ts'
 import { hasOtherSeed } from '../../results/store/migrations/fields.ts'
+import { migratedPlan } from '../../results/store/migrations/plan.ts'
 import { type CampaignSummary, readCampaign } from '../../results/text/campaign/of-campaign.ts'
 import { reportText } from '../../results/text/run/text.ts'
 import { readLedger } from '../investigate/ledger/ledger.ts'
@@ -94,7 +95,8 @@ function factsOfSighting({ campaign, status, hits, runs, groups, first }: Sighti
 }
 
 function factsOfFinding({ signature, outcome, sightings, example: { run, rate, plan }, issue, confirmation }: Finding) {
-  return { signature, outcome, run, rate, plan, confirmation, issue: issue?.name, seen: sightings.map(factsOfSighting) }
+  const seen = sightings.map(factsOfSighting)
+  return { signature, outcome, run, rate, plan: migratedPlan(plan), confirmation, issue: issue?.name, seen }
 }
 
 function factsOfCampaign({ passed, exitCode, planned, finished, outcomes, runs, findings = [] }: CampaignSummary) {

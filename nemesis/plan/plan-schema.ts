@@ -135,10 +135,8 @@ const share = 'a share from 0 to 1'
 const optionalShare = v.optional(v.pipe(v.number(share), v.minValue(0, share), v.maxValue(1, share)))
 const probability = 'a probability from 0 to 1'
 
-const clientBehavior = object({
+const retries = object({
   sessionTtl: v.optional(v.pipe(wholeAbove0, within32Bits)),
-  patienceMs: v.optional(v.pipe(above0, withinWeek)),
-  readBackShare: optionalShare,
   repeatShare: optionalShare,
   prefersLeader: v.optional(v.boolean()),
 })
@@ -195,7 +193,9 @@ const plan = object({
   clients: wholeAbove0,
   durationMs: v.pipe(above0, withinWeek),
   opTimeoutMs: v.pipe(above0, withinWeek),
-  clientBehavior: v.optional(clientBehavior),
+  patienceMs: v.optional(v.pipe(above0, withinWeek)),
+  readBackShare: optionalShare,
+  retries: v.optional(retries),
   availability: optionalShare,
   recoveryMs: v.pipe(above0, withinWeek),
   end: v.optional(end),

@@ -54,12 +54,8 @@ export interface PlannedFault {
 export const openSettings = ['nodes', 'workload', 'clients'] as const
 export type OpenSetting = (typeof openSettings)[number]
 
-/** How the clients send the operations of the workload. */
-export interface ClientBehavior {
-  /** Every third client waits this long for its writes in the main phase, so that it sees late responses. Default: none does. */
-  readonly patienceMs?: number
-  /** The share of acknowledged writes that an extra client reads at once, at another node. Default: none. */
-  readonly readBackShare?: number
+/** How the clients go on after a request: where they send the next one, and whether they send it again. */
+export interface Retries {
   /** The share of acknowledged writes that are sent again with the same ids, as all indeterminate ones then are. Default: none. */
   readonly repeatShare?: number
   /** The clients retry in sessions, which expire after this many log entries. Default: they send each op once. */
@@ -108,11 +104,15 @@ export interface Plan {
   /** The budget for the large payloads that scenarios write. Default: 6 MB. */
   readonly backlogBytes?: number
   readonly clients: number
-  readonly clientBehavior?: ClientBehavior
+  readonly retries?: Retries
   /** Length of the main phase. */
   readonly durationMs: number
   /** An op without an answer after this time is indeterminate. */
   readonly opTimeoutMs: number
+  /** Every third client waits this long for its writes in the main phase, so that it sees late responses. Default: none does. */
+  readonly patienceMs?: number
+  /** The share of acknowledged writes that an extra client reads at once, at another node. Default: none. */
+  readonly readBackShare?: number
   /** The share of requests that must succeed, from 0 to 1. Default: failed requests are no finding. */
   readonly availability?: number
   /** A system that has not recovered this long after the last heal counts as stuck. */
@@ -193,8 +193,8 @@ export function withEnd(plan: Plan, changes: Changes<EndPolicy>): Plan {
   return withGroup(plan, 'end', changes)
 }
 
-export function withClientBehavior(plan: Plan, changes: Changes<ClientBehavior>): Plan {
-  return withGroup(plan, 'clientBehavior', changes)
+export function withRetries(plan: Plan, changes: Changes<Retries>): Plan {
+  return withGroup(plan, 'retries', changes)
 }
 
 export function withPlanning(plan: Plan, changes: Changes<Planning>): Plan {
@@ -202,7 +202,7 @@ export function withPlanning(plan: Plan, changes: Changes<Planning>): Plan {
 }
 
 /** An empty group is left out, so that plans with the same meaning are equal. */
-function withGroup(plan: Plan, name: 'end' | 'clientBehavior' | 'planning', changes: object): Plan {
+function withGroup(plan: Plan, name: 'end' | 'retries' | 'planning', changes: object): Plan {
   const { [name]: before, ...others } = plan
   const fields = Object.entries({ ...before, ...changes }).filter(([, value]) => value !== undefined)
   return fields.length === 0 ? others : { ...plan, [name]: Object.fromEntries(fields) }

@@ -78,7 +78,7 @@ async function isValid(usual: Plan): Promise<boolean> {
     workload,
     durationMs: 2000,
     recoveryMs: 3000,
-    clientBehavior: { ...usual.clientBehavior, prefersLeader: true },
+    retries: { ...usual.retries, prefersLeader: true },
   }
   const storm = new AbortController()
   const untilS = cpuSeconds() + stormCpuS

@@ -1,13 +1,6 @@
 /** The ways to make a loop smaller. */
 import type { LivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
-import {
-  type ClientBehavior,
-  faultsOf,
-  type Plan,
-  payloadsOf,
-  withClientBehavior,
-  withPayloads,
-} from '../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan, payloadsOf, type Retries, withPayloads, withRetries } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario, Step } from '../../../nemesis/plan/scenario.ts'
 import { withoutSteps, withTasks } from '../../planning/inputs/fewer-faults.ts'
 import { defaults } from '../../planning/inputs/options.ts'
@@ -60,7 +53,7 @@ export const finePasses: readonly Pass[] = [
   (loop) => fewerOps(loop, 'keys', [1]),
   inEachScenario(fewerWaits),
   withoutExtras,
-  (loop) => withoutBehavior(loop, 'sessionTtl'),
+  (loop) => withoutRetries(loop, 'sessionTtl'),
   startingEarlier,
   shorterFaults,
   (loop) => fewerOps(loop, 'rate', [1, 2, 5, 10]),
@@ -177,15 +170,19 @@ function withoutExtras(loop: Loop): Loop[] {
   const { opTimeoutMs } = defaults
   return [
     ...(sweep === undefined && Object.keys(extras).length === 0 ? [] : [{ ...loop, plan: plain }]),
-    ...(['repeatShare', 'readBackShare', 'patienceMs'] as const).flatMap((field) => withoutBehavior(loop, field)),
+    ...withoutRetries(loop, 'repeatShare'),
+    ...(['readBackShare', 'patienceMs'] as const).flatMap((field) => {
+      const { [field]: value, ...without } = loop.plan
+      return value === undefined ? [] : { ...loop, plan: without }
+    }),
     // A shorter timeout than the system needs would make the passes of a reproducer vacuous.
     ...(plan.opTimeoutMs < opTimeoutMs ? [changed(loop, { opTimeoutMs })] : []),
   ]
 }
 
-function withoutBehavior({ plan, ...loop }: Loop, field: keyof ClientBehavior): Loop[] {
-  if (plan.clientBehavior?.[field] === undefined) return []
-  return [{ ...loop, plan: withClientBehavior(plan, { [field]: undefined }) }]
+function withoutRetries({ plan, ...loop }: Loop, field: keyof Retries): Loop[] {
+  if (plan.retries?.[field] === undefined) return []
+  return [{ ...loop, plan: withRetries(plan, { [field]: undefined }) }]
 }
 
 /** Begins the timed faults sooner, and ends a run that does not repeat them by as much earlier. */

@@ -4,7 +4,7 @@ import { optionsToStore, readOptions } from '../../../cluster/base/settings.ts'
 import { withUpgradeSpecs } from '../../../cluster/base/upgrade.ts'
 import { setting, UsageError } from '../../../cluster/base/usage.ts'
 import { type Mode, onMachine } from '../../../cluster/interfaces/runtime.ts'
-import { faultsOf, nodeNames, type Plan, planVersion, withClientBehavior } from '../../../nemesis/plan/plan.ts'
+import { faultsOf, nodeNames, type Plan, planVersion, withRetries } from '../../../nemesis/plan/plan.ts'
 import { faultIn, isExtra, nameIn } from '../../../nemesis/registry.ts'
 import { optionsFor, workloadOptions } from '../../../workloads/definition/options.ts'
 import { promisedIsolation } from './expected-isolation.ts'
@@ -65,7 +65,7 @@ export function validPlan(stored: Plan, use: PlanUse): Plan {
       systemOptions: options,
       workload: plan.workload.name,
       workloadOptions: plan.workload.options,
-      sessionTtl: plan.clientBehavior?.sessionTtl ?? 0,
+      sessionTtl: plan.retries?.sessionTtl ?? 0,
     },
   )
   checkTargets(subject, { ...plan, system: checked.system })
@@ -139,7 +139,7 @@ export function planWithoutFaults(subject: Subject, settings: Settings): Plan {
   }
   // The check of availability needs requests at every node.
   const prefersLeader = (settings.prefersLeader ?? subject.preset.prefersLeader) && availability === undefined
-  return withClientBehavior(plan, { ...(sessionTtl > 0 && { sessionTtl }), ...(prefersLeader && { prefersLeader }) })
+  return withRetries(plan, { ...(sessionTtl > 0 && { sessionTtl }), ...(prefersLeader && { prefersLeader }) })
 }
 
 /** Returns the system as a plan stores it, with secrets by name, and the values of its options. */

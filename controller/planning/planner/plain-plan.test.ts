@@ -257,5 +257,5 @@ test.each<[Partial<PlanOptions>, true | undefined]>([
   [{ prefersLeader: true }, true],
   [{ prefersLeader: true, availability: 'total' }, undefined],
 ])('with %o, prefersLeader of the plan is %s', (options, expected) => {
-  expect(planOf({ seed: '1', ...options }).clientBehavior?.prefersLeader).toBe(expected)
+  expect(planOf({ seed: '1', ...options }).retries?.prefersLeader).toBe(expected)
 })

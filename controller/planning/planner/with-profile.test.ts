@@ -35,7 +35,7 @@ test('no profile overrides a flag', () => {
   const given = { clients: 4, durationMs: 25_000, opTimeoutMs: 700 }
   for (const plan of plansOf({ ...given, isSimulated: true, nodes: 5, workload: 'append' })) {
     expect(plan).toMatchObject({ ...given, system: { nodes: 5 }, workload: { name: 'append' } })
-    expect(plan.clientBehavior?.patienceMs ?? plan.clientBehavior?.readBackShare).toBeUndefined()
+    expect(plan.patienceMs ?? plan.readBackShare).toBeUndefined()
   }
   expect(faultsIn(plansOf({ isSimulated: true, faults: ['partition'] }))).toEqual(new Set(['partition']))
   expect(new Set(scenariosIn(plansOf({ scenarios: ['tie'] })))).toEqual(new Set(['tie']))
@@ -51,13 +51,9 @@ test('no profile overrides the limits of a definition', () => {
 
 test('clients differ in each run, and writes are repeated only after a promise', () => {
   const plans = plansOf({})
-  expect(
-    plans.filter(({ clientBehavior: { patienceMs, readBackShare } = {} }) => !patienceMs || !readBackShare),
-  ).toEqual([])
-  expect(plans.some(({ clientBehavior }) => clientBehavior?.repeatShare)).toBe(false)
-  expect(
-    plansOf({ system: 'calibration/library/kv.yaml' }).some(({ clientBehavior }) => clientBehavior?.repeatShare),
-  ).toBe(true)
+  expect(plans.filter(({ patienceMs, readBackShare }) => !patienceMs || !readBackShare)).toEqual([])
+  expect(plans.some(({ retries }) => retries?.repeatShare)).toBe(false)
+  expect(plansOf({ system: 'calibration/library/kv.yaml' }).some(({ retries }) => retries?.repeatShare)).toBe(true)
 })
 
 test('a run with hiccup ends with a restart, also if a flag names the scenario', () => {

@@ -90,7 +90,7 @@ test('the phase waits for a burst, whose timeouts reuse no process', () => {
 })
 
 test('only the writes of every third client have the long timeout', () => {
-  const { clock, events } = begin({ plan: { clientBehavior: { patienceMs: 3000 } }, answer: () => 'silent' })
+  const { clock, events } = begin({ plan: { patienceMs: 3000 }, answer: () => 'silent' })
   clock.runUntil(20e6)
   const longWaits = [...Map.groupBy(events, ({ process }) => process).values()].flatMap(([call, end]) =>
     end && end.timeUs - call!.timeUs > 1e5 ? `${end.client} ${end.f} ${end.timeUs - call!.timeUs}` : [],
@@ -99,7 +99,7 @@ test('only the writes of every third client have the long timeout', () => {
 })
 
 test('the first write of a new leader is read at the old one', () => {
-  const { clock, cues, system } = begin({ plan: { clientBehavior: { readBackShare: 0 } } })
+  const { clock, cues, system } = begin({ plan: { readBackShare: 0 } })
   cues.silence()
   system.elect('n3', 1)
   system.elect('n1', 2)
@@ -120,7 +120,7 @@ test.each([
   const serials = new Map<number, number>()
   const { clients, clock, events } = begin({
     exactlyOnce,
-    plan: { clientBehavior: { repeatShare: 0.3 } },
+    plan: { retries: { repeatShare: 0.3 } },
     answer({ ids: { clientId, serial }, number, request: { f, key, value }, timeUs }) {
       if (f === 'read') return { type: 'ok', output: { value: data.get(key)?.join('') ?? null } }
       if (number % 23 === 22) return { type: 'fail', error: 'refused', contact: 'responded' }

@@ -96,7 +96,7 @@ export class Clients {
       random: random.fork('repeats'),
       operations: workload.operations,
       cues: this.cues,
-      share: exactlyOnce ? plan.clientBehavior?.repeatShare : undefined,
+      share: exactlyOnce ? plan.retries?.repeatShare : undefined,
     })
   }
 
@@ -200,15 +200,13 @@ export class Clients {
   #timeLimitsOf(client: number, { f }: Request): number | undefined {
     const { plan, workload } = this.#options
     if (this.#awaited) return Math.max(plan.opTimeoutMs, this.#awaited.timeoutMs)
-    return this.#isMain && client % 3 === 2 && !workload.operations[f]?.readOnly
-      ? plan.clientBehavior?.patienceMs
-      : undefined
+    return this.#isMain && client % 3 === 2 && !workload.operations[f]?.readOnly ? plan.patienceMs : undefined
   }
 
   /** The first write after a change of leader is always read at the old one, which may serve stale data only briefly. */
   #readBack(writer: NodeId | undefined): void {
     const { clock, leaders, plan, system } = this.#options
-    const share = plan.clientBehavior?.readBackShare
+    const share = plan.readBackShare
     if (share === undefined) return
     const random = this.#readBackRandom
     const others = servingNodesOf(system).filter((node) => node !== writer)

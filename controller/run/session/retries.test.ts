@@ -56,7 +56,7 @@ function play(workload: Workload, answer: (call: Call) => Answer, given: Record<
     ...examplePlan,
     clients: 3,
     opTimeoutMs: 100,
-    clientBehavior: { repeatShare: 0.15 },
+    retries: { repeatShare: 0.15 },
     workload: { name: '', options },
   }
   const history: History = new History({ clock, startUs: 0, clients: 3, sink: (event) => clients.observe(event) })

@@ -255,7 +255,7 @@ export class Session {
     const generator = parts.workload.generator(plan.workload.options, random.fork('workload'))
     const spread = plan.availability === undefined ? generator : atEveryNode(generator)
     clients.run(
-      { generator: spread, prefersLeader: plan.clientBehavior?.prefersLeader },
+      { generator: spread, prefersLeader: plan.retries?.prefersLeader },
       () => this.phase === 'main' && this.#leaveMain(),
     )
     if (!plan.scenarios?.endsMain)

@@ -33,6 +33,6 @@ defaults: { faults: ['kill:n2'], timeLimitS: 4, faultLengthMs: 500, opTimeoutMs:
   const { stdout } = await launch(args, { cwd: root })
   expect(readSmallFiles(join(root, latest)), stdout).toMatchObject({
     outcome: { outcome: 'valid' },
-    plan: { durationMs: 4000, opTimeoutMs: 10_000, clientBehavior: { prefersLeader: true } },
+    plan: { durationMs: 4000, opTimeoutMs: 10_000, retries: { prefersLeader: true } },
   })
 })

@@ -255,7 +255,7 @@ function runPanel(run: LoadedRun): Html {
   const { system, workload } = plan
   const { git, mode, startedAt, faultline, node, platform, command } = environment
   const options = [system, workload].flatMap((part) => Object.entries(part.options).map((option) => option.join('=')))
-  const { sessionTtl } = plan.clientBehavior ?? {}
+  const { sessionTtl } = plan.retries ?? {}
   const retries = sessionTtl ? `; they retry, in sessions that expire after ${sessionTtl} log entries` : ''
   const facts: [string, string | Html][] = [
     ...factsOf(run),

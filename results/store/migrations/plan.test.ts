@@ -4,12 +4,12 @@ import { examplePlan } from '../examples.fixture.ts'
 import { asVersion1, migratedPlan } from './plan.ts'
 
 const old = { ...examplePlan, plan: 1 }
-const clientBehavior = { patienceMs: 6000, prefersLeader: true, readBackShare: 0.1, repeatShare: 0.2, sessionTtl: 10 }
+const retries = { prefersLeader: true, repeatShare: 0.2, sessionTtl: 10 }
 const planning = { hasDrawnFaults: true, leftOut: { kill: 'no data' }, openSettings: ['nodes'], without: ['disk'] }
 
 test.each<[object, object]>([
   [{}, {}],
-  [clientBehavior, { clientBehavior }],
+  [retries, { retries }],
   [planning, { planning }],
   [{ endsAtViolation: false, hasOpenRecovery: false }, {}],
   [{ endsAtViolation: true }, { end: { atViolation: 'heal' } }],
@@ -36,7 +36,7 @@ test.each([true, false, undefined])(
   'the ledger hashes the same fields as before. Ends at a rule: %s',
   (endsAtBrokenRule) => {
     const waits = { hasOpenRecovery: true, hasOpenPace: true, hasBriefWaits: true }
-    const hashed = { ...old, ...clientBehavior, ...planning, ...waits, endsAtBrokenRule }
+    const hashed = { ...old, ...retries, ...planning, ...waits, endsAtBrokenRule }
     const others = { endsAtViolation: true, endsSoonAfter: 'violation', hurriesAfterCrash: true, overtimeMs: 5 }
     expect(asVersion1(migratedPlan({ ...hashed, ...others }))).toEqual(hashed)
   },

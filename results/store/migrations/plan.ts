@@ -11,11 +11,11 @@ export function migratedPlan<Stored>(stored: Stored): Stored {
 
 /** The layout from which the ledger's ids are hashed. It has only those parts of the end that an id depends on. */
 export function asVersion1(plan: object): Fields {
-  const { clientBehavior, end, planning, ...others }: Fields = { ...plan }
+  const { retries, end, planning, ...others }: Fields = { ...plan }
   const { atBrokenRule, hasBriefWaits, hasOpenPace, recovery } = fieldsOf(end)
   return {
     ...others,
-    ...fieldsOf(clientBehavior),
+    ...fieldsOf(retries),
     ...fieldsOf(planning),
     plan: 1,
     endsAtBrokenRule: atBrokenRule === 'heal' ? true : atBrokenRule === 'go on' ? false : undefined,
@@ -26,14 +26,14 @@ export function asVersion1(plan: object): Fields {
 }
 
 function fromVersion1(stored: Fields): Fields {
-  const { patienceMs, prefersLeader, readBackShare, repeatShare, sessionTtl, ...withoutClients } = stored
+  const { prefersLeader, repeatShare, sessionTtl, ...withoutClients } = stored
   const { hasDrawnFaults, leftOut, openSettings, without, ...withoutPlanning } = withoutClients
   const { endsAtBrokenRule, endsAtViolation, endsSoonAfter, ...withoutEnds } = withoutPlanning
   const { hasBriefWaits, hasOpenPace, hasOpenRecovery, hurriesAfterCrash, overtimeMs, ...others } = withoutEnds
   return {
     ...others,
     plan: 2,
-    ...group('clientBehavior', { patienceMs, prefersLeader, readBackShare, repeatShare, sessionTtl }),
+    ...group('retries', { prefersLeader, repeatShare, sessionTtl }),
     ...group('planning', { hasDrawnFaults, leftOut, openSettings, without }),
     ...group('end', {
       atViolation: endsSoonAfter ? 'hurry' : endsAtViolation ? 'heal' : undefined,

@@ -125,7 +125,7 @@ function drawWithOwnFaults(reproducer: Reproduced, random: Random, scope: Scope)
 function settingsFor(reproducer: Reproduced, random: Random, scope: Scope): Omit<PlanOptions, 'seed'> {
   const original = originalOf(reproducer)
   const { availability, clients, isAudited, opTimeoutMs, system, workload } = original
-  const { prefersLeader, sessionTtl = 0 } = original.clientBehavior ?? {}
+  const { prefersLeader, sessionTtl = 0 } = original.retries ?? {}
   const { keys: _keys, rate: _rate, ...chosen } = workload.options
   const { hasDrawnFaults, openSettings: open = [] } = original.planning ?? {}
   const load = hasDrawnFaults

@@ -2,7 +2,7 @@
  * Adds reads at the moments of a scenario at which a node may be out of date. A false fix often leaves a window of a few
  * milliseconds, such as the one in which a paused leader wakes up. Ordinary clients rarely send a request just then.
  */
-import { type Plan, withClientBehavior } from '../../../../nemesis/plan/plan.ts'
+import type { Plan } from '../../../../nemesis/plan/plan.ts'
 import type { Label, Step } from '../../../../nemesis/plan/scenario.ts'
 
 /** Long enough for a request or a released message to arrive. */
@@ -14,7 +14,8 @@ export function withProbes(plan: Plan): Plan {
   const { scenarios } = plan
   const list = scenarios?.list.map((scenario) => ({ ...scenario, steps: probed(scenario.steps) })) ?? []
   return {
-    ...withClientBehavior(plan, { readBackShare: 0.5 }),
+    ...plan,
+    readBackShare: 0.5,
     ...(scenarios && { scenarios: { ...scenarios, list } }),
   }
 }

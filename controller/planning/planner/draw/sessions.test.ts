@@ -12,7 +12,7 @@ const firstRuns = (runs: ReturnType<typeof realRuns>) => Array.from({ length: 20
 
 test.each(['raft-kv', 'raft-kv-blind'])('some runs of %s draw sessions', { tags: ['slow'] }, (system) => {
   for (const runs of campaigns({ system }).map(firstRuns)) {
-    const ttls = runs.map(({ plan }) => plan.clientBehavior?.sessionTtl)
+    const ttls = runs.map(({ plan }) => plan.retries?.sessionTtl)
     expect(new Set(ttls.map((ttl) => ttl === undefined)).size).toBe(2)
   }
 })
@@ -21,7 +21,7 @@ test('a plain seed draws no sessions, and neither does a campaign with --session
   const alone = Array.from({ length: 20 }, (_none, seed) => planOf({ seed: `v6-plain-${seed}`, isSimulated: true }))
   const refused = campaigns({ sessionTtl: 0 }).flatMap(firstRuns)
   expect(
-    [...alone, ...refused.map(({ plan }) => plan)].filter((plan) => plan.clientBehavior?.sessionTtl !== undefined),
+    [...alone, ...refused.map(({ plan }) => plan)].filter((plan) => plan.retries?.sessionTtl !== undefined),
   ).toEqual([])
 })
 

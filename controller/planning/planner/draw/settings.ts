@@ -1,7 +1,7 @@
 /** Draws the settings of a run from the ranges: the cluster, the workload and the clients. */
 
 import type { Picker, Random } from '../../../../cluster/base/random.ts'
-import { type Plan, withClientBehavior } from '../../../../nemesis/plan/plan.ts'
+import { type Plan, withRetries } from '../../../../nemesis/plan/plan.ts'
 import { workloadFor } from '../../inputs/parts.ts'
 import { planWithoutFaults } from '../../inputs/validate.ts'
 import { changesMembers, fewestNodes, fits, highestNamedNode, type OpenFaults, wantedFaults } from '../ranges/needs.ts'
@@ -69,11 +69,14 @@ export function drawClients(
 ): Plan {
   const { availability, opTimeoutMs } = plan
   if (availability !== undefined) return plan
-  return withClientBehavior(
-    { ...plan, ...(backlogBytes !== undefined && { backlogBytes }) },
+  return withRetries(
     {
+      ...plan,
+      ...(backlogBytes !== undefined && { backlogBytes }),
       ...(given.opTimeoutMs === undefined && opTimeoutMs < longWriteTimeoutMs && { patienceMs: longWriteTimeoutMs }),
       ...(given.clients === undefined && { readBackShare: pick('read back', [0.1, 0.3]) }),
+    },
+    {
       // A write that is repeated during a silence would leave the chosen candidate with a stale log.
       ...(kind.promises?.exactlyOnce &&
         !isDrill &&

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { UsageError } from '../../../../cluster/base/usage.ts'
-import { faultsOf, withClientBehavior, withPlanning } from '../../../../nemesis/plan/plan.ts'
+import { faultsOf, withPlanning } from '../../../../nemesis/plan/plan.ts'
 import { builtInFaults, basicFaults as faults } from '../../../../nemesis/registry.ts'
 import { caseCount } from '../../../../scripts/case-count.ts'
 import { workloadOptions } from '../../../../workloads/definition/options.ts'
@@ -59,7 +59,7 @@ describe('over many seeds', () => {
     ],
     ['sweep', (run) => run.sweep === true, [true, false]],
     ['scenarios', (run) => 'scenarios' in run, [true, false]],
-    ['sessions', (run) => run.clientBehavior?.sessionTtl, [undefined, 10, 20, 50, 1000]],
+    ['sessions', (run) => run.retries?.sessionTtl, [undefined, 10, 20, 50, 1000]],
     ['encoding', (run) => run.world?.encodesMessages, [true, false]],
     ['crash points by chance', (run) => (run.world?.crashPoints ?? 0) > 0, [true, false]],
     ['background weather', (run) => run.faults.some(({ id }) => id === 'f0'), [true, false]],
@@ -101,7 +101,7 @@ test('a single node gets only faults that need no other nodes', { tags: ['slow']
 
 describe('given values', () => {
   test.each<[string, SwarmOptions, (run: (typeof swarm)[number]) => object]>([
-    ['clients', { clients: 4 }, (run) => ({ ...withClientBehavior(run, { readBackShare: undefined }), clients: 4 })],
+    ['clients', { clients: 4 }, ({ readBackShare: _share, ...run }) => ({ ...run, clients: 4 })],
     [
       'an option of the system',
       { systemOptions: { preVote: false } },

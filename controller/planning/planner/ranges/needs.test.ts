@@ -62,7 +62,7 @@ test('--scenario all keeps to a list of faults, and --scenarios only turns the g
 
 test.each(['all', 'late-snapshot'])('the bursts of --scenario %s meet no sessions that expire', (names) => {
   const hasSessions = (flag: string) =>
-    plansOf(`simulate --scenario ${flag}`, 20).some(({ clientBehavior }) => clientBehavior?.sessionTtl)
+    plansOf(`simulate --scenario ${flag}`, 20).some(({ retries }) => retries?.sessionTtl)
   expect([hasSessions(names), hasSessions('sleeper')]).toEqual([false, true])
 })
 
