@@ -33,7 +33,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['real processes', 10800, 'cluster/{machine,runtimes}'],
   ['planner', 6170, 'controller/planning'],
   ['worker', 350, 'controller/{campaign/distributed,commands/run/worker}'],
-  ['campaigns, test', 5950, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
+  ['campaigns, test', 6100, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
   [
     'verify, ledger, bisection',
     3060,
