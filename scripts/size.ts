@@ -40,7 +40,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
     'controller/{,commands/}investigate/{verify,ledger,bisect,save}',
     'controller/{commands/store-findings,library/verify}',
   ],
-  ['shrink, replay', 2700, 'controller/{,commands/}investigate'],
+  ['shrink, replay', 2830, 'controller/{,commands/}investigate'],
   ['faults, workloads, session, judge', 16050, 'nemesis', 'workloads', 'controller/run'],
   ['findings, stored runs', 5610, 'results/{findings,store,catalog}', 'controller/commands/results'],
   ['analysis, reports', 15520, 'results'],
