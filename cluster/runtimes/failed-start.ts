@@ -57,7 +57,9 @@ export function missingFileAdvice(log: string, definition: InProject, node: Defi
     if (!isAbsolute(path)) return `${path} is not installed. If it is a package, run \`npm install\` in ${place}.`
     const name = nameOf(path)
     if (isAbsolute(name)) return undefined
-    return inProject(name) ? listing(name) : `there is no ${name} in ${place}. If a build creates it, put that command into \`build\`.`
+    return inProject(name)
+      ? listing(name)
+      : `there is no ${name} in ${place}. If a build creates it, put that command into \`build\`.`
   }
   const ofFile = (path: string): string | undefined => {
     const name = nameOf(path)
