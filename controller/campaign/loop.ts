@@ -22,7 +22,7 @@ import type { Campaign } from './campaign.ts'
 import { type CampaignEvent, type Emit, eventsOf } from './events.ts'
 import { MajorityWaits } from './majority-waits.ts'
 import { Budget } from './work/budget.ts'
-import { WorkQueue } from './work/queue.ts'
+import { WorkQueue } from './work-queue.ts'
 
 /** Runs of one mode. */
 export interface Part {

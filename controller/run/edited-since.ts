@@ -3,9 +3,9 @@
  * definition and runs its build, which a report must not do.
  */
 import { dirname, relative } from 'node:path'
-import { realPathOf, statsOf } from '../../cluster/definitions/project/list-files.ts'
-import { readNotes } from '../../cluster/definitions/project/output-notes.ts'
-import { projectOf } from '../../cluster/definitions/project/project-folder.ts'
+import { realPathOf, statsOf } from '../../cluster/definitions/project/files/list-files.ts'
+import { readNotes } from '../../cluster/definitions/project/files/output-notes.ts'
+import { projectOf } from '../../cluster/definitions/project/files/project-folder.ts'
 import { isSource } from '../../cluster/runtimes/code/code-files.ts'
 import { listStoreFiles } from '../../cluster/runtimes/code/project-code.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { isInstalled } from '../../cluster/definitions/check-definition.ts'
-import { listProjectFiles } from '../../cluster/definitions/project/list-files.ts'
+import { listProjectFiles } from '../../cluster/definitions/project/files/list-files.ts'
 import { projectWith } from '../../cluster/definitions/project/project.fixture.ts'
 import { createRoot } from './store.ts'
 

@@ -8,7 +8,7 @@ import { DefinitionError } from '../../base/definition-error.ts'
 import { makeDirectory } from '../../base/make-directory.ts'
 import type { SystemDefinition } from '../definition.ts'
 import { possiblePaths } from '../shell-text.ts'
-import { statsOf } from './list-files.ts'
+import { statsOf } from './files/list-files.ts'
 import { nodeProgram } from './project-paths.ts'
 import { directoryWith } from './scripts/package-manager.ts'
 

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
 import { basename, dirname } from 'node:path'
-import { type FileFacts, listProjectFiles, statsOf } from '../../definitions/project/list-files.ts'
+import { type FileFacts, listProjectFiles, statsOf } from '../../definitions/project/files/list-files.ts'
 
 export const scripts = /\.([cm]?[jt]sx?|py|rb|php|p[lm]|lua|clj[cs]?|exs?)$/
 export const compiledSources = /\.(go|rs|[ch](c|pp)?|zig|java|kts?|scala|cs|[eh]rl|hs)$/

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, resolve } from 'node:path'
-import { realPathOf, statsOf } from '../../definitions/project/list-files.ts'
+import { realPathOf, statsOf } from '../../definitions/project/files/list-files.ts'
 import { headOf, scripts } from './code-files.ts'
 
 /**

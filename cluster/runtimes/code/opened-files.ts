@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { makeDirectory } from '../../base/make-directory.ts'
 import { nameFor, remembered, writeWhole } from '../../base/scratch.ts'
 import { userDirectory } from '../../base/user-directories.ts'
-import { realPathOf } from '../../definitions/project/list-files.ts'
+import { realPathOf } from '../../definitions/project/files/list-files.ts'
 import { isWithin } from '../../machine/confinement/write-rule.ts'
 import { contentOf } from './project-code.ts'
 

@@ -1,7 +1,7 @@
 /** Finds the packages that are installed for a project, from which its nodes may read. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { entriesOf, realPathOf, upwardsFrom } from '../../definitions/project/list-files.ts'
+import { entriesOf, realPathOf, upwardsFrom } from '../../definitions/project/files/list-files.ts'
 
 /**
  * The npm packages that a project declares, with their dependencies. Most development packages are tools, so they count without

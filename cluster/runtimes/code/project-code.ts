@@ -19,8 +19,14 @@ import {
   listProjectFiles,
   statsOf,
   upwardsFrom,
-} from '../../definitions/project/list-files.ts'
-import { noteOf, noteRedirections, readNotes, removeNote, writeNote } from '../../definitions/project/output-notes.ts'
+} from '../../definitions/project/files/list-files.ts'
+import {
+  noteOf,
+  noteRedirections,
+  readNotes,
+  removeNote,
+  writeNote,
+} from '../../definitions/project/files/output-notes.ts'
 import { isWithin } from '../../machine/confinement/write-rule.ts'
 import { compiled, compiledSources, configuration, hashOf, headOf, isSource, stampOf } from './code-files.ts'
 import { packagesOf } from './packages.ts'

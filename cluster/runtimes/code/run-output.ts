@@ -1,6 +1,6 @@
 /** Notes the files that a run writes into its project, so that the next command does not take them for edits. */
-import { type FileFacts, isUnchanged, listProjectFiles } from '../../definitions/project/list-files.ts'
-import { noteOf, readNotes, removeNote } from '../../definitions/project/output-notes.ts'
+import { type FileFacts, isUnchanged, listProjectFiles } from '../../definitions/project/files/list-files.ts'
+import { noteOf, readNotes, removeNote } from '../../definitions/project/files/output-notes.ts'
 import { isWrittenByHand, noteWritten } from './project-code.ts'
 
 export class RunOutput {

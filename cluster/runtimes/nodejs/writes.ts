@@ -2,13 +2,8 @@
 import { basename, dirname, join } from 'node:path'
 import type { DefinedNode } from '../../definitions/definition.ts'
 import type { NodeStart } from '../../definitions/project/node-start.ts'
-import {
-  type Project,
-  projectsOf,
-  withoutLinks,
-  writeRuleOf,
-} from '../../definitions/project/own-data/writable-paths.ts'
-import { writeErrorOf } from '../../definitions/project/own-data/write-errors.ts'
+import { type Project, projectsOf, withoutLinks, writeRuleOf } from '../../definitions/project/writes/writable-paths.ts'
+import { writeErrorOf } from '../../definitions/project/writes/write-errors.ts'
 import type { WriteError } from '../../interfaces/system.ts'
 import type { Seen } from '../../machine/confinement/confinement.ts'
 import { type Change, mayChange, type WriteRule } from '../../machine/confinement/write-rule.ts'

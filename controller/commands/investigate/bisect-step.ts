@@ -6,7 +6,7 @@ import { join, relative, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { asOneCommand } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { realPathOf } from '../../../cluster/definitions/project/list-files.ts'
+import { realPathOf } from '../../../cluster/definitions/project/files/list-files.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { visible } from '../../../results/format/html.ts'
 import {

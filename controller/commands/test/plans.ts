@@ -1,8 +1,8 @@
 /** The plans of `faultline test`: those that failed before, the suite, and new seeds if the user gives them time. */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { Campaign } from '../../campaign/campaign.ts'
+import type { EarlierFindings } from '../../campaign/earlier-findings.ts'
 import type { Part } from '../../campaign/loop.ts'
-import type { EarlierFindings } from '../../campaign/reruns/earlier-findings.ts'
 import {
   type CampaignDefinition,
   campaignRuns,

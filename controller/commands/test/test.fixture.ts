@@ -1,7 +1,7 @@
 import { Campaign, type CampaignOptions } from '../../campaign/campaign.ts'
+import { EarlierFindings } from '../../campaign/earlier-findings.ts'
 import { runParts } from '../../campaign/loop.fixture.ts'
 import { policies } from '../../campaign/policy.ts'
-import { EarlierFindings } from '../../campaign/reruns/earlier-findings.ts'
 import { type Plans, partsOf } from './plans.ts'
 import type { Tested } from './screen.ts'
 

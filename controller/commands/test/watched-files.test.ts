@@ -1,8 +1,8 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { realPathOf } from '../../../cluster/definitions/project/list-files.ts'
-import { notingOutput } from '../../../cluster/definitions/project/output-notes.ts'
+import { realPathOf } from '../../../cluster/definitions/project/files/list-files.ts'
+import { notingOutput } from '../../../cluster/definitions/project/files/output-notes.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { WatchedFiles } from './watched-files.ts'
 

@@ -1,9 +1,9 @@
 /** Notices edits of the files of a store. A needless start is harmless, so all files count that git does not ignore. */
 import { existsSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
-import { isSharedFolder, ofTools, realPathOf } from '../../../cluster/definitions/project/list-files.ts'
-import { readNotes } from '../../../cluster/definitions/project/output-notes.ts'
-import { projectOf } from '../../../cluster/definitions/project/project-folder.ts'
+import { isSharedFolder, ofTools, realPathOf } from '../../../cluster/definitions/project/files/list-files.ts'
+import { readNotes } from '../../../cluster/definitions/project/files/output-notes.ts'
+import { projectOf } from '../../../cluster/definitions/project/files/project-folder.ts'
 import { isWithin } from '../../../cluster/machine/confinement/write-rule.ts'
 import { isSource } from '../../../cluster/runtimes/code/code-files.ts'
 import { contentOf, ignoredIn, listStoreFiles } from '../../../cluster/runtimes/code/project-code.ts'

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, extname, join, relative, resolve } from 'node:path'
 import { git } from '../../../cluster/base/git.ts'
 import { makeDirectory } from '../../../cluster/base/make-directory.ts'
-import { statsOf } from '../../../cluster/definitions/project/list-files.ts'
+import { statsOf } from '../../../cluster/definitions/project/files/list-files.ts'
 import type { StoreCode } from '../../../cluster/interfaces/system-kind.ts'
 import { compiled, scripts } from '../../../cluster/runtimes/code/code-files.ts'
 

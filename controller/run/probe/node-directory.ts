@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { removeAfterExit } from '../../../cluster/base/scratch.ts'
-import { nodeDirectoryPrefix } from '../../../cluster/definitions/project/list-files.ts'
+import { nodeDirectoryPrefix } from '../../../cluster/definitions/project/files/list-files.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
 
 export interface NodeDirectory {

@@ -2,9 +2,9 @@
 import { constants, lstatSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { makeDirectory } from '../../base/make-directory.ts'
-import { nameFor, writeWhole } from '../../base/scratch.ts'
-import { userDirectory } from '../../base/user-directories.ts'
+import { makeDirectory } from '../../../base/make-directory.ts'
+import { nameFor, writeWhole } from '../../../base/scratch.ts'
+import { userDirectory } from '../../../base/user-directories.ts'
 import { entriesOf, isUnchanged, listProjectFiles, realPathOf, statsOf } from './list-files.ts'
 
 export interface OutputNote {

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { packageRoot } from '../../base/package-root.ts'
+import { packageRoot } from '../../../base/package-root.ts'
 import { isSharedFolder, realPathOf, upwardsFrom } from './list-files.ts'
 
 /** The outermost of these manifests describes a workspace. */

@@ -1,15 +1,15 @@
 /** The findings that were open before `faultline test`: the reruns with which it begins, and what they have shown. */
 
-import { UsageError } from '../../../cluster/base/usage.ts'
-import type { Finding } from '../../../results/findings/finding.ts'
-import { exemptingIssue } from '../../../results/findings/known-issues.ts'
-import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
-import { record } from '../../../results/findings/store.ts'
-import { DamagedRunError } from '../../../results/store/load.ts'
-import type { Campaign } from '../campaign.ts'
-import { RerunRuns } from './rerun-runs.ts'
-import { hasPassed, type RerunTarget, rerunTargetOf } from './reruns.ts'
-import { type Standing, standingOf } from './standings.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
+import type { Finding } from '../../results/findings/finding.ts'
+import { exemptingIssue } from '../../results/findings/known-issues.ts'
+import type { FindingEvent } from '../../results/findings/life-cycle.ts'
+import { record } from '../../results/findings/store.ts'
+import { DamagedRunError } from '../../results/store/load.ts'
+import type { Campaign } from './campaign.ts'
+import { RerunRuns } from './reruns/rerun-runs.ts'
+import { hasPassed, type RerunTarget, rerunTargetOf } from './reruns/reruns.ts'
+import { type Standing, standingOf } from './reruns/standings.ts'
 
 export class EarlierFindings {
   /** One for each mode in which a finding has failed. */

@@ -5,10 +5,10 @@ import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { homeDirectory, userDirectory } from '../../../base/user-directories.ts'
 import type { WriteRule } from '../../../machine/confinement/write-rule.ts'
 import type { DefinedNode } from '../../definition.ts'
-import { realPathOf, upwardsFrom } from '../list-files.ts'
+import { realPathOf, upwardsFrom } from '../files/list-files.ts'
 import { type NodeStart, variablesIn } from '../node-start.ts'
+import { settingsInFile } from '../own-data/guard.ts'
 import { definedIn, envFilesOf, type InProject, projectDirectories } from '../project-files.ts'
-import { settingsInFile } from './guard.ts'
 
 export interface Project {
   readonly definition: InProject
