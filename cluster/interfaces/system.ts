@@ -183,7 +183,7 @@ export interface WriteError {
   /**
    * `write`: a node has tried to write outside its directory, which voids the run. `overlay`: a rename has failed between two
    * of faultline's mounts. `signal`: a call may have been interrupted while its path was checked. Many programs handle these
-   * two errors, so they void only a failure.
+   * two errors, so they void only a failure. `signal` does not void a wrong response.
    */
   readonly kind: 'write' | 'overlay' | 'signal'
   readonly message: string

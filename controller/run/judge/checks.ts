@@ -1,5 +1,11 @@
 /** The checks of a run, composed like the checkers of Jepsen. Each one returns its reasons against the outcome `valid`. */
-import { anomalyProblem, isProblem, type Reason, ruleProblem } from '../../../results/store/problems.ts'
+import {
+  anomalyProblem,
+  isAboutLiveness,
+  isProblem,
+  type Reason,
+  ruleProblem,
+} from '../../../results/store/problems.ts'
 import { crashProblems, runawayProblems } from './crashes.ts'
 import type { Facts } from './facts.ts'
 import { withFailedElections } from './first-election.ts'
@@ -60,9 +66,15 @@ export function nodeReasonsOf(result: NodeResult): Reason[] {
 function withWriteError(reasons: Reason[], { writeError }: NodeResult): Reason[] {
   if (writeError === undefined || (writeError.kind !== 'write' && reasons.length === 0)) return reasons
   const reason = setupReason(writeError.kind, writeError.message)
+  // A store that has seen an error may exit or stall, but must not respond wrongly.
+  if (writeError.kind === 'signal' && reasons.some(isWrongResponse)) return [...reasons.filter(isWrongResponse), reason]
   return writeError.kind === 'write' || reasons.some((each) => isProblem(each) || each.setupError)
     ? [reason]
     : [...reasons, reason]
+}
+
+function isWrongResponse(reason: Reason): boolean {
+  return isProblem(reason) && reason.type === 'anomaly' && !isAboutLiveness(reason.name)
 }
 
 /** A store may rely on a call that the model lets succeed, so a failure proves nothing once faultline has failed such a call. */

@@ -577,11 +577,12 @@ test.each<[OutcomeName, Partial<SessionResult>]>([
   expect(headlineOf(judged).title.includes('overlay')).toBe(outcome === 'harness')
 })
 
-test('an interrupted call voids a crash, but not a pass', () => {
+test('an interrupted call voids a crash, but neither a pass nor a wrong response', () => {
   const writeError = { kind: 'signal', message: 'EINTR' } as const
   const outcomeOf = (result: Partial<SessionResult>) =>
     judge(plan, workloads.register, left({ ...result, writeError })).outcome
   expect([outcomeOf({}), outcomeOf({ crashes: [crash('n1', 'exit 1')] })]).toEqual(['valid', 'harness'])
+  expect(outcomeOf({ history: stale() })).toBe('illegal')
 })
 
 test.each<[OutcomeName, isStray: boolean, Partial<SessionResult>]>([

@@ -8,7 +8,7 @@ import { startOf } from '../node-start.ts'
 import { projectWith } from '../project.fixture.ts'
 import { definedIn } from '../project-files.ts'
 import { projectsOf, writeRuleOf } from './writable-paths.ts'
-import { writeErrorOf } from './write-errors.ts'
+import { interruptionIn, writeErrorOf } from './write-errors.ts'
 
 const files = ['kv/a.js', 'kv/data/log', 'kv/nodes/n1/a', 'beside/log', 'home/.cache/a', 'home/.kv/log']
 
@@ -78,4 +78,14 @@ test.for([
   const line = /allowOutside: .*/.exec(setUp('allowOutside: [OTHER]').errorAt(path) ?? '')?.[0] ?? ''
   expect(line).toBe(`allowOutside: ${list}`)
   expect(setUp(line).mayCreate(path)).toBe(true)
+})
+
+test.for([
+  ["InterruptedError: [Errno 4] Interrupted system call: 'poll/a' -> 'data/select'", true],
+  ['Os { code: 4, kind: Interrupted, message: "Interrupted system call" }', true],
+  ['rename: EINTR', true],
+  ['epoll_wait: Interrupted system call', false],
+  ['select() failed with EINTR, retrying', false],
+])('the log line %j may be the fault of the watcher: %s', ([line, isOfWatcher]) => {
+  expect(interruptionIn([String(line)], 'n1', { definition: { start: () => [] } }) !== undefined).toBe(isOfWatcher)
 })

@@ -11,6 +11,9 @@ import { definedIn } from '../project-files.ts'
 import { directoryOf, type Project } from './writable-paths.ts'
 
 const mostNamed = 5
+const interruption = /\bEINTR\b|Interrupted system call/i
+/** The watcher holds none of these calls. A pause or `strace` interrupts some of them, also in a node that is not confined. */
+const waitingCall = /(?<!\/)\b(epoll\w*|p?poll|p?select|accept4?|recv\w*|nanosleep|waitpid)\b(?!\/)/
 
 /** `projects` are the directories that `projectsOf` returns. */
 export function writeErrorOf(
@@ -54,7 +57,7 @@ export function unconfinedError(problem: string, project: Project): DefinitionEr
 
 /** The kernel tells only the process that a signal has interrupted a call which waited for the watcher. */
 export function interruptionIn(log: readonly string[], node: string, project: Project): WriteError | undefined {
-  const line = log.findLast((each) => /\bEINTR\b|Interrupted system call/i.test(each))
+  const line = log.findLast((each) => interruption.test(each) && !waitingCall.test(each))
   if (line === undefined) return undefined
   const lines = [
     `${node} has logged an interrupted call: ${shown(line.trim())}`,
