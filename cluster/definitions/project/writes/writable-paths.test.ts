@@ -31,9 +31,9 @@ function setUp(fields: string, env = '') {
   return {
     rule,
     mayCreate: (path: string) => mayChange(rule, { path: full(path), isOfName: true }),
-    errorAt: (path: string) =>
+    errorAt: (path: string, folder = join(path, '..')) =>
       writeErrorOf(
-        [{ type: 'refused', node: 'n1', path: full(path), folder: join(full(path), '..') }],
+        [{ type: 'refused', node: 'n1', path: full(path), folder: full(folder) }],
         { definition },
         projectsOf({ definition }, started),
       )?.message,
@@ -78,6 +78,14 @@ test.for([
   const line = /allowOutside: .*/.exec(setUp('allowOutside: [OTHER]').errorAt(path) ?? '')?.[0] ?? ''
   expect(line).toBe(`allowOutside: ${list}`)
   expect(setUp(line).mayCreate(path)).toBe(true)
+})
+
+test.for([
+  ['home/.kv/logs', '~/.kv/logs'],
+  ['home/.kv/17719', '~/.kv'],
+  ['home/.kv/data-n1', '~/.kv'],
+])('the line for the new folder %s also suits other ports and nodes', ([path = '', entry]) => {
+  expect(setUp('').errorAt(path, path)).toContain(`allowOutside: ['${entry}']`)
 })
 
 test.for([

@@ -1,5 +1,5 @@
 /** What the user is told about the writes of nodes, with the line of the definition that allows them. */
-import { dirname, relative } from 'node:path'
+import { basename, dirname, relative } from 'node:path'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { masked } from '../../../base/secrets.ts'
 import { homeDirectory } from '../../../base/user-directories.ts'
@@ -30,7 +30,7 @@ export function writeErrorOf(
   const nodes = [...new Set(refused.map(({ node }) => node))].sort()
   // A node often ends at its first refusal, so only the whole project is sure to include its next file.
   const folders = outermost(
-    refused.map((each) => outermost(projects).find((folder) => isWithin(each.path, folder)) ?? forAllNodes(each)),
+    refused.map((each) => outermost(projects).find((folder) => isWithin(each.path, folder)) ?? forAllRuns(each)),
   )
   const entries = folders.map((folder) =>
     entryFor(folder, projects.includes(folder) ? directoryOf(project) : undefined),
@@ -84,9 +84,10 @@ function crossingText({ from, node, to }: Seen & { type: 'crossing' }): string {
   )
 }
 
-/** Later runs may have more nodes. */
-function forAllNodes({ folder, node }: Seen & { type: 'refused' }): string {
-  return folder.endsWith(`/${node}`) ? dirname(folder) : folder
+/** Later runs may have more nodes. A number in the name of a new folder, such as a port or a process id, may change too. */
+function forAllRuns({ folder, node, path }: Seen & { type: 'refused' }): string {
+  const isNumbered = folder === path && /\d/.test(basename(folder))
+  return isNumbered || basename(folder) === node ? dirname(folder) : folder
 }
 
 function entryFor(folder: string, base: string | undefined): string {
