@@ -268,7 +268,13 @@ const clientFields = {
 
 export const build = described(
   "A line of shell that builds the store, in the definition's folder. It runs once for each command, before any node starts.",
-  v.optional(v.pipe(v.string('a line of shell'), v.regex(/\S/, 'a line of shell'))),
+  v.optional(
+    v.pipe(
+      v.string('a line of shell'),
+      v.regex(/\S/, 'a line of shell'),
+      v.check((line) => !line.includes('\0'), 'a line without a NUL character'),
+    ),
+  ),
 )
 
 export const projectFiles = described(

@@ -54,6 +54,7 @@ test.each([
   ['many mistakes', `[${','.repeat(500_000)}]`, 'more than 5,000 values'],
   ['many words', withBody('1', `node${' a'.repeat(2000)}`), 'more than 2000 words'],
   ['a NUL in a command', withBody('1', '"node \\0"'), 'a NUL character'],
+  ['a NUL in a build', `build: "make \\0"\n${withBody('1')}`, 'a NUL character'],
   ['variables without a program', withBody('1', 'A=1'), 'start names no program'],
 ])('a definition with %s is refused', (_what, text, message) => {
   expect(refusalOfText(text)).toContain(message)

@@ -53,6 +53,7 @@ test.for([
   ['', '/var/tmp/kv', false],
   ['allowOutside: [data]', 'kv/data/new', true],
   ['allowOutside: [data]', 'kv/data-2', false],
+  ["allowOutside: ['']", 'kv/data/log', false],
   ['allowOutside: [logs/kv.log]', 'kv/logs/kv.log', true],
   ['allowOutside: [link]', 'beside/log', true],
   ["allowOutside: ['~/.kv']", 'home/.kv/log', true],
