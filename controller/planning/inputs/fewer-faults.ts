@@ -2,6 +2,7 @@
 import type { LivenessCheck, Task } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { labelsOf, type PlannedScenario } from '../../../nemesis/plan/scenario.ts'
+import { longRun } from '../../../results/analysis/coverage/suite-rows.ts'
 
 /** Removes all faults of one kind, also from the scenarios and liveness checks. `hold:TARGET` removes only those holds. */
 export function withoutKind(whole: Plan, kind: string): Plan {
@@ -56,9 +57,11 @@ export function withTasks(plan: Plan, change: (livenessCheck: LivenessCheck) => 
   }
 }
 
-/** Replaces the scenarios with those of `all` that begin a fault. */
+/** Replaces the scenarios with those of `all` that begin a fault. The long run has none, and stays for its writes. */
 export function withOnlyScenarios({ scenarios, ...plan }: Plan, all: readonly PlannedScenario[]): Plan {
-  const list = all.filter(({ steps }) => steps.some(({ step }) => step === 'begin'))
+  const list = all.filter(({ name, steps }) =>
+    steps.some(({ step }) => step === (name === longRun.name ? 'fill' : 'begin')),
+  )
   return scenarios && list.length > 0 ? { ...plan, scenarios: { ...scenarios, list } } : plan
 }
 
