@@ -24,7 +24,12 @@ const evidence = ['s1', 's2', 's3', 's4'].map(
 const idsOf = ({ scenarios }: Plan): string => scenarios?.list.map(({ id }) => id).join(' ') ?? ''
 const writesFirst = ({ scenarios }: Plan): boolean => scenarios?.list[0]?.steps[0]?.step === 'fill'
 
-async function search(fails: (tried: Plan) => boolean, mode: Trials['mode'] = 'sim', outcome = crashed) {
+async function search(
+  fails: (tried: Plan) => boolean,
+  mode: Trials['mode'] = 'sim',
+  outcome = crashed,
+  run = { plan, evidence },
+) {
   const tried: Plan[] = []
   const doRuns: Trials['doRuns'] = async ({ next, onFinished }) => {
     for (let run = next(); run !== undefined; run = next()) {
@@ -34,7 +39,7 @@ async function search(fails: (tried: Plan) => boolean, mode: Trials['mode'] = 's
   }
   const trials = { mode, root: '', signal: new AbortController().signal, doRuns }
   const sought = soughtOf(failuresOf(plan.system.name, crashed)[0]!)
-  const found = await alone({ plan, evidence, outcome }, sought, { trials, forMs: aloneBudget.mostMs })
+  const found = await alone({ ...run, outcome }, sought, { trials, forMs: aloneBudget.mostMs })
   expect(tried.map(planProblem).filter(Boolean)).toEqual([])
   expect(tried.filter(({ scenarios }) => scenarios && !scenarios.endsMain)).toEqual([])
   return { ...found, tried }
@@ -68,4 +73,11 @@ test('real processes get a rate, without the tries that chose the plan', async (
   const { measured, rate } = await search(({ seed }) => seed !== 'try-1' && seed !== 'try-4', 'real')
   expect(measured.map(({ seed }) => seed)).toEqual(['try-3', 'try-4', 'try-5', 'try-6'])
   expect(rate).toEqual({ hits: 3, tries: 4 })
+})
+
+test('the rate of timed faults is that of the plan which has failed, with all its rounds', async () => {
+  const timed = { ...storedPlan('timed-faults'), system: plan.system }
+  const evidence = timed.faults.slice(0, 1).map((planned) => ({ planned, beganUs: 1e6, endedUs: 2e6 }) as FaultEvidence)
+  const { tried } = await search(() => true, 'real', crashed, { plan: timed, evidence })
+  expect(tried.map(({ faults }) => faults.length)).toEqual([3, 3, 3, 3, 3])
 })

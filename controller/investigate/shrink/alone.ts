@@ -39,12 +39,14 @@ export async function alone(failed: FailedRun, sought: Sought, search: ShrinkSea
   try {
     const tries = { confirmed: 0, unconfirmed: budget.tries }
     const limits = { hits: 1, tries, betterUntilMs: 0, untilMs: attempts.endMs, isNarrow: true }
-    const located = hasSeveralTests(run) ? await locate(run, attempts, limits) : { loop: failed, tally: untried }
+    const located = hasSeveralTests(run)
+      ? await locate(run, attempts, limits)
+      : { loop: { plan: failed.plan }, tally: untried }
     if (located === undefined) return { experiments: [], measured: [] }
 
     phase = 'rate'
     attempts.settle()
-    const counting: Counting = { loop: { plan: located.loop.plan }, tally: untried }
+    const counting: Counting = { loop: located.loop, tally: untried }
     await attempts.addSideBySide(counting, (tally, running) => tally.tries + running >= budget.rate)
     hit = counting.tally.best ?? located.tally.best
     return { ...(hit && { hit }), ...rateOf(counting.tally, attempts), experiments: [] }
