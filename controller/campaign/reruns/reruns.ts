@@ -7,10 +7,9 @@ import type { Finding } from '../../../results/findings/finding.ts'
 import { statusOf } from '../../../results/findings/findings.ts'
 import { shownRunOf } from '../../../results/findings/shown-run.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
-import { headlineOf } from '../../../results/headline/headline.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
-import { throughTest } from '../../investigate/shrink/loop.ts'
+import { throughFailedTest } from '../../investigate/shrink/loop.ts'
 import { type CampaignSettings, campaignOptions, runnablePlan } from '../../investigate/verify/options.ts'
 import { type Reproducer, reproducerOfFinding, reproducerOfRun, runOf } from '../../investigate/verify/reproducer.ts'
 import { withoutExcluded } from '../../investigate/verify/set-aside.ts'
@@ -43,7 +42,8 @@ export function rerunTargetOf(
       : reproducerOfRun(root, readWithoutHistory(join(root, shown)), finding)
   if (latest === undefined) return undefined
   const mode = isReal ? 'real' : latest.mode
-  const short = untilFailedTest(latest)
+  // A reproducer may be a whole run of the suite, if its test has not failed alone.
+  const short = throughFailedTest({ plan: latest.plan, outcome: runOf(latest)?.outcome }, latest.finding)
   const { world: _world, ...real } = short
   // The definition may have been moved.
   const here = withLabel(
@@ -72,12 +72,4 @@ export function ruleOf(
   { outcome, plan }: { outcome?: Outcome | undefined; plan: Plan },
 ): string | undefined {
   return outcome && withProblemNamed(labelOf(plan), outcome, finding).invariant?.rule
-}
-
-/** A reproducer may be a whole run of the suite, if its test has not failed alone. */
-function untilFailedTest(reproducer: Reproducer): Plan {
-  const { finding, plan } = reproducer
-  const { outcome } = runOf(reproducer) ?? {}
-  const id = outcome && headlineOf(withProblemNamed(labelOf(plan), outcome, finding)).test?.scenarioId
-  return id === undefined || !plan.scenarios?.endsMain ? plan : throughTest(plan, id)
 }

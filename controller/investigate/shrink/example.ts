@@ -23,6 +23,7 @@ import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { newSeedPrefix, type Rates, storeMeasurement } from '../ledger/rates.ts'
 import { isStall } from '../stalls.ts'
 import { endingAt, nowOf } from '../try-plans.ts'
+import { throughFailedTest } from './loop.ts'
 import { originalOf, writeOriginal } from './original.ts'
 import type { FailedRun } from './plays.ts'
 import { type ShrinkSearch, type Shrunk, shrink } from './shrink.ts'
@@ -57,7 +58,7 @@ export interface FailedPlan {
  * even after the time is over. Only the signal of the trials, such as Ctrl-C, stores it unexplained.
  */
 export async function simulatedExample(
-  { plan, original = plan, repeat, simulated, records }: FailedPlan,
+  { plan, original, repeat, simulated, records }: FailedPlan,
   sought: Sought,
   { signal, ...search }: ExampleSearch & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
@@ -86,7 +87,8 @@ export async function simulatedExample(
   const { dir } = storeSimulated(smallest, { ...run, outcome }, { root: trials.root, finding: sought.finding, ...own })
   for (const [file, { plan: tried }] of shrunk.kept ?? [])
     writeAtomically(dir, file, `${JSON.stringify(tried, undefined, 2)}\n`)
-  if (smallest !== plan || original !== plan) writeOriginal(dir, original)
+  if (smallest !== plan || original)
+    writeOriginal(dir, original ?? throughFailedTest({ plan, outcome: first.outcome }, sought.finding))
   return exampleOf({ mode: 'sim', plan: smallest, outcome, dir, ...own }, sought, facts)
 }
 
@@ -112,7 +114,7 @@ export async function realExample(run: RunWithoutHistory, sought: Sought, search
   if (hit === undefined || dir === undefined)
     return exampleOf({ ...run, mode: 'real', repeat: run.environment.repeat }, sought, facts)
   writeOutcome(dir, withFacts(hit.outcome, facts))
-  writeOriginal(dir, originalOf(run) ?? run.plan)
+  writeOriginal(dir, originalOf(run) ?? throughFailedTest(run, sought.finding))
   writeReport(dir, undefined, sought.finding)
   linkLatest(search.trials.root, basename(dir)) // It points to the last try, which is removed.
   return exampleOf({ ...hit, mode: 'real', dir }, sought, facts)

@@ -8,8 +8,13 @@ import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { idInRound } from '../../../nemesis/plan/fault-id.ts'
 import { type Plan, type PlannedFault, payloadsOf } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
+import { withProblemNamed } from '../../../results/findings/failures.ts'
+import type { FindingName } from '../../../results/findings/finding.ts'
+import { labelOf } from '../../../results/findings/signatures.ts'
+import { headlineOf } from '../../../results/headline/headline.ts'
 import { withOnlyScenarios, withTasks } from '../../planning/inputs/fewer-faults.ts'
 import { checkedPlan } from '../../planning/inputs/read-plan.ts'
+import type { FailedRun } from './plays.ts'
 
 export interface Loop {
   /** Its timed faults are those of the first round. Scenarios repeat by themselves. */
@@ -67,6 +72,13 @@ export function withScenarios(loop: Loop, all: readonly PlannedScenario[]): Loop
 export function throughTest(plan: Plan, id: string): Plan {
   const { list = [] } = plan.scenarios ?? {}
   return withOnlyScenarios(plan, list.slice(0, list.findIndex((each) => each.id === id) + 1))
+}
+
+/** The plan of a run of the suite, without the tests after the one that has shown this finding. */
+export function throughFailedTest({ outcome, plan }: FailedRun, finding: FindingName): Plan {
+  const id = outcome && headlineOf(withProblemNamed(labelOf(plan), outcome, finding)).test?.scenarioId
+  const hasTest = plan.scenarios?.endsMain && plan.scenarios.list.some((each) => each.id === id)
+  return id !== undefined && hasTest ? throughTest(plan, id) : plan
 }
 
 export function withoutFaults({ plan }: Loop): Loop {
