@@ -65,6 +65,10 @@ test('a true fix passes its reproducer, the other stored plans and nearby plans,
   ])
 })
 
+test('an answer that the time has cut short says how many other plans are left', async () => {
+  expect((await verified(() => false, { tries: 5 })).text).toMatch(/3 are needed\n {2}left +16 other plans$/)
+})
+
 describe.each([
   ['a fault that shrinking has removed', hasPause],
   ['another target', killsAnyNode],

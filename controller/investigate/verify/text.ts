@@ -62,11 +62,13 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
   const drawn = made.filter(({ isExact, result }) => !isExact && result !== 'neither')
   const earlier = passes - drawn.filter(({ result }) => result === 'passed').length
   const inRow = `${count(passes)} in a row${earlier > 0 ? `, ${count(earlier)} of them from earlier commands` : ''}`
+  const left = verification.otherPlansLeft + verification.nearbyLeft
   const rows: readonly Row[] = [
     failure
       ? ['now', !hasMoved && drawn.length > 0 && `fails in ${rateText(rateOf(drawn, isFailed))}`]
       : ['before', rate.tries > 0 ? `failed in ${rateText(rate)}` : 'failed at an unknown rate'],
     ['passes', !failure && `${inRow}; ${count(needed)} are needed`],
+    ['left', answer === 'undecided' && passes >= needed && left > 0 && plural(left, 'other plan')],
     ...[...Map.groupBy(uncounted, ({ reason }) => reason)].map(
       ([reason, { length }]): Row => ['not counted', `${reason} (${count(length)})`],
     ),
@@ -86,7 +88,9 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
     `${answer}: ${finding.signature}`,
     ...adviceFor(reproducer, verification).map((line) => `  ${line}`),
     '',
-    ...rows.flatMap(([label, text]) => (text ? `  ${label.padEnd(11)}  ${text}` : [])),
+    ...rows.flatMap(([label, text]) =>
+      text ? `  ${label.padEnd(11)}  ${text.replaceAll('\n', `\n${' '.repeat(15)}`)}` : [],
+    ),
   ].join('\n')
 }
 

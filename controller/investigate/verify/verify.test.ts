@@ -63,6 +63,11 @@ test('a bug that fails is still failing', async () => {
   `)
 })
 
+test('the further lines of a failure stay in their column', async () => {
+  const { text } = await verified(() => ({ ...stuck, cause: 'No node serves.\nn1 has no leader.' }))
+  expect(text).toMatch(/\n {2}failure {6}\S.*\n {15}n1 has no leader\.$/)
+})
+
 test('a try that was interrupted with the failure is neither a failure nor a reason to keep the count', async () => {
   const interrupt = new AbortController()
   const finding = wantedNamed('raft-kv/node-crash')
