@@ -82,6 +82,8 @@ function withStrayHit(reasons: Reason[], { events }: NodeResult): Reason[] {
   const hit = events.filter((event) => event.type === 'disk-hit').find(({ isStray }) => isStray)
   const problem = reasons.find(isProblem)
   if (hit === undefined || problem === undefined) return reasons
+  const isEarlier = (reason: Reason): boolean => isProblem(reason) && (reason.timesUs[0] ?? Infinity) < hit.timeUs
+  if (reasons.some(isEarlier)) return reasons.filter((each) => isEarlier(each) || !isProblem(each))
   const why = hit.effect === 'enospc' ? 'although it needed no space' : "which is outside the node's directory"
   const cause =
     `a disk fault failed a ${hit.call} of ${hit.node} on ${hit.file}, ${why}. strace cannot spare such a call. ` +

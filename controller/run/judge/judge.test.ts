@@ -597,6 +597,11 @@ test.each<[OutcomeName, isStray: boolean, Partial<SessionResult>]>([
   expect([judged.outcome, judged.problems.length > 0]).toEqual([outcome, !isStray])
 })
 
+test('a failure that showed before a stray hit stands', () => {
+  const hit = { timeUs: 9e9, type: 'disk-hit', node: 'n1', effect: 'enospc', file: 'db', call: 'write' } as const
+  expect(outcomeOf({ history: stale(), events: [{ ...hit, isStray: true }] })).toBe('illegal')
+})
+
 test.each<Partial<SessionResult>>([{}, { crashes: [crash('n1', 'exit 1')] }, { history: stale() }])(
   'a refused write is a mistake in the set-up, whatever else has happened (%#)',
   (result) => {
