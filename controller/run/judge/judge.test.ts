@@ -599,7 +599,8 @@ test.each<[OutcomeName, isStray: boolean, Partial<SessionResult>]>([
 
 test('a failure that showed before a stray hit stands', () => {
   const hit = { timeUs: 9e9, type: 'disk-hit', node: 'n1', effect: 'enospc', file: 'db', call: 'write' } as const
-  expect(outcomeOf({ history: stale(), events: [{ ...hit, isStray: true }] })).toBe('illegal')
+  const result = left({ history: stale(), events: [{ ...hit, isStray: true }] })
+  expect(judge(plan, workloads.register, result).outcome).toBe('illegal')
 })
 
 test.each<Partial<SessionResult>>([{}, { crashes: [crash('n1', 'exit 1')] }, { history: stale() }])(
