@@ -106,6 +106,12 @@ test('a failed run fails only the test that has exposed the failure, and the oth
   expect([rowOf(suite, 'handover')?.run, rowOf(suite, 'tie')?.state]).toEqual([first.id, 'passed'])
 })
 
+test('a failure before the first scenario fails the workload, also in a suite of named scenarios', () => {
+  const suite = suiteWith({ scenarios: ['tie', 'handover'] })
+  suite.learn({ run: failedIn(suite.next()!, { kind: 'workload', name: 'register' }) }, 'illegal')
+  expect(statesOf(suite, 'handover', 'tie', 'register')).toEqual(['not run', 'not run', 'failed'])
+})
+
 test('a test that fails alone takes the place of the one that has exposed its failure', () => {
   const suite = suiteWith({ scenarios: ['tie', 'handover'] })
   const first = suite.next()!

@@ -5,7 +5,7 @@
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import { countOf } from '../../../results/analysis/coverage/coverage.ts'
-import { longRun, type TestRow, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
+import { longRun, type TestName, type TestRow, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
 import { type Count, emptyTally, type Tally, withTally } from '../../../results/analysis/coverage/tally.ts'
 import { isUnreadable } from '../../../results/analysis/coverage/triggers.ts'
 import { plural } from '../../../results/format/figures.ts'
@@ -44,7 +44,7 @@ export class SuiteRuns implements TestRuns {
   /** The runs of this round that have no result, by their ids. */
   readonly #open = new Map<string, SuiteRun>()
   /** The test of each failed run, by the run's id. */
-  readonly #failed = new Map<string, SuiteTest>()
+  readonly #failed = new Map<string, TestName>()
   #waiting: PlannedRun[] = []
   #planned = 0
   /** The sum of the runs that have passed. */
@@ -113,20 +113,30 @@ export class SuiteRuns implements TestRuns {
         mode,
         ...this.#stateOf(test, progress),
       })),
-      ...this.#suite.inapplicable.map((test) => ({ ...test, mode, state: 'does not apply' as const })),
+      ...this.#suite.inapplicable.map((test) => ({
+        kind: test.kind,
+        name: test.name,
+        mode,
+        ...(this.#failureOf(test) ?? { why: test.why, state: 'does not apply' as const }),
+      })),
     ]
   }
 
-  /** The test of a fault may leave its target to the seed. */
-  #testNamed(named: ExposingTest | undefined): SuiteTest | undefined {
-    const ofKind = this.#suite.tests.filter(({ kind }) => kind === named?.kind)
-    const withName = (wanted: string): SuiteTest | undefined => ofKind.find(({ name }) => name === wanted)
+  /** The test of a fault may leave its target to the seed. A suite that is narrowed to scenarios can still fail in its workload. */
+  #testNamed(named: ExposingTest | undefined): TestName | undefined {
+    const ofKind = [...this.#suite.tests, ...this.#suite.inapplicable].filter(({ kind }) => kind === named?.kind)
+    const withName = (wanted: string): TestName | undefined => ofKind.find(({ name }) => name === wanted)
     return named && (withName(named.name) ?? withName(nameIn(named.name)))
   }
 
+  #failureOf(test: TestName): State | undefined {
+    const [run] = [...this.#failed].flatMap(([id, each]) => (each === test ? id : [])).sort()
+    return run === undefined ? undefined : { state: 'failed', run }
+  }
+
   #stateOf(test: SuiteTest, { attempts, count }: Progress): State {
-    const [failedIn] = [...this.#failed].flatMap(([run, each]) => (each === test ? run : [])).sort()
-    if (failedIn !== undefined) return { state: 'failed', run: failedIn }
+    const failure = this.#failureOf(test)
+    if (failure) return failure
     if (test.kind === longRun.kind && this.#longest >= manyOperations)
       return { state: 'passed', operations: this.#longest }
     if (this.#lacksMessages && needsOf(test).includes('hold'))

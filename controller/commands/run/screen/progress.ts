@@ -32,6 +32,7 @@ export class Progress {
   /** The finding of the present task, and what is being done to it. */
   #signature = ''
   #task = ''
+  #isAlone = false
   #line: ProgressLine | undefined
 
   /** If each real run gets a line at its end, only a long wait needs one before. */
@@ -65,11 +66,12 @@ export class Progress {
       case 'task began': {
         const startMs = performance.now()
         this.#signature = event.signature
+        this.#isAlone = event.task === 'try alone'
         this.#task = `${doing[event.task]} ${event.signature}`
         return this.#show(() => `${this.#task}, ${timeSince(startMs)}`)
       }
       case 'shrink progressed':
-        return this.#describeTask('shrinking', shrinkText(event.progress))
+        return this.#describeTask(this.#isAlone ? 'reproducing' : 'shrinking', shrinkText(event.progress))
       case 'retest progressed':
         return this.#describeTask('retesting', retestText(event.progress))
       case 'confirm progressed':
