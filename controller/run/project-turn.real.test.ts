@@ -29,12 +29,16 @@ createServer(async (request, response) => {
 
 const prestart = 'echo >>builds; rm -rf dist && sleep 0.5 && test ! -e broken && mkdir dist && cp kv.mjs dist'
 
-function project(start = 'node dist/kv.mjs'): string {
+/** The build of a script that cannot be recorded runs in the node, so it needs the line that faultline prints for it. */
+const unrecorded = "allowOutside: ['.']"
+
+function project(start = 'node dist/kv.mjs', field = ''): string {
   return projectWith({
     builds: '',
     'kv.mjs': store,
     'package.json': JSON.stringify({ scripts: { prestart, start } }),
     'kv.yaml': `nodes: 1
+${field}
 ports: { http: clients }
 start: env DATA={dir} PORT={port.http} npm start
 operations:
@@ -86,10 +90,10 @@ test('a `build` is shared with a run in progress, and waits for it after an edit
 
 describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
   test.for([
-    ['node dist/kv.mjs', 'simulate --seed 1 --time 2'],
-    ['node dist/kv.mjs 2>&1', shortRun],
-  ] as const)('a run of `%s` makes `%s` wait, and still reports a real crash', async ([start, line]) => {
-    const cwd = project(start)
+    ['node dist/kv.mjs', 'simulate --seed 1 --time 2', ''],
+    ['node dist/kv.mjs 2>&1', shortRun, unrecorded],
+  ] as const)('a run of `%s` makes `%s` wait, and still reports a real crash', async ([start, line, field]) => {
+    const cwd = project(start, field)
     const first = faultline(cwd, 'run --time 110', { MARKS: 'yes' })
     await expect.poll(() => servingIn(cwd), timeLimit).toBeDefined()
     const builds = buildsIn(cwd)
@@ -102,6 +106,11 @@ describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
     first.child.kill('SIGINT')
     expect(await first.child).toMatchObject({ exitCode: 1, all: expect.stringMatching(/NODE-CRASH.*a real bug/s) })
     expect((await second.child).exitCode, second.output()).toBe(0)
+  })
+
+  test('the build of a script that cannot be recorded is told which line it needs', async () => {
+    const { all, exitCode } = await faultline(project('node dist/kv.mjs 2>&1'), shortRun).child
+    expect([exitCode, all]).toEqual([3, expect.stringContaining(unrecorded)])
   })
 
   test('a second command uses the build of a run in progress, but not after an edit', async () => {
@@ -184,7 +193,8 @@ describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
       const TMPDIR = projectWith({})
       const env = { TMPDIR, XDG_CACHE_HOME: cache === 'elsewhere' ? projectWith({}) : TMPDIR }
       const mount = ['unshare', '-rm', 'sh', '-c', 'mount -t tmpfs -o noexec none "$TMPDIR" && exec "$@"', 'sh']
-      expect(await faultline(project(), line, env, mount).child).toMatchObject({
+      const cwd = project(undefined, cache === 'elsewhere' ? '' : unrecorded)
+      expect(await faultline(cwd, line, env, mount).child).toMatchObject({
         exitCode,
         all: expect.stringMatching(text),
       })

@@ -334,6 +334,7 @@ const top = 'the definition'
  * definition for which it is meant, and an instance if a part of it varies.
  */
 const inlineLines: Readonly<Record<string, readonly [owner: string, instance?: string]>> = {
+  "allowOutside: ['/']": [top],
   'files: { …': [top, "files: { data/.keep: '' }"],
   'grpc: SERVICE/METHOD': [top, 'leads: { grpc: Kv/Do }'],
   "hostname: '…": [top, "hostname: 'node{index}'"],

@@ -150,7 +150,7 @@ test('a store whose runs do not repeat does not pass in simulation', { timeout: 
   const { cwd, edit, fix } = project()
   fix('DROP')
   fix('CRASH')
-  const leak = "response.setHeader('x-clock', process.getBuiltinModule('perf_hooks').performance.nodeTiming.duration)"
+  const leak = "response.setHeader('x-clock', process.getBuiltinModule('vm').runInNewContext('Date.now()'))"
   edit('store.mjs', (text) => text.replace('  const { key', `  ${leak}\n$&`))
   const call = launch(['test', '--for', '3s', '--jobs', '1'], { cwd })
   let output = ''

@@ -301,7 +301,7 @@ describe('a simulation is refused', () => {
   )
 
   test('for a failure that does not repeat, with the first difference', { tags: ['long'] }, async () => {
-    const leak = "response.setHeader('x-clock', process.getBuiltinModule('perf_hooks').performance.nodeTiming.duration)"
+    const leak = "response.setHeader('x-clock', process.getBuiltinModule('vm').runInNewContext('Date.now()'))"
     const failing = { faults: ['power:all'], systemOptions: { quirk: 'unsynced' } }
     await expect(simulate(primaryWith(onRequest(leak)), failing, true)).rejects.toThrow(
       /gives another run each time.*\n +first run: +at [\d.]+ s, clients received .*x-clock/,
