@@ -37,7 +37,8 @@ test('a larger plan never replaces a smaller one, even if it fails more often', 
   const kill = { id: 'f1', fault: 'kill', target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 100 }
   const small: Example = { mode: 'real', cause: '', plan: { ...plan, faults: [kill] } }
   const often = (changes: Partial<Plan>): Example => ({ ...failing(5, 7), plan: { ...small.plan!, ...changes } })
-  const candidates = [{}, { faults: [kill, kill] }, { system: { ...plan.system, nodes: 9 } }].map(often)
+  const withSecond = (id: string) => ({ faults: [kill, { ...kill, id }] })
+  const candidates = [withSecond('f1-2'), withSecond('f2'), { system: { ...plan.system, nodes: 9 } }].map(often)
   expect(candidates.map((each) => isBetter(each, small))).toEqual([true, false, false])
 })
 

@@ -1,4 +1,5 @@
 /** Compares the reproducers of a finding. */
+import { parseFaultId } from '../../nemesis/plan/fault-id.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import type { LoadedRun } from '../store/run.ts'
 import type { Example, Finding, Rate } from './finding.ts'
@@ -59,7 +60,13 @@ export function isBetter(example: Example, stored: Example): boolean {
 
 /** Compares the faults of two plans, and then their nodes. The length of a plan counts through its seconds per failure. */
 function isLarger(plan: Plan, other: Plan): boolean {
-  return (faultsOf(plan).length - faultsOf(other).length || plan.system.nodes - other.system.nodes) > 0
+  return (distinctFaults(plan) - distinctFaults(other) || plan.system.nodes - other.system.nodes) > 0
+}
+
+/** A loop lists its timed faults again for each round, although it usually fails in the first. */
+function distinctFaults(plan: Plan): number {
+  const again = plan.faults.map(({ id }) => parseFaultId(id)).filter(({ play, source }) => play !== source)
+  return faultsOf(plan).length - again.length
 }
 
 /** The seconds per failure, with a margin for few failures. One quick failure may be luck, and `verify` needs a rate. */
