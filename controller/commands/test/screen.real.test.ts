@@ -47,14 +47,17 @@ test('a stall quotes the error that its node keeps logging', { timeout: 300_000 
   } else if (request.url === '/vote')`,
   ])
   const { clues } = await failureOf(project, '--for 5m --time 8 --faults partition:isolate-one')
-  expect(clues[0]).toMatch(/^n\d logged at .*: Error: request entity too large$/)
+  expect(clues[0]).toMatch(/^Test /)
+  expect(clues[1]).toMatch(/^n\d logged at .*: Error: request entity too large$/)
 })
 
 test('a broken rule names its usual mistakes, and the handler that decided the reply', {
   timeout: 300_000,
 }, async () => {
   const project = exampleWith([' && isUpToDate && ', ' && '])
-  const { advice, sources } = await failureOf(project, '--faults partition,kill')
+  const { advice, dir, sources, test: exposing } = await failureOf(project, '--faults partition,kill')
+  const { scenarios } = JSON.parse(readFileSync(join(project.cwd, dir!, 'plan.json'), 'utf8'))
+  expect([exposing?.kind, scenarios.list.length]).toEqual(['scenario', 1])
   expect(advice.at(-1)).toMatch(/^Usual mistakes behind vote-for-stale-log .* does not compare the last terms/)
   expect(sources[0]?.text).toMatch(/ was decided in requestVote \(raft\.mjs:\d+\)/)
 })
