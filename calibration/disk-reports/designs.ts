@@ -54,13 +54,16 @@ function enqueue(`,
 /**
  * Segments are preallocated, and each record has a checksum. The log ends where the zeros begin. A record that does not
  * end before them is torn, and any other mismatch is corruption, with which the node refuses to start.
+ *
+ * Only the first page of a segment has its space. Records are padded, so that one crosses into the hole, where a full disk
+ * tears it. Linux tears no write within a page.
  */
 export const checksums: readonly Edit[] = [
   {
     file: 'store/segments.ts',
     from: "    await (await open(fileOf(tail), 'w')).close()",
     to: `    const created = await open(fileOf(tail), 'w')
-    await created.truncate(4096).finally(() => created.close())`,
+    await created.writeFile(Buffer.alloc(4096)).then(() => created.truncate(65536)).finally(() => created.close())`,
   },
   {
     file: 'store/segments.ts',
@@ -71,7 +74,7 @@ const isIntact = (line) => sealed(line.slice(8)) === line
 function fileOf(`,
   },
   { file: 'store/segments.ts', from: 'import { pathOf,', to: "import { crc32 } from 'node:zlib'\nimport { pathOf," },
-  { file: 'store/segments.ts', from: '{JSON.stringify(record)}', to: '{sealed(JSON.stringify(record))}' },
+  { file: 'store/segments.ts', from: '{JSON.stringify(record)}', to: '{sealed(JSON.stringify(record).padEnd(300))}' },
   {
     file: 'store/segments.ts',
     from: "  const lines = text.split('\\n').slice(0, -1)",

@@ -73,7 +73,7 @@ const scripts: Readonly<Record<string, readonly Step[]>> = {
     writes(5, 'old'),
   ],
   'log-dropped-before-sync': [writes(120), ...powerCut('a')],
-  'torn-preallocated-fatal': [disk('a', { pick: 'full' }), writes(3), kill('a'), end('disk'), end('a'), wait(500)],
+  'torn-preallocated-fatal': [disk('a', { pick: 'full' }), writes(20), kill('a'), end('disk'), end('a'), wait(500)],
 }
 
 /** `definition` is the path that `plant` has returned. */
