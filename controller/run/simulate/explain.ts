@@ -63,7 +63,7 @@ export async function explain(plan: Plan, first: FirstPlay, options: ExplainOpti
   }
 }
 
-/** Simulates a plan that is stored whatever its outcome, and explains it unless it is valid. */
+/** Simulates a plan for a command that always stores its run. Explains the run unless it is valid. */
 export async function simulateToStore(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
   const run = await runSimulated(plan, { ...options, isStored: true })
   const { onProgress, signal } = options

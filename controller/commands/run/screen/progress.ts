@@ -29,7 +29,7 @@ export class Progress {
   #endedFailures = 0
   #mode: Mode = 'sim'
   #totals: Totals = { finished: 0, tests: [] }
-  /** The finding of the present task, and what is being done to it. */
+  /** The name of the finding that the current task works on. */
   #signature = ''
   #task = ''
   #isAlone = false
