@@ -7,6 +7,7 @@ import type { CommandLine, DefinedNode, MaelstromDefinition, SystemDefinition } 
 import { hostTable } from '../host-names.ts'
 import { commandsIn } from '../shell-text.ts'
 import { runBuild } from './build.ts'
+import { type GoRun, goRunIn } from './go/go-run.ts'
 import { refuseEscapes } from './own-data/advice.ts'
 import { type Escape, escapesInArguments, escapesInVariables, type Guard, readEnvFile } from './own-data/guard.ts'
 import { definedIn, envFilesOf, type InProject, projectFilesOf } from './project-files.ts'
@@ -23,6 +24,8 @@ export interface NodeCommand {
   readonly env?: Variables
   /** Exists if a package manager runs the script, because it cannot be recorded. `why` completes "because …". */
   readonly managed?: { readonly directory: string; readonly why: string }
+  /** Exists if the words are those of `go run`. Each runtime builds the program in its own way. */
+  readonly go?: GoRun
 }
 
 export interface NodeStart {
@@ -114,7 +117,9 @@ function commandFor(given: readonly string[], context: Context): NodeCommand {
       useProject(project, 'managed')
       onWarning(managedWarning('a line for a shell calls it'))
     }
-    return { words: withProjectPaths({ words, env: {}, directory: project }, written) }
+    const full = withProjectPaths({ words, env: {}, directory: project }, written)
+    const go = goRunIn(full, project)
+    return { words: full, ...(go && { go }) }
   }
   const guard = guardOf(context)
   const { escapes, overridden } = escapesInVariables(recorded.env, own.env, guard)
