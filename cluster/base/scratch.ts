@@ -6,8 +6,10 @@ import { spawn, spawnSync } from 'node:child_process'
 import { createHash, randomUUID } from 'node:crypto'
 import { accessSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { makeDirectory } from './make-directory.ts'
+import { programDirectory } from './program-directory.ts'
+import { userDirectory } from './user-directories.ts'
 
 /** Only the child processes of a command have this variable. */
 export const scratchVariable = 'FAULTLINE_SCRATCH'
@@ -73,6 +75,16 @@ export function scratchFolder(key: unknown): string {
   return folder
 }
 
+/** The same for files that are executed. Returns `undefined` if neither the temporary directory nor the cache allows that. */
+export function programFolder(key: unknown): string | undefined {
+  const parent = remembered('programs', programDirectory)
+  if (!parent) return undefined
+  const folder = join(resolve(parent), basename(scratchPath()), nameFor(key))
+  makeDirectory(dirname(folder), 0o700)
+  makeDirectory(folder, 0o700)
+  return folder
+}
+
 /** A short hash of a JSON value. */
 export function nameFor(key: unknown): string {
   return createHash('sha256').update(JSON.stringify(key)).digest('hex').slice(0, 24)
@@ -99,18 +111,18 @@ export function writeWhole(file: string, content: string): void {
   renameSync(temporary, file)
 }
 
-/** A shell removes the folder when this process has ended, also by a kill. Returns a function that cancels that. */
-export function removeAfterExit(folder: string): () => void {
-  const script = 'trap "" HUP INT TERM; read -r _; command -p rm -rf "$1"; command -p sleep 1; command -p rm -rf "$1"'
-  const remover = spawn('/bin/sh', ['-c', script, 'faultline-remover', folder], {
+/** A shell removes the folders when this process has ended, also by a kill. Returns a function that cancels that. */
+export function removeAfterExit(...folders: string[]): () => void {
+  const script = 'trap "" HUP INT TERM; read -r _; command -p rm -rf "$@"; command -p sleep 1; command -p rm -rf "$@"'
+  const remover = spawn('/bin/sh', ['-c', script, 'faultline-remover', ...folders], {
     cwd: '/',
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
   })
-  remover.on('error', () => undefined).unref() // This process usually removes the folder itself.
-  leftovers.add(folder)
+  remover.on('error', () => undefined).unref() // This process usually removes the folders itself.
+  for (const folder of folders) leftovers.add(folder)
   return () => {
-    leftovers.delete(folder)
+    for (const folder of folders) leftovers.delete(folder)
     remover.kill('SIGKILL')
     remover.stdin?.destroy()
   }
@@ -126,14 +138,20 @@ export function removeLeftovers(): void {
 function createOwnDirectory(): void {
   if (inherited !== undefined) return
   makeDirectory(scratchPath(), 0o700)
-  dismissRemover ??= removeAfterExit(scratchPath())
+  dismissRemover ??= removeAfterExit(...ownDirectories())
+}
+
+/** The second one exists only if `programFolder` cannot use the first. */
+function ownDirectories(): string[] {
+  const cache = userDirectory('XDG_CACHE_HOME')
+  return [scratchPath(), ...(cache === undefined ? [] : [join(cache, basename(scratchPath()))])]
 }
 
 /** A call of the library leaves no process behind. */
 function removeOwnDirectory(): void {
   if (dismissRemover === undefined) return
   removals++
-  rmSync(scratchPath(), { recursive: true, force: true })
+  for (const each of ownDirectories().filter(existsSync)) rmSync(each, { recursive: true, force: true })
   dismissRemover()
   dismissRemover = undefined
 }

@@ -1,0 +1,30 @@
+/** Builds the package of `go run` for this machine. All nodes of a command run that one program, whatever is edited later. */
+import { randomUUID } from 'node:crypto'
+import { readdirSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { DefinitionError } from '../../../base/definition-error.ts'
+import { programFolder, remembered } from '../../../base/scratch.ts'
+import { failureText } from '../scripts/recorder.ts'
+import type { GoBuild } from './go-run.ts'
+import { linkGo } from './link.ts'
+
+type Result = { readonly path: string } | { readonly problem: string }
+
+/** Returns the path of the program. Throws a `DefinitionError` with the compiler's output if the build fails. */
+export function nativeProgramOf(build: GoBuild): string {
+  const result = remembered(['native Go program', build], () => compile(build))
+  if ('problem' in result) throw new DefinitionError(result.problem)
+  return result.path
+}
+
+function compile(build: GoBuild): Result {
+  const folder = programFolder(randomUUID())
+  if (folder === undefined)
+    return { problem: `a Go program cannot be executed in ${tmpdir()}. Set TMPDIR to a folder without noexec` }
+  const subject = `the build of \`go run ${build.targets.join(' ')}\``
+  const recording = linkGo(build, folder)
+  if (recording.failure) return { problem: failureText(subject, recording) }
+  const [name] = readdirSync(folder)
+  return name === undefined ? { problem: `${subject} has made no program` } : { path: join(folder, name) }
+}
