@@ -16,7 +16,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['third-party systems', 2240, 'cluster/systems'],
   ['messages and their audit', 8820, 'cluster/messages'],
   ['host of libraries', 420, 'cluster/runtimes/raft-host', 'controller/commands/setup/init-host'],
-  ['fingerprints, kept code', 860, 'cluster/runtimes/code', 'controller/run/{code-,edited-,simulate/{kept,old}-code}'],
+  ['fingerprints, kept code', 900, 'cluster/runtimes/code', 'controller/run/{code-,edited-,simulate/{kept,old}-code}'],
   [
     'starts, guard of the project',
     2990,

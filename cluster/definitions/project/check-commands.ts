@@ -6,6 +6,7 @@ import { described } from '../../interfaces/user-code.ts'
 import { checksOf, isInstalled } from '../check-definition.ts'
 import type { DefinedNode, SystemDefinition } from '../definition.ts'
 import { assignPorts, definedNodes, servingNodes } from '../nodes.ts'
+import { nativeWords } from './go/native.ts'
 import { type NodeCommand, startOf } from './node-start.ts'
 import { withoutVariables } from './project-paths.ts'
 
@@ -32,7 +33,7 @@ export function checkCommands(
     const { commands, warnings } = startOf(definition, node, given)
     warnings.forEach(warn)
     for (const [name, command] of Object.entries(commands)) {
-      const file = programIn(command)
+      const file = programIn({ ...command, words: nativeWords(command) })
       if (file !== undefined && !isInstalled(file)) {
         const { install } = definition
         const advice = install && `. Install it: ${install}`
@@ -50,7 +51,9 @@ export function checkCommands(
   // A node that joins may have another script, which must be built and checked before the run.
   const roster = { generations: new Map([['n1', 1]]) }
   const [joining] = definedNodes({ definition, directory: '/', ports, shared: {}, options, roster })
-  if (joining) described('start', () => startOf(definition, joining))
+  if (joining === undefined) return
+  const { commands } = described('start', () => startOf(definition, joining))
+  Object.values(commands).forEach(nativeWords)
 }
 
 /** Returns `undefined` if a flag of `env`, or the command's own `PATH`, decides which program runs. */

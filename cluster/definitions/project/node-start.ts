@@ -50,13 +50,14 @@ export function commandsOf(start: ReturnType<SystemDefinition['start']>): Readon
  */
 export function startOf(definition: Definition, node: DefinedNode, given = definition.start(node)): NodeStart {
   const project = definition[definedIn]
-  if (definition.build !== undefined) runBuild(definition.build, resolve(project ?? definition.directory ?? '.'))
+  const directory = resolve(project ?? definition.directory ?? '.')
+  if (definition.build !== undefined) runBuild(definition.build, directory)
   const lines = Object.entries(commandsOf(given)).map(
     ([name, line]) => [name, startWords(name, line, project)] as const,
   )
   if (project === undefined)
     return {
-      commands: Object.fromEntries(lines.map(([name, words]) => [name, { words }])),
+      commands: Object.fromEntries(lines.map(([name, words]) => [name, plainCommand(words, directory)])),
       files: new Map(),
       warnings: [],
     }
@@ -117,9 +118,7 @@ function commandFor(given: readonly string[], context: Context): NodeCommand {
       useProject(project, 'managed')
       onWarning(managedWarning('a line for a shell calls it'))
     }
-    const full = withProjectPaths({ words, env: {}, directory: project }, written)
-    const go = goRunIn(full, project)
-    return { words: full, ...(go && { go }) }
+    return plainCommand(words, project, withProjectPaths({ words, env: {}, directory: project }, written))
   }
   const guard = guardOf(context)
   const { escapes, overridden } = escapesInVariables(recorded.env, own.env, guard)
@@ -133,6 +132,11 @@ function commandFor(given: readonly string[], context: Context): NodeCommand {
   const trusted = [...own.words, ...withProjectPaths(own, written), ...Object.values(own.env), ...allowedValues]
   refuseEscapes([...escapes, ...escapesInArguments(argumentsOf(command), trusted, guard)], guard)
   return { words: command, env: withPathsInOptions({ ...recorded, env }) }
+}
+
+function plainCommand(given: readonly string[], directory: string, words = given): NodeCommand {
+  const go = goRunIn(given, directory, words)
+  return { words, ...(go && { go }) }
 }
 
 /** Otherwise npm writes into the user's home at each start. */

@@ -361,7 +361,7 @@ const clientFields = {
 const startFields = {
   build,
   start: described(
-    'The command that runs one node. It runs without a shell, and must stay in the foreground.',
+    'The command that runs one node. It runs without a shell, and must stay in the foreground. `go run PACKAGE` is built once.',
     v.string(),
   ),
   nodes: described(

@@ -94,9 +94,11 @@ export function routedPrograms(
   }
 
   const { allowOutside = [], start } = definition
+  const directory = definition.directory ?? process.cwd()
+  const program = { start, allowOutside, directory }
   return {
-    definition: { ports: {}, start, allowOutside, ready: greet, connect, operations: operations(), retries: true },
+    definition: { ...program, ports: {}, ready: greet, connect, operations: operations(), retries: true },
     router,
-    workingDirectory: definition.directory ?? process.cwd(),
+    workingDirectory: directory,
   }
 }

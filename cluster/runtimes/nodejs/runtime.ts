@@ -4,7 +4,9 @@ import { warn } from '../../base/warnings.ts'
 import { fieldsWithCommands } from '../../definitions/command-words.ts'
 import type { SystemDefinition } from '../../definitions/definition.ts'
 import type { Roster } from '../../definitions/nodes.ts'
-import { startOf } from '../../definitions/project/node-start.ts'
+import { goRunAdvice } from '../../definitions/project/go/advice.ts'
+import { type NodeCommand, startOf } from '../../definitions/project/node-start.ts'
+import { definedIn, type InProject } from '../../definitions/project/project-files.ts'
 import type { Control } from '../../interfaces/fault.ts'
 import {
   type ClusterSettings,
@@ -119,7 +121,24 @@ function checkPrograms(
   for (const node of simulatedNodes(definition, { ...more, nodes, options })) {
     // This process stores the run, so it must also know the secrets of the start.
     const { commands, warnings } = startOf(definition, node)
-    for (const command of Object.values(commands)) programOf(command, workingDirectory)
+    for (const command of Object.values(commands))
+      withGoAdvice(command, definition, () => programOf(command, workingDirectory))
     warnings.forEach(warn)
+  }
+}
+
+/** Adds a remedy to the refusal of a Go binary that was built from the definition's project. */
+function withGoAdvice(
+  { go, words }: NodeCommand,
+  { [definedIn]: own, directory }: InProject & { readonly directory?: string },
+  check: () => unknown,
+): void {
+  try {
+    check()
+  } catch (error) {
+    const project = own ?? directory
+    if (!(error instanceof SimulationRefused) || go !== undefined || project === undefined) throw error
+    const remedy = goRunAdvice(words, project)
+    throw remedy === undefined ? error : new SimulationRefused(error.refusal.why, { remedy })
   }
 }

@@ -6,6 +6,7 @@ import { Command } from 'commander'
 import { makeDirectory } from '../../../cluster/base/make-directory.ts'
 import { packageRoot } from '../../../cluster/base/package-root.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { mainPackagesOf } from '../../../cluster/definitions/project/go/sources.ts'
 import { quoted } from '../../../results/format/shell.ts'
 import { asUsage } from '../../planning/inputs/parts.ts'
 import { grpcRequests } from './init-grpc.ts'
@@ -36,9 +37,19 @@ function initDefinition(given: string): void {
       type: 'npx faultline init my-other-store.ts',
     })
   }
-  const text = template.replace(tryIt, () => `Try it: ${testCommand(file)}`)
+  const text = withGoRun(template, dirname(resolve(file))).replace(tryIt, () => `Try it: ${testCommand(file)}`)
   writeFileSync(file, template === code ? text : schemaLine(file) + text)
   console.log(`Created ${file}. Adapt it to your system, then run:\n  ${testCommand(file)}`)
+}
+
+/** In a Go module, the template starts a program of that module. The name of a server is preferred. */
+function withGoRun(template: string, directory: string): string {
+  const targets = mainPackagesOf(directory).map(({ target }) => target)
+  const target = targets.find((each) => /server|node|d$/.test(basename(each))) ?? targets[0]
+  if (target === undefined) return template
+  return template
+    .replace("'my-store', ", () => `'go', 'run', '${target}', `)
+    .replace('start: my-store ', () => `start: go run ${quoted(target)} `)
 }
 
 function initHost(file: string): void {

@@ -4,6 +4,7 @@
  */
 import { basename, resolve } from 'node:path'
 import { DefinitionError } from '../../../base/definition-error.ts'
+import { realPathOf } from '../files/list-files.ts'
 import { withoutVariables } from '../project-paths.ts'
 import type { Variables } from '../scripts/recorder.ts'
 
@@ -33,10 +34,14 @@ const flagWithValue =
 const ofBuild =
   /^(CGO_\w+|CC|CXX|PATH|GO(111MODULE|AMD64|ARM64|CACHE|ENV|EXPERIMENT|FIPS140|FLAGS|INSECURE|MODCACHE|NOPROXY|NOSUMDB|PATH|PRIVATE|PROXY|ROOT|SUMDB|TMPDIR|TOOLCHAIN|WORK))$/
 
-/** Returns `undefined` for any other command. Throws a `DefinitionError` if it names no package. */
-export function goRunIn(command: readonly string[], project: string): GoRun | undefined {
-  const { env, words } = withoutVariables(command)
-  const [go = '', ...rest] = words
+/**
+ * Returns `undefined` for any other command. Throws a `DefinitionError` if it names no package. `forNode` has the same
+ * words with the full paths that a node needs, while Go itself resolves those of the build.
+ */
+export function goRunIn(command: readonly string[], project: string, forNode = command): GoRun | undefined {
+  const { env, words } = withoutVariables(forNode)
+  const [go = ''] = words
+  const rest = withoutVariables(command).words.slice(1)
   if (basename(go) !== 'go') return undefined
   const flags = takeFlags(rest)
   if (rest.shift() !== 'run') return undefined
@@ -44,14 +49,16 @@ export function goRunIn(command: readonly string[], project: string): GoRun | un
   const files = rest.findIndex((word) => !word.endsWith('.go'))
   const targets = rest.splice(0, files === -1 ? rest.length : Math.max(1, files))
   if (targets.length === 0) throw new DefinitionError('`go run` in start names no package, such as . or ./cmd/server')
+  if (flagValue(flags, '-exec') !== undefined)
+    throw new DefinitionError('`go run` in start has -exec, but faultline starts the program itself')
   const build = {
     go,
-    directory: resolve(project, flagValue(flags, '-C') ?? '.'),
+    directory: resolve(realPathOf(project), flagValue(flags, '-C') ?? '.'),
     flags: flags.filter((flag) => !flag.startsWith('-C=')),
     targets,
     env: Object.fromEntries(Object.entries(env).filter(([name]) => ofBuild.test(name))),
   }
-  return { build, args: rest, env }
+  return { build, args: words.slice(words.length - rest.length), env }
 }
 
 /** The last one counts. */

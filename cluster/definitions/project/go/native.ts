@@ -5,11 +5,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { programFolder, remembered } from '../../../base/scratch.ts'
+import type { NodeCommand } from '../node-start.ts'
 import { failureText } from '../scripts/recorder.ts'
 import type { GoBuild } from './go-run.ts'
 import { linkGo } from './link.ts'
 
 type Result = { readonly path: string } | { readonly problem: string }
+
+/** The words that start a real process. Those of `go run` are replaced by the built program. */
+export function nativeWords({ go, words }: NodeCommand): readonly string[] {
+  if (go === undefined) return words
+  const variables = Object.entries(go.env).map(([name, value]) => `${name}=${value}`)
+  return [...(variables.length > 0 ? ['env', ...variables] : []), nativeProgramOf(go.build), ...go.args]
+}
 
 /** Returns the path of the program. Throws a `DefinitionError` with the compiler's output if the build fails. */
 export function nativeProgramOf(build: GoBuild): string {

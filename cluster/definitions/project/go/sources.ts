@@ -1,0 +1,109 @@
+/** Asks Go which of the user's own files it compiles, and which programs a project has. */
+import { copyFileSync } from 'node:fs'
+import { basename, dirname, join, relative, resolve } from 'node:path'
+import { DefinitionError } from '../../../base/definition-error.ts'
+import { makeDirectory } from '../../../base/make-directory.ts'
+import { remembered, scratchFolder } from '../../../base/scratch.ts'
+import { realPathOf, upwardsFrom } from '../files/list-files.ts'
+import { isFile } from '../project-files.ts'
+import { flagValue, type GoBuild } from './go-run.ts'
+import { askGo, readOnlyFlags } from './link.ts'
+
+/** The ignored files are among them, because other settings, such as those of the simulation, may select them. */
+const fileFields = [
+  'GoFiles',
+  'CgoFiles',
+  'IgnoredGoFiles',
+  'InvalidGoFiles',
+  'CFiles',
+  'CXXFiles',
+  'HFiles',
+  'SFiles',
+  'SysoFiles',
+  'EmbedFiles',
+] as const
+
+type Package = Partial<Record<(typeof fileFields)[number], string[]>> & {
+  readonly Dir?: string
+  readonly ImportPath: string
+  readonly Name?: string
+  readonly Standard?: boolean
+  readonly Module?: { readonly GoMod?: string }
+}
+
+/**
+ * The inputs of a build outside the standard library and the module cache, each with the path of a copy. The copies are made
+ * once for each command, as the program is, so later edits do not reach them. Empty if Go cannot list the files.
+ */
+export function goSourcesOf(build: GoBuild): Map<string, string> {
+  const copyAll = (): [path: string, copy: string][] => {
+    const folder = scratchFolder(['copies of Go sources', build])
+    return unlessGoIsMissing(() => inputsOf(build)).map((path) => {
+      makeDirectory(dirname(join(folder, path)), 0o700)
+      copyFileSync(path, join(folder, path))
+      return [path, join(folder, path)]
+    })
+  }
+  return new Map(remembered(['Go sources', build], copyAll))
+}
+
+export interface MainPackage {
+  readonly importPath: string
+  /** As `go run` takes it in the given directory, such as `./cmd/kvd`. */
+  readonly target: string
+}
+
+/** The programs of the module around this directory. Empty without a module, or without Go. */
+export function mainPackagesOf(given: string): MainPackage[] {
+  const directory = realPathOf(given)
+  const root = upwardsFrom(directory).find((each) => isFile(join(each, 'go.mod')) || isFile(join(each, 'go.work')))
+  if (root === undefined) return []
+  // Advice is not worth a download.
+  const env = { GOPROXY: 'off' }
+  const targets = [isFile(join(root, 'go.mod')) ? './...' : 'work']
+  const all = unlessGoIsMissing(() => listed({ go: 'go', directory: root, flags: [], targets, env }, '-find'))
+  return all
+    .filter(({ Name }) => Name === 'main')
+    .map(({ Dir = root, ImportPath }) => {
+      const path = relative(directory, Dir) || '.'
+      return { importPath: ImportPath, target: /^\.\.?(\/|$)/.test(path) ? path : `./${path}` }
+    })
+}
+
+function inputsOf(build: GoBuild): string[] {
+  const settings: Record<string, string> = JSON.parse(askGo(build, ['env', '-json']) ?? '{}')
+  const { GOMOD = '', GOMODCACHE = '', GOWORK = '' } = settings
+  const isOwn = (path: string): boolean => !path.startsWith(`${GOMODCACHE}/`) || GOMODCACHE === ''
+  const packages = listed(build, '-deps').filter(({ Standard }) => !Standard)
+  const sources = packages.flatMap((each) =>
+    fileFields.flatMap((field) => each[field] ?? []).map((name) => resolve(each.Dir ?? build.directory, name)),
+  )
+  const modules = [GOMOD, flagValue(build.flags, '-modfile'), ...packages.map(({ Module }) => Module?.GoMod)]
+  const manifests = [GOWORK, ...modules]
+    .flatMap((path) => (path ? resolve(build.directory, path) : []))
+    .flatMap((path) => [path, sumsOf(path), join(dirname(path), 'vendor/modules.txt')])
+  return [...new Set([...sources, ...manifests])].filter((path) => isOwn(path) && isFile(path))
+}
+
+/** The checksums of `go.mod` are in `go.sum`, and those of `go.work` in `go.work.sum`. */
+function sumsOf(manifest: string): string {
+  return join(dirname(manifest), `${basename(manifest, '.mod')}.sum`)
+}
+
+/** `go list` prints one indented object after another. */
+function listed(build: GoBuild, flag: '-deps' | '-find'): Package[] {
+  const fields = ['Dir', 'ImportPath', 'Name', 'Standard', 'Module', ...fileFields]
+  const words = ['list', '-e', flag, `-json=${fields}`, ...readOnlyFlags(build), '-buildvcs=false', ...build.targets]
+  const output = askGo({ ...build, env: { ...build.env, GOOS: 'linux' } }, words) ?? ''
+  return JSON.parse(`[${output.replaceAll('\n}\n{', '},{')}]`)
+}
+
+/** The build reports that. */
+function unlessGoIsMissing<Item>(list: () => Item[]): Item[] {
+  try {
+    return list()
+  } catch (error) {
+    if (error instanceof DefinitionError) return []
+    throw error
+  }
+}
