@@ -145,6 +145,8 @@ export interface StoreCode {
   readonly files: readonly string[]
   /** The binaries and scripts among them that the commands name. */
   readonly programs: readonly string[]
+  /** The files from which this command compiles the store, each with the path of a copy that no later edit changes. */
+  readonly built: ReadonlyMap<string, string>
   /** Lets later digests show the edits of these files, which simulated nodes have opened. */
   noteOpened(paths: readonly string[]): void
 }

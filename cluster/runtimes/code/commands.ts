@@ -11,12 +11,13 @@ import type { SystemDefinition } from '../../definitions/definition.ts'
 import { findProgram } from '../../definitions/programs.ts'
 import { isSharedFolder, realPathOf } from '../../definitions/project/files/list-files.ts'
 import { projectOf } from '../../definitions/project/files/project-folder.ts'
+import { goSourcesOf } from '../../definitions/project/go/sources.ts'
 import { startOf } from '../../definitions/project/node-start.ts'
 import { definedIn, type InProject } from '../../definitions/project/project-files.ts'
 import { commandsIn } from '../../definitions/shell-text.ts'
 import type { StoreCode } from '../../interfaces/system-kind.ts'
 import { simulatedNodes } from '../nodejs/views.ts'
-import { CodeFiles, compiled, configuration, digestOf, headOf, isSource, scripts } from './code-files.ts'
+import { CodeFiles, compiled, configuration, digestOf, hashOf, headOf, isSource, scripts } from './code-files.ts'
 import { withImports } from './imports.ts'
 import { editsOfOpened, noteOpened, openedIn } from './opened-files.ts'
 import { ProjectCode } from './project-code.ts'
@@ -59,17 +60,17 @@ export function codeOf(versions: readonly Version[], count: number, directory: s
   const [search, command] = [new Search(directory), commandId()]
   const { files, folders } = search
   for (const folder of own) if (!isSharedFolder(folder)) folders.add(folder)
-  const isKnown = starts
-    .flatMap(({ commands }) => Object.values(commands))
-    .every(({ words }) => search.add(words, true))
+  const commands = starts.flatMap((start) => Object.values(start.commands))
+  const isKnown = commands.every(({ go, words }) => search.add(words, true) || go !== undefined)
+  const built = new Map(commands.flatMap(({ go }) => (go ? [...goSourcesOf(go.build)] : [])))
   const programs = [...files.hashes.keys()].filter((path) => !configuration.test(basename(path)))
   for (const path of starts.flatMap((start) => [...start.files.values()])) files.add(path)
   for (const folder of builds.flatMap((line) => sourceFoldersOf(line, directory))) folders.add(folder)
-  const isCompiled = search.isCompiled && builds.length === 0
-  const reach = { folders: [...folders], modules: [...withImports(programs).keys()], isCompiled }
+  const isCompiled = search.isCompiled && builds.length === 0 && built.size === 0
+  const reach = { folders: [...folders], modules: [...withImports(programs).keys(), ...built.keys()], isCompiled }
   const project = isKnown && !search.isRemote ? new ProjectCode(reach) : undefined
   const edits = String(project?.edits())
-  const code = project && codeIn(project, { ...reach, files, programs, home: projectOf(directory) })
+  const code = project && codeIn(project, { ...reach, built, files, programs, home: projectOf(directory) })
   searches.set(key, {
     code,
     isCurrent: () => command === commandId() && files.isCurrent() && edits === String(project?.edits()),
@@ -86,23 +87,26 @@ function sourceFoldersOf(build: string, directory: string): string[] {
 
 function codeIn(
   project: ProjectCode,
-  found: { files: CodeFiles; modules: string[]; programs: string[]; home: string },
+  found: Pick<StoreCode, 'built' | 'programs'> & { files: CodeFiles; modules: string[]; home: string },
 ): StoreCode {
-  const { files, home, modules, programs } = found
+  const { built, files, home, modules, programs } = found
   // The project knows which scripts a build or a node has written.
   const named = [...files.hashes].filter(([path]) => !scripts.test(path))
   const hashes = new Map([...editsOfOpened(home), ...project.hashes(), ...named])
   const all = [...new Set([...hashes.keys(), ...modules, ...Object.keys(openedIn(home))])]
+  // The copies stand for the program. After an edit during a command, its old program must not count as the new code.
+  const copies = Array.from(built.values(), (copy) => [copy, hashOf(copy, commandId())] as const)
   const digests = new Map<string, string>()
   return {
     digest(definition: string): string {
       const path = realPathOf(definition)
-      const digest = digests.get(path) ?? digestOf(hashes, path)
+      const digest = digests.get(path) ?? digestOf(new Map([...hashes, ...copies]), path)
       digests.set(path, digest)
       return digest
     },
     files: all,
     programs,
+    built,
     noteOpened: (paths) => noteOpened(home, paths, hashes),
   }
 }

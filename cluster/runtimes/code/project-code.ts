@@ -34,7 +34,7 @@ import { packagesOf } from './packages.ts'
 /** What the commands of a definition can reach. */
 interface Reach {
   readonly folders: readonly string[]
-  /** The scripts that they run, and their imports. These count although git may ignore them. */
+  /** The scripts that they run with their imports, and the inputs of `go run`. These count although git may ignore them. */
   readonly modules: readonly string[]
   /** The nodes run a compiled program, and no `build` compiles it, so its sources do not count. */
   readonly isCompiled: boolean

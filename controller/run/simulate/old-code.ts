@@ -7,10 +7,12 @@ import { basename, join } from 'node:path'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { warn } from '../../../cluster/base/warnings.ts'
 import { useScriptsOf } from '../../../cluster/definitions/project/scripts/last-command.ts'
+import type { StoreCode } from '../../../cluster/interfaces/system-kind.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { reasonOf } from '../../../results/store/disk.ts'
 import { readRun } from '../../../results/store/load.ts'
 import { type RunWithoutHistory, shortCommit } from '../../../results/store/run.ts'
+import { storeCodeOf } from '../code-fingerprint.ts'
 import { differences, differenceText } from './differences.ts'
 import { type Archive, baseOf, mirrorOf } from './kept-code/archive.ts'
 import { isKept, keptAs } from './kept-code/cache.ts'
@@ -34,7 +36,7 @@ export interface OldCodeOptions {
 
 interface Source {
   readonly text: string
-  read(): Archive | undefined
+  read(built: StoreCode['built']): Archive | undefined
 }
 
 export function hasOldCode(run: RunWithoutHistory): boolean {
@@ -51,10 +53,11 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
   const { name } = run.plan.system
   const { cutoff } = run.environment
   try {
-    const archive = source.read()
+    const built = storeCodeOf(run.plan.system)?.built ?? new Map()
+    const archive = source.read(built)
     if (archive === undefined) return undefined
     options.onOldCode?.(source.text)
-    const mirror = mirrorOf(archive, baseOf(name))
+    const mirror = mirrorOf(archive, baseOf(name), built)
     useScriptsOf(baseOf(name), mirror)
     const copy = join(mirror, basename(name))
     const planOf = (plan: Plan): Plan => ({ ...plan, system: { ...plan.system, name: copy } })
@@ -85,6 +88,6 @@ function sourceOf({ environment, plan }: RunWithoutHistory): Source | undefined 
   if (isKept(codeHash)) return { text: 'from the cache of this machine', read: () => keptAs(codeHash) }
   const base = baseOf(name)
   if (hasCommit(base, revision))
-    return { text: `of commit ${shortCommit(revision)}`, read: () => archiveOfCommit(base, revision) }
+    return { text: `of commit ${shortCommit(revision)}`, read: (built) => archiveOfCommit(base, revision, built) }
   return undefined
 }

@@ -74,8 +74,10 @@ function keptCode({ system }: Plan, run: SimulatedRun): Pick<Environment, 'codeH
   // The stacks of compiled code name its sources, which no node has opened.
   const sources = new Set(stacksOf(run).flatMap((stack) => stack.map(({ file }) => file)))
   const isKept = openedFiles !== undefined && isDefinitionFile(system.name) && isFailure(outcome.outcome)
-  if (isKept) storeCodeOf(system)?.noteOpened(openedFiles)
-  const archive = isKept ? archiveOfLoaded(system, [...openedFiles, ...sources]) : undefined
+  if (!isKept) return {}
+  const code = storeCodeOf(system)
+  code?.noteOpened(openedFiles)
+  const archive = archiveOfLoaded(system, [...openedFiles, ...sources], code?.built)
   const codeHash = archive && keep(archive)
   if (archive === undefined || codeHash === undefined) return {}
   return { codeHash, ...(isMovable(archive, system) && { keepsCode: true }) }

@@ -2,6 +2,7 @@
 import { lstatSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { git } from '../../../../cluster/base/git.ts'
+import type { StoreCode } from '../../../../cluster/interfaces/system-kind.ts'
 import type { Revision } from '../../../../results/store/run.ts'
 import { type Archive, archiveOf, isCode } from './archive.ts'
 
@@ -14,22 +15,28 @@ export function hasCommit(base: string, revision: Revision | undefined): revisio
   return git(base, 'merge-base', '--is-ancestor', revision.commit, 'HEAD') !== undefined
 }
 
-/** The code of the repository, and its other files that have changed since the commit, as they were then. */
-export function archiveOfCommit(base: string, { commit }: Revision): Archive {
+/**
+ * The code of the repository, and its other files that have changed since the commit, as they were then. The files from which
+ * the store is `built` today count as code, also those that git ignores.
+ */
+export function archiveOfCommit(base: string, { commit }: Revision, built: StoreCode['built']): Archive {
   const top = git(base, 'rev-parse', '--show-toplevel')?.trim() ?? base
   const list = (...words: string[]): string[] => (git(top, ...words) ?? '').split('\0').filter(Boolean)
-  const changed = new Set(
-    list('diff', '--name-only', '-z', '--no-renames', '--no-ext-diff', '--diff-filter=MD', commit),
-  )
-  const texts = [...changed].flatMap((path) => {
+  const differing = (kinds: string): string[] =>
+    list('diff', '--name-only', '-z', '--no-renames', '--no-ext-diff', `--diff-filter=${kinds}`, commit)
+  const changed = differing('MD')
+  const added = [...differing('A'), ...list('ls-files', '-z', '--others', '--exclude-standard')]
+  const texts = changed.flatMap((path) => {
     const text = git(top, 'cat-file', 'blob', `${commit}:${path}`)
-    return text === undefined || text.includes('\0') ? [] : [[join(top, path), text] as const]
+    return text === undefined || text.includes('\0') ? [] : [[join(top, path), Buffer.from(text)] as const]
   })
-  // A module that is only linked into the mirror would import its neighbours from today's project.
-  const others = list('ls-files', '-z').flatMap((path) => {
-    const file = join(top, path)
-    const isCopied = isCode(path) && !changed.has(path) && lstatSync(file, { throwIfNoEntry: false })?.isFile()
-    return isCopied ? [[file, readFileSync(file, 'utf8')] as const] : []
-  })
+  // A module that is only linked into the mirror would import its neighbours from today's project. Go embeds no link.
+  const modules = list('ls-files', '-z')
+    .map((path) => join(top, path))
+    .filter((file) => isCode(file) && lstatSync(file, { throwIfNoEntry: false })?.isFile())
+  const ofToday = new Set([...changed, ...added].map((path) => join(top, path)))
+  const others = [...modules, ...built.keys()]
+    .filter((file) => !ofToday.has(file))
+    .map((file) => [file, readFileSync(built.get(file) ?? file)] as const)
   return archiveOf(new Map([...others, ...texts]), base)
 }
