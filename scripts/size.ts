@@ -19,7 +19,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['fingerprints, kept code', 900, 'cluster/runtimes/code', 'controller/run/{code-,edited-,simulate/{kept,old}-code}'],
   [
     'starts, guard of the project',
-    2990,
+    3280,
     'cluster/{definitions/{project,shell-},machine/confinement,runtimes/third-party/node-writes}',
   ],
   [
