@@ -1,20 +1,22 @@
-/** Finds the Node.js program that the command of a node runs. */
+/** Finds the program that the command of a node runs. */
 import { closeSync, openSync, readSync, realpathSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { words } from '../../definitions/command-words.ts'
 import type { NodeCommand } from '../../definitions/project/node-start.ts'
 import { SimulationRefused } from '../../interfaces/runtime.ts'
+import { simulatedProgramOf } from './go/build/build.ts'
 import { areHarmless } from './guest/flags.ts'
 import type { Program } from './guest/process.ts'
 
 /** The modules that make Node.js itself a launcher, as in `node --import tsx`. */
 const launcherModule = /^(tsx|ts-node)(\/(esm|cjs|register)(\/transpile-only)?)?$/
 
-/** Throws `SimulationRefused` if the command is no Node.js program, or needs something that is not simulated. */
-export function programOf({ env: ofScript, managed, words: all }: NodeCommand, cwd: string): Program {
+/** Throws `SimulationRefused` if the command runs neither Node.js nor Go, or needs something that is not simulated. */
+export function programOf({ env: ofScript, go, managed, words: all }: NodeCommand, cwd: string): Program {
   const refuse = (why: string): never => {
     throw new SimulationRefused(`the command \`${all.slice(0, 3).join(' ')}${all.length > 3 ? ' …' : ''}\` ${why}`)
   }
+  if (go) return { go: simulatedProgramOf(go.build), script: '', args: go.args, env: go.env, preloads: [] }
   if (managed)
     refuse(`needs its package manager at each start, because ${managed.why}. Write a Node.js command instead`)
   const { env: own, rest } = withoutWrappers(all)

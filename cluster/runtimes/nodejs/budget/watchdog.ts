@@ -69,6 +69,11 @@ export function startWatchdog({ onRefusal, ...data }: WatchdogOptions): void {
     if (event !== state.event[0]) return
     if (event !== seen.event) seen = { event, samples: [], interrupts: 0, bytes: outside(usedBytes) }
     const { current: self, host } = Process
+    if (self?.interruptedFrames) {
+      if (alarm === 'limit') outside(() => onRefusal(spinText(self, data.limitS)))
+      if (alarm === 'stop') host?.abandon(`${self.machine.id} had a busy goroutine when the run was stopped`)
+      return
+    }
     // A loop of promises is interrupted between its jobs. The next promise shows its line.
     if (self && !sample() && stopHook === undefined)
       stopHook = promiseHooks.onInit(() => {
@@ -119,6 +124,13 @@ export function startWatchdog({ onRefusal, ...data }: WatchdogOptions): void {
     stdout: true,
     stderr: true,
   }).unref()
+}
+
+/** On Linux, other goroutines run meanwhile and may end such a loop, so it is no failure. */
+function spinText({ interruptedFrames, machine }: Process, limitS: number): string {
+  const [frame] = interruptedFrames?.() ?? []
+  const place = frame ? ` in ${frameText(frame)}` : ''
+  return `a goroutine of ${machine.id} spins${place}: it has used ${limitS} s of processor time without a lock, a channel or a sleep`
 }
 
 /** The innermost function that is on the stack in all samples has the loop. Its most frequent line stands for it. */

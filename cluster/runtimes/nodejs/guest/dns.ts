@@ -41,7 +41,8 @@ export function simulateNames(): void {
   }
 }
 
-function addressOf(self: Process, name: string): string {
+/** Refuses a name that is unknown. */
+export function addressOf(self: Process, name: string): string {
   const { addresses, hostnames } = self.machine.names ?? {}
   const address = addresses?.get(plainName(name))
   if (address !== undefined) return address

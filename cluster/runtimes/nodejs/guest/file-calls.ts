@@ -36,7 +36,7 @@ export const openFiles = ownedByProcess(
   () => new Map<number, OpenFile>([0, 1, 2].map((fd) => [fd, { entry: fd, path: '', flags: O_RDWR, position: 0 }])),
 )
 
-function opened(self: Process, fd: number): OpenFile {
+export function opened(self: Process, fd: number): OpenFile {
   const file = openFiles(self).get(fd)
   if (file === undefined) throw new FileError('EBADF')
   return file
@@ -44,13 +44,22 @@ function opened(self: Process, fd: number): OpenFile {
 
 export function open(self: Process, given: Path, flags: number, mode = 0o666): number {
   const path = pathOf(self, given)
-  const files = openFiles(self)
-  const entry = devices[path] ?? entryToOpen(self, path, { flags, mode })
+  const entry = deviceAt(path) ?? entryToOpen(self, path, { flags, mode })
   if (flags & O_EXCL) self.machine.files.shared.lock(self.machine.id, path)
   else if (flags & O_TRUNC && entry instanceof File) self.machine.files.shared.write(self.machine.id, path, 'replace')
+  return addOpenFile(self, { entry, path, flags, position: 0 })
+}
+
+export function deviceAt(path: string): number | undefined {
+  return devices[path]
+}
+
+/** Returns its descriptor. */
+export function addOpenFile(self: Process, file: OpenFile): number {
+  const files = openFiles(self)
   let fd = 17
   while (files.has(fd)) fd++
-  files.set(fd, { entry, path, flags, position: 0 })
+  files.set(fd, file)
   return fd
 }
 
@@ -154,6 +163,38 @@ export function truncate(self: Process, fd: number, size: number): void {
   if (!(entry instanceof File) || !(flags & (O_WRONLY | O_RDWR))) throw new FileError('EINVAL')
   passStep(self, 'truncate', path)
   resize(self, { path, entry }, size)
+}
+
+/** Reserves space on the disk up to `end`, so that no write there finds the disk full. */
+export function allocate(self: Process, fd: number, { end, keepsSize }: { end: number; keepsSize: boolean }): void {
+  const { entry, flags, path } = opened(self, fd)
+  if (!(entry instanceof File) || !(flags & (O_WRONLY | O_RDWR))) throw new FileError('EBADF')
+  if (end <= entry.size) return
+  const askedBytes = end - entry.size
+  const call = { call: 'write', file: entry.path, offset: entry.size, askedBytes } as const
+  if ((self.machine.disk.check(call, entry.spaceAt(entry.size, askedBytes)) ?? askedBytes) < askedBytes)
+    throw new FileError('ENOSPC')
+  if (keepsSize) return
+  passStep(self, 'truncate', path)
+  resize(self, { path, entry }, end)
+  entry.removeHoles(call.offset, end)
+}
+
+/** A page of a mapping reaches the page cache. No fault can fail that. */
+export function storePage(self: Process, file: { path: string; entry: File }, bytes: Uint8Array, at: number): void {
+  self.machine.disk.write(touched(self, file.entry), bytes, at)
+  StackTaker.active?.disk.called(self, file, { type: 'write', offset: at, bytes })
+}
+
+export function changeInode(
+  self: Process,
+  file: Path | number,
+  fields: Partial<Pick<Entry, 'permissions' | 'accessedUs' | 'modifiedUs'>>,
+): void {
+  const entry = entryOf(self, file)
+  if (typeof entry === 'number') return
+  self.machine.checkChange?.({ path: typeof file === 'number' ? entry.path : pathOf(self, file), isOfName: false })
+  Object.assign(entry, fields, { changedUs: self.machine.clock.wallUs() })
 }
 
 /** The sync of a file's data takes time, so `Disk.beginSync` handles it. */

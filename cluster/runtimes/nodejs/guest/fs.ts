@@ -1,28 +1,20 @@
 /** Replaces the binding below `node:fs`. Callbacks, promises, streams and the module loader run unchanged above it. */
 import type Fs from 'node:fs'
 import { join } from 'node:path'
-import { getSystemErrorMap, inspect } from 'node:util'
-import type { Disk, DiskCall } from '../machine/disk.ts'
-import { Directory, File, FileError, type RealFiles } from '../machine/files.ts'
+import type { DiskCall } from '../machine/disk.ts'
+import { Directory, FileError, type RealFiles } from '../machine/files.ts'
 import { unwind } from './after-death.ts'
+import { type BegunCall, beginCall, type FileCall } from './disk-call.ts'
 import * as calls from './file-calls.ts'
 import { create, find, link, mkdir, type Path, pathOf, remove, rename } from './file-names.ts'
 import { binding, builtin, errno, type Request } from './internals.ts'
-import type { FailedCall } from './meter.ts'
-import { exited, type Process } from './process.ts'
+import type { Process } from './process.ts'
 import { refuse } from './refusals.ts'
 import { type Original, outside, replaceIo } from './replace.ts'
-import { StackTaker } from './stack-taker.ts'
 
-interface Call {
-  readonly kind: DiskCall
-  /** The name in error messages. Default: that of the binding's function. */
-  readonly syscall?: string
+interface Call extends FileCall {
   /** The real function answers for paths that the simulation has not changed. */
   readonly readsRealFiles?: boolean
-  /** The index of the argument that says where a write begins. */
-  readonly positionAt?: number
-  run(self: Process, ...given: never[]): unknown
 }
 
 /** What programs find there describes the real machine. Not every system has these directories. */
@@ -49,17 +41,11 @@ const stat = lookUp((self, path: Path, isBig: boolean, _request: unknown, mustEx
   mustExist || find(self, path) ? calls.statsOf(calls.entryOf(self, path), isBig) : undefined,
 )
 
-const change = (set: (entry: File | Directory, ...given: number[]) => unknown): Call =>
-  on('name', (self, file: Path | number, ...given: number[]) => {
-    const entry = calls.entryOf(self, file)
-    if (typeof entry === 'number') return
-    self.machine.checkChange?.({ path: typeof file === 'number' ? entry.path : pathOf(self, file), isOfName: false })
-    set(entry, ...given)
-    entry.changedUs = self.machine.clock.wallUs()
-  })
-const chmod = change((entry, mode) => Object.assign(entry, { permissions: mode & 0o777 }))
-const utimes = change((entry, accessed, modified) =>
-  Object.assign(entry, { accessedUs: Math.round(accessed * 1e6), modifiedUs: Math.round(modified * 1e6) }),
+const chmod = on('name', (self, file: Path | number, mode: number) =>
+  calls.changeInode(self, file, { permissions: mode & 0o777 }),
+)
+const utimes = on('name', (self, file: Path | number, accessed: number, modified: number) =>
+  calls.changeInode(self, file, { accessedUs: Math.round(accessed * 1e6), modifiedUs: Math.round(modified * 1e6) }),
 )
 
 const bytesOf = (view: ArrayBufferView, offset?: number | null, length?: number | null): Uint8Array =>
@@ -192,11 +178,9 @@ function simulate(owner: object, name: string, call: Call): void {
     const plain = isBlocking
       ? given
       : given.map((each) => (each === request || each === kUsePromises ? undefined : each))
-    const { us, complete, stall } = begin(
-      self,
-      { ...call, syscall: call.syscall ?? name },
-      { real, given: plain, isBlocking },
-    )
+    const { us, complete, stall } =
+      (call.readsRealFiles && onRealFile(self, real, plain)) ||
+      beginCall(self, { ...call, syscall: call.syscall ?? name }, { given: plain, isBlocking })
     if (isBlocking) {
       self.block(us)
       if (stall) stall(self.hang())
@@ -232,97 +216,11 @@ function simulate(owner: object, name: string, call: Call): void {
   const real = replaceIo(owner, name, simulated, isHarmless)
 }
 
-interface Invocation {
-  readonly real: Original
-  readonly given: readonly unknown[]
-  readonly isBlocking: boolean
-}
-
-/** Returns how long the call takes, and the function that gives it its effect. */
-function begin(
-  self: Process,
-  call: Call,
-  { real, given, isBlocking }: Invocation,
-): { us: number; complete(): unknown; stall?: (done: () => void) => void } {
-  const { disk, files } = self.machine
-  const [target] = given as [Path | number]
-  if (target === '' && call.readsRealFiles) return { us: 0, complete: () => real(...given) }
-  const open = typeof target === 'number' ? calls.openFiles(self).get(target) : undefined
-  const path = typeof target === 'number' ? (open?.path ?? '') : pathOf(self, target)
-  const isReal = open ? typeof open.entry === 'number' || open.entry.realPath !== undefined : files.isReal(path)
-  if (isReal && call.readsRealFiles && !hidden.test(path))
-    return { us: 0, complete: () => real(path, ...given.slice(1)) }
-  // Logging and loading modules take no time, and no fault hits them.
-  const isOnDisk = !isReal || (open === undefined && call.kind === 'write' && !path.startsWith('/dev/'))
-  const synced = call.kind === 'sync' && open?.entry instanceof File ? open.entry : undefined
-  const endSync = synced && disk.beginSync(synced, self)
-  const pass = (point: Parameters<Process['machine']['pass']>[0]): void => {
-    const { isDead: wasDead } = self
-    if (isOnDisk) self.machine.pass(point)
-    if (self.isDead && !wasDead) throw exited
-  }
-  const file = (typeof open?.entry === 'object' && open.entry.path) || path
-  const failed = isOnDisk ? failedCall(disk, call, { open, given }) : undefined
-  const isSpared = failed !== undefined && isBlocking && self.budget?.spares(self, failed)
-  const retryUs = (failed && !isSpared && self.budget?.failureUs(self, failed)) || 0
-  const taped = isOnDisk ? StackTaker.active?.disk.begin(self, { path, entry: open?.entry }, call) : undefined
-  const complete = (): unknown => {
-    try {
-      if (call.kind !== 'read' && call.kind !== 'name') pass(`before-${call.kind === 'truncate' ? 'write' : call.kind}`)
-      if (target === '' && call.syscall !== 'mkdtemp') throw new FileError('ENOENT')
-      disk.isSpared = isSpared || !isOnDisk
-      if (synced) disk.checkSync(synced, file, self)
-      // A write is checked when its file is open, and its length is known.
-      else if (call.kind !== 'name' && call.kind !== 'write') disk.check({ call: call.kind, file })
-      const result = call.run(self, ...(given as never[]))
-      endSync?.()
-      if (call.kind === 'sync') taped?.synced()
-      if (call.kind === 'sync') pass('after-sync')
-      return result
-    } catch (error) {
-      if (error instanceof FileError) taped?.failed(error.code)
-      if (error instanceof FileError) throw systemError(error, call, given)
-      if (error instanceof Error && 'syscall' in error) throw error // A real file could not be read.
-      self.failInternally(inspect(error))
-      throw exited
-    }
-  }
-  if (!isOnDisk) return { us: 0, complete }
-  const { faults } = disk
-  const isStalled =
-    (call.kind !== 'name' && faults.stalls({ call: call.kind, file })) ||
-    (call.kind === 'write' && open && calls.syncsWrites(open) && faults.stalls({ call: 'sync', file }))
-  return {
-    us: disk.latencyUs(call.kind, path, isBlocking) + retryUs,
-    ...(synced && !isBlocking && { stall: (done: () => void) => disk.afterSlowSync(file, done) }),
-    ...(isStalled && { stall: (done: () => void) => void faults.untilRepair(done) }),
-    complete: StackTaker.active?.calling({ syscall: call.syscall ?? '', kind: call.kind, path }, complete) ?? complete,
-  }
-}
-
-/** Returns `undefined` unless a fault of the disk would fail this call now. */
-function failedCall(
-  disk: Disk,
-  { kind, positionAt }: Call,
-  { open, given }: { readonly open: calls.OpenFile | undefined; readonly given: readonly unknown[] },
-): FailedCall | undefined {
-  const error = kind === 'name' ? undefined : disk.faults.errorOf(kind)
-  const position = positionAt === undefined ? null : (given[positionAt] as number | null)
-  if (error === 'enospc' && open && calls.beginsInAllocatedSpace(open, position)) return undefined
-  const [, data] = given
-  const bytes =
-    kind !== 'write' ? 0 : typeof data === 'string' ? data.length : ArrayBuffer.isView(data) ? data.byteLength : 0
-  return error && { what: `a ${kind} on its ${error === 'enospc' ? 'full' : 'failing'} disk`, bytes }
-}
-
-function systemError({ code, syscall: onOpenFile }: FileError, call: Call, given: readonly unknown[]): Error {
-  const [, text] = getSystemErrorMap().get(errno(code)) ?? []
-  const syscall = onOpenFile ?? call.syscall ?? ''
-  const count = onOpenFile || typeof given[0] === 'number' ? 0 : /^(rename|link|copyfile)$/.test(syscall) ? 2 : 1
-  const paths = given.slice(0, count).map((each) => Buffer.from(each as Path).toString())
-  const [path, dest] = paths
-  const error = new Error(`${code}: ${text}, ${syscall}${paths.map((each) => ` '${each}'`).join(' ->')}`)
-  return Object.assign(error, { errno: errno(code), code, syscall }, count > 0 && { path }, count > 1 && { dest })
+function onRealFile(self: Process, real: Original, [target, ...others]: readonly unknown[]): BegunCall | undefined {
+  if (target === '') return { us: 0, complete: () => real(target, ...others) }
+  const path = pathOf(self, target as Path)
+  const isReal = self.machine.files.isReal(path) && !hidden.test(path)
+  return isReal ? { us: 0, complete: () => real(path, ...others) } : undefined
 }
 
 /** With types, it returns the names, their types, the number of names in each directory, and these directories. */

@@ -38,12 +38,12 @@ export class Loop implements Host {
   #refusal: Refusal | undefined
 
   /** Its program begins after `bootUs`. */
-  spawn(options: Omit<ProcessOptions, 'host'>, bootUs = 0): Process {
+  spawn(options: Omit<ProcessOptions, 'host'>, bootUs = 0, run = runProgram): Process {
     const self = new Process({ ...options, host: this })
     const { pid, program } = options
     this.pids.add(pid)
     self.onDeath(() => this.pids.delete(pid))
-    if (program) self.inPool(() => runProgram(self, program), bootUs)
+    if (program) self.inPool(() => run(self, program), bootUs)
     return self
   }
 

@@ -36,7 +36,7 @@ export class Machines {
   }
 
   /** Starts a program on a new machine. Its name is its only argument. */
-  start(script: string, more: Partial<Program> = {}): Started {
+  start(script: string, more: Partial<Program> = {}, run?: Parameters<Loop['spawn']>[2]): Started {
     const id = `n${this.#started.length + 1}`
     const { clock } = this.loop
     const node = this.#nodes.find((each) => each.id === id)
@@ -44,13 +44,14 @@ export class Machines {
     const named = node && { hostname: node.hostname, names }
     if (node) this.#network.addMachine(id, node.host, [])
     const disk = new Disk(clock, this.#random.fork(`${id} disk`))
-    const process = this.loop.spawn({
+    const options: Parameters<Loop['spawn']>[0] = {
       machine: { id, clock, disk, files: this.files, network: this.#network, ...named, pass: () => undefined },
       program: { script, args: [id], env: {}, preloads: [], ...more },
       ...{ cwd: `/faultline/${id}`, pid: this.#started.length + 100, random: this.#random.fork(id) },
       onOutput: (_fd, bytes) => Object.assign(started, { output: started.output + Buffer.from(bytes) }),
       onExit: (end) => Object.assign(started, typeof end === 'number' ? { exitCode: end } : { signal: end }),
-    })
+    }
+    const process = this.loop.spawn(options, 0, run)
     mkdir(process, '.', 0o777, true)
     const started: Started = { process, output: '' }
     this.#started.push(started)

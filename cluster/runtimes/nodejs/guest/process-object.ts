@@ -170,13 +170,15 @@ function signalItself(self: Process, given: unknown, { isForced = false } = {}):
   return true
 }
 
-function environmentOf({ cwd, machine, options }: Process): object {
+/** The variables with which a process starts. */
+export function variablesOf({ cwd, machine, options }: Process): Record<string, unknown> {
   const named = machine.hostname !== undefined && { HOSTNAME: machine.hostname }
   const all = { ...outside(() => ({ ...process.env })), PWD: cwd, ...named, ...options.program?.env }
-  const variables = Object.fromEntries(
-    Object.entries(all).filter(([name, value]) => value !== null && name !== scratchVariable),
-  )
-  return new Proxy(variables, { set: (target, name, value) => Reflect.set(target, name, String(value)) })
+  return Object.fromEntries(Object.entries(all).filter(([name, value]) => value !== null && name !== scratchVariable))
+}
+
+function environmentOf(self: Process): object {
+  return new Proxy(variablesOf(self), { set: (target, name, value) => Reflect.set(target, name, String(value)) })
 }
 
 /** As on real processes, the input never ends, so a program that reads it stays alive. */

@@ -8,16 +8,28 @@ import { inspect } from 'node:util'
 import type { Cancel } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import type { Refusal, SimulationRefused } from '../../../interfaces/runtime.ts'
+import type { SourceLine } from '../../../interfaces/stacks.ts'
+import type { Waiting } from '../../../interfaces/waiting.ts'
 import type { Machine } from '../machine/machine.ts'
 import { endIfIdle, handleUncaught } from './endings.ts'
 import { drain, priorityQueue, resetAsyncContext } from './internals.ts'
 import type { Cause, Meter, Runaway } from './meter.ts'
 
+/** A Go program that was built for the simulation. */
+export interface GoProgram {
+  /** The path of its WebAssembly. */
+  readonly file: string
+  readonly name: string
+  /** The directories of the store's own packages. */
+  readonly ownDirectories: readonly string[]
+}
+
 /** What a command asks Node.js to run. */
 export interface Program {
+  /** If it exists, it runs in place of the script. */
+  readonly go?: GoProgram
   readonly script: string
   readonly args: readonly string[]
-  /** Variables in addition to those of the tester. */
   /** Changes to the tester's environment. `null` removes a variable. */
   readonly env: Readonly<Record<string, string | null>>
   /** The files of `--env-file` and `--env-file-if-exists`. */
@@ -132,6 +144,14 @@ export class Process {
   readonly addedCaptures: ((error: unknown) => unknown)[] = []
   /** While one of these exists, it gets the refusals of this process, and the simulation goes on. */
   readonly guards = new Set<(refusal: SimulationRefused) => void>()
+  /** Exists in a Go program: the store's own frames in the goroutine that runs now, innermost first. */
+  ownFrames?: () => SourceLine[]
+  /** Exists in a Go program: the same for a goroutine that the watchdog has interrupted, with the first line of each function. */
+  interruptedFrames?: () => SourceLine[]
+  /** Exists in a Go program. */
+  goroutines?: () => Waiting[]
+  /** Exists in a Go program, which gets its signals here. */
+  onSignal?: (name: NodeJS.Signals) => void
   readonly #cleanups: (() => void)[] = []
   readonly #timing: Random
   readonly #startUs: number
@@ -294,6 +314,7 @@ export class Process {
 
   /** Lets the program handle a signal. Without a listener, the signal ends it at once. */
   signal(name: NodeJS.Signals): void {
+    if (this.onSignal) return this.onSignal(name)
     const events: NodeJS.EventEmitter = process
     this.post(() => events.emit(name, name, constants.signals[name]) || this.dieOf(name))
   }

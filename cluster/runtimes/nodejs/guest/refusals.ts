@@ -5,7 +5,7 @@ import type Domains from 'node:domain'
 import type Tls from 'node:tls'
 import { SimulationRefused } from '../../../interfaces/runtime.ts'
 import { binding, builtin, builtinModule } from './internals.ts'
-import { place } from './own-code.ts'
+import { frameText, place } from './own-code.ts'
 import { exited, Process } from './process.ts'
 import { sqliteRemedy, threadRemedy } from './remedies.ts'
 import { type Original, replace, replaceIo } from './replace.ts'
@@ -32,9 +32,10 @@ export function guarded<Result>(self: Process, run: () => Promise<Result>): Prom
 }
 
 /** A sentence about what the process does now, and where. */
-export function describe({ machine }: Process, what: string): string {
+export function describe({ machine, ownFrames }: Process, what: string): string {
+  const [ofGo] = ownFrames?.() ?? []
   const who = machine.id === 'clients' ? 'the client of the definition' : machine.id
-  return `${who} ${what}${place()}`
+  return `${who} ${what}${ofGo ? ` in ${frameText(ofGo)}` : place()}`
 }
 
 export function refuseTheRealWorld(): void {

@@ -3,12 +3,12 @@ import { AsyncResource } from 'node:async_hooks'
 import { FileError, SocketFile } from '../machine/files.ts'
 import type { Address, Binding } from '../machine/listeners.ts'
 import type { Socket } from '../machine/socket.ts'
+import { dial, noteRead, send } from './connections.ts'
 import { create, pathOf, remove } from './file-names.ts'
 import { binding, builtin, errno, type Request, unload } from './internals.ts'
 import { exited, Process, type Resource } from './process.ts'
 import { refuse } from './refusals.ts'
 import { refuseStrayCall } from './replace.ts'
-import { StackTaker } from './stack-taker.ts'
 
 /** Native streams pass the results of reads and writes in a shared array. */
 interface StreamBinding {
@@ -100,27 +100,20 @@ class TcpHandle implements Resource {
   }
 
   connect(request: Request, address: string, port: Address['port']): number {
-    const { id: from, network } = this.owner.machine
-    const remote = { address, port }
-    const to = network.route(from, remote)
-    if (to === undefined) refuse(this.owner, `connects to ${address}:${port}`)
     const complete = (isAccepted: boolean): void => {
       this.#isConnecting = false
       const status = this.#isClosed ? errno('ECANCELED') : isAccepted ? 0 : errno('ECONNREFUSED')
       request.oncomplete(status, this, request, isAccepted, isAccepted)
     }
-    this.owner.budget?.onConnect(this.owner, { from, to })
-    const { causes } = this.owner
-    const onReply = (isAccepted: boolean): void =>
-      this.#post(() => {
-        const delayUs = isAccepted
-          ? 0
-          : this.owner.budget?.failureUs(this.owner, { what: `a refused connection to ${to}`, bytes: 0 })
-        if (delayUs) this.owner.inPool(() => complete(isAccepted), delayUs)
-        else complete(isAccepted)
-      }, causes)
+    dial(
+      this.owner,
+      { address, port },
+      {
+        attach: (socket) => this.#attach(socket),
+        complete: (isAccepted) => this.#context.runInAsyncScope(complete, undefined, isAccepted),
+      },
+    )
     this.#isConnecting = true
-    this.owner.act(() => this.#attach(network.connect({ from, to }, remote, onReply)))
     return 0
   }
 
@@ -160,8 +153,7 @@ class TcpHandle implements Resource {
 
   #emitBytes(bytes: Buffer): void {
     this.bytesRead += bytes.length
-    if (this.#socket) this.owner.budget?.onRead(this.owner, this.#socket, bytes.length)
-    if (this.#socket) StackTaker.active?.reading(this.owner, this.#socket, bytes)
+    if (this.#socket) noteRead(this.owner, this.#socket, bytes)
     if (this.#userBuffer === undefined) return this.#emitRead(bytes.length, bytes)
     for (let at = 0; at < bytes.length && !this.#isClosed;) {
       const length = bytes.copy(this.#userBuffer, 0, at)
@@ -213,12 +205,7 @@ class TcpHandle implements Resource {
     if (socket === undefined) return errno('EPIPE')
     // A socket that still reads gets the reset from its next read.
     if (socket.writeError && !this.#isReading) return errno(socket.writeError)
-    const { machine } = this.owner
-    if (socket.isBetweenNodes) machine.pass('before-send')
-    const delayUs = this.owner.isDead ? 0 : this.owner.budget?.onWrite(this.owner, socket, bytes)
-    const send = (): void => socket.send(bytes, delayUs)
-    this.owner.act(StackTaker.active?.sending(this.owner, { handle: this, socket, bytes: bytes.length }, send) ?? send)
-    if (socket.isBetweenNodes) machine.pass('after-send')
+    send(this.owner, this, socket, bytes)
     this.bytesWritten += bytes.length
     streams.streamBaseState[streams.kBytesWritten] = bytes.length
     streams.streamBaseState[streams.kLastWriteWasAsync] = 0
@@ -291,8 +278,8 @@ class TcpHandle implements Resource {
     return this.#context.asyncId()
   }
 
-  #post(run: () => void, causes?: Process['causes']): void {
-    this.owner.post(() => this.#context.runInAsyncScope(run), causes)
+  #post(run: () => void): void {
+    this.owner.post(() => this.#context.runInAsyncScope(run))
   }
 }
 

@@ -39,7 +39,7 @@ interface Timers {
 /** Node.js remembers its earliest timer. Virtual ones lie far in the future, so that they never hide a real one. */
 const farMs = 2 ** 40
 /** The time for which a simulated machine has been up when the simulation begins. */
-const bootedUs = 1_000_000_000
+export const bootedUs = 1_000_000_000
 
 export function simulateTimers(): void {
   const timers = builtin<Timers>('internal/timers')

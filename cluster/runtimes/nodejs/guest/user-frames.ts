@@ -1,5 +1,5 @@
 /** Finds the frames of the user's own files in a stack, and maps them to the source that the user has written. */
-import type { SourceLine, Stack } from '../../../interfaces/stacks.ts'
+import { type SourceLine, type Stack, sourceText } from '../../../interfaces/stacks.ts'
 import { builtin } from './internals.ts'
 import {
   allFrames,
@@ -12,6 +12,7 @@ import {
   positionsIn,
   shownPath,
 } from './own-code.ts'
+import { Process } from './process.ts'
 import { outside } from './replace.ts'
 import { type Position, SourceMaps } from './source-maps.ts'
 
@@ -30,6 +31,8 @@ export class UserFrames {
 
   /** The stack of the code that runs now, with the functions that await it. */
   current(): Stack | undefined {
+    const ofGo = Process.current?.ownFrames?.()
+    if (ofGo) return this.#stacks.getOrInsertComputed(ofGo.map(sourceText).join(), () => stackOf(ofGo))
     return outside(() => {
       const sites = callSites().filter((site) => this.#isOwnFile(site.getFileName() ?? ''))
       const key = sites.map((site) => `${site.getFileName()}:${site.getPosition()}`).join()
@@ -56,6 +59,8 @@ const maps = new SourceMaps()
 
 /** The frames of the program and its packages in the current callback, innermost first. */
 export function stack(): Frame[] {
+  const ofGo = Process.current?.ownFrames?.()
+  if (ofGo) return ofGo
   const positions = allFrames().filter(({ file }) => !file.startsWith('node:') && !ownCode.test(file))
   // Node.js has already mapped the frames of TypeScript files.
   return positions.flatMap((each) => (isTypeScript(each) ? frameAt(each) : (sourceFrame(each) ?? [])))

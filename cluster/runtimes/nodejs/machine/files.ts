@@ -46,6 +46,8 @@ const pageBytes = 4096
 
 export class File extends Inode {
   size = 0
+  /** Called after each change of a range, while a program has mapped the file into its memory. */
+  watchers: ((from: number, to: number) => void)[] | undefined
   /** All bytes after `size` are 0. */
   #bytes: Buffer = Buffer.alloc(0)
   /** The ranges of whole pages that the file has skipped when it grew, in order. They have no space on the disk yet. */
@@ -59,7 +61,8 @@ export class File extends Inode {
   write(bytes: Uint8Array, at: number): void {
     this.resize(Math.max(this.size, at + bytes.length))
     this.#bytes.set(bytes, at)
-    if (bytes.length > 0) this.#removeHoles(at - (at % pageBytes), pageEnd(at + bytes.length))
+    if (bytes.length > 0) this.removeHoles(at - (at % pageBytes), pageEnd(at + bytes.length))
+    for (const watcher of this.watchers ?? []) watcher(at, at + bytes.length)
   }
 
   /** Where a write of so many bytes at this position would fall. */
@@ -76,11 +79,13 @@ export class File extends Inode {
     } else if (size < this.size) this.#bytes.fill(0, size, this.size)
     const [from, to] = [pageEnd(this.size), pageEnd(size)]
     if (to > from) this.#holes = [...this.#holes, { from, to }]
-    else this.#removeHoles(to, Infinity)
+    else this.removeHoles(to, Infinity)
+    const before = this.size
     this.size = size
+    if (size < before) for (const watcher of this.watchers ?? []) watcher(size, before)
   }
 
-  #removeHoles(start: number, end: number): void {
+  removeHoles(start: number, end: number): void {
     if (this.#holes.length === 0) return
     this.#holes = this.#holes
       .flatMap(({ from, to }) => [

@@ -85,6 +85,10 @@ export class Socket {
   onClosed: (() => void) | undefined
   /** Called when `read` has something to return. */
   onReadable: (() => void) | undefined
+  /** The bytes that this end has sent, and that the other has not read yet. */
+  unreadBytes = 0
+  /** Called when the other end has read some of them. */
+  onDrained: (() => void) | undefined
   /** The error of a write, once a reset has arrived. */
   writeError: 'EPIPE' | 'ECONNRESET' | undefined
   readonly #path: Path
@@ -129,6 +133,15 @@ export class Socket {
   }
 
   read(): Segment | undefined {
+    const segment = this.#take()
+    if (typeof segment === 'object') {
+      this.peer.unreadBytes -= segment.length
+      this.peer.onDrained?.()
+    }
+    return segment
+  }
+
+  #take(): Segment | undefined {
     const first = this.#received.shift()
     if (!Buffer.isBuffer(first) || !this.#merges) return first
     const parts = [first]
@@ -145,6 +158,7 @@ export class Socket {
   /** The caller must not change `bytes` afterwards. */
   send(bytes: Buffer, delayUs = 0): void {
     if (this.#isStranded) return
+    this.unreadBytes += bytes.length
     if (delayUs > 0) this.#arrivalUs = Math.max(this.#arrivalUs, this.#nowUs + delayUs)
     const { holds, random, world } = this.#path.options
     this.tapped?.sent(this.#path.link.from, bytes, this.#nowUs)

@@ -1,0 +1,84 @@
+/**
+ * Makes a build for WebAssembly compile the files that each package has on Linux. The program then makes the system calls of
+ * Linux, and no library can fall back to a stub for other systems, such as one that syncs nothing. There are two exceptions:
+ *
+ * 1. The runtime, and the packages below it, stay those for WebAssembly.
+ * 2. A package with assembly for the processor gets its portable files for Linux.
+ */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { GoBuild } from '../../../../definitions/project/go/go-run.ts'
+import { overlayFile } from './edits.ts'
+import { type Package, packagesOn } from './packages.ts'
+
+/** The text of each file by its path, or `undefined` to hide it. */
+export type Overlay = Map<string, string | undefined>
+
+export interface Selection {
+  /** All packages of the program. */
+  readonly packages: readonly Package[]
+  /** The packages whose files differ from those that Go would take. */
+  readonly changes: readonly Change[]
+}
+
+interface Change {
+  readonly package: Package
+  readonly added: readonly string[]
+  readonly hidden: readonly string[]
+}
+
+/** The assembly of these packages only enters the kernel, and the overlay has a replacement for it. */
+const systemCalls = /^syscall$|(^|\/)golang\.org\/x\/sys\/unix$/
+
+export function selectFiles(build: GoBuild): Selection {
+  const native = packagesOn('linux/amd64', build)
+  const portable = packagesOn('linux/wasm', build)
+  const runtime = packagesOn('js/wasm', { ...build, targets: ['runtime'] })
+  const names = [...new Set([...native.keys(), ...portable.keys()])].filter(
+    (name) => !runtime.has(name) && !name.startsWith('internal/runtime/'),
+  )
+  const usual = packagesOn(
+    'js/wasm',
+    build,
+    names.filter((name) => name !== 'command-line-arguments'),
+  )
+  const packages = names.flatMap((name) => chosen(native.get(name), portable.get(name)) ?? [])
+  const changes = packages.flatMap((own) => {
+    // Go compiles the files of its command line for each platform.
+    const others = usual.get(own.ImportPath) ?? own
+    const [wanted, given] = [new Set(filesOf(own)), new Set(filesOf(others))]
+    const [added, hidden] = [[...wanted.difference(given)], [...given.difference(wanted)]]
+    return added.length + hidden.length > 0 ? { package: own, added, hidden } : []
+  })
+  return { packages, changes }
+}
+
+function chosen(native: Package | undefined, portable: Package | undefined): Package | undefined {
+  if (native && systemCalls.test(native.ImportPath)) return { ...native, SFiles: [] }
+  const hasAssembly = String(native?.SFiles) !== String(portable?.SFiles)
+  return hasAssembly ? portable : (native ?? portable)
+}
+
+function filesOf({ GoFiles = [], SFiles = [] }: Package): string[] {
+  return [...GoFiles, ...SFiles]
+}
+
+/** `directory` is where the build finds the package. `edited` has the files whose text is not that on the disk. */
+export function overlayOf(change: Change, directory: string, edited: ReadonlyMap<string, string>): Overlay {
+  const overlay: Overlay = new Map(change.hidden.map((name) => [join(directory, name), undefined]))
+  for (const name of change.added) {
+    const path = join(directory, name)
+    const text = edited.get(path) ?? readFileSync(path, 'utf8')
+    // The name of a file, such as `sync_linux.go`, is a constraint too.
+    overlay.set(path.replace(/(\.[^/]*)$/, '_$1'), `//line ${path}:1\n${withoutConstraints(text)}`)
+  }
+  const { ImportPath: name } = change.package
+  // Only a package with an assembly file may declare a function without a body.
+  if (systemCalls.test(name))
+    overlay.set(join(directory, 'faultline.s'), name === 'syscall' ? '' : overlayFile('unix.s'))
+  return overlay
+}
+
+function withoutConstraints(text: string): string {
+  return text.replace(/^\uFEFF/, '').replace(/^\/\/( \+build|go:build) .*/gm, '//')
+}
