@@ -9,7 +9,8 @@ import { type OutcomeName, outcomes } from '../results/store/outcome.ts'
 const system = join(import.meta.dirname, 'systems/outcomes.yaml')
 const common = '--seed v6-plain-1 --faults kill:all --time 6 --fault-length 0.2 --calm 3 --with rate=10'
 
-const twins: Record<Exclude<OutcomeName, 'valid'>, string> = {
+/** A data race needs Go. Its twin is in `controller/tests/end-to-end/go-failures.real.test.ts`. */
+const twins: Record<Exclude<OutcomeName, 'valid' | 'data-race'>, string> = {
   illegal: '--set bug=forgets',
   stuck: '--set bug=hangs',
   invariant: '--set bug=falling-term',

@@ -1,4 +1,5 @@
 /** Finds the error that ended a program in the end of its log. Knows Go, Rust, C, C++, Python, Java and Node.js. */
+import { goFramesIn, goroutineIn, isWrapper, withoutImportPath } from './go-stacks.ts'
 
 export interface LastError {
   /**
@@ -40,26 +41,18 @@ export function lastErrorIn(lines: readonly string[]): LastError | undefined {
 /** Frames of the runtime, and of loggers whose method `Panic` was called. */
 const goLibrary = /^(panic$|runtime[./]|log\.|testing\.)|zap|logrus|zerolog|capnslog|klog|\.(panic|fatal|assert)\w*$/i
 
-/** The cache of modules, also after `-trimpath`, vendored modules, and the usual places of the standard library. */
-const goPackages = /@v\d|(^|\/)vendor\/|\/(local\/go|lib\/go(lang)?|go-?1[\d.]+)\/src\//
-
 function goPanic(lines: readonly string[]): LastError | undefined {
   const line = lines.findLastIndex((text) => /^(panic|fatal error): /.test(text))
-  const stack = lines.findIndex((text, at) => at > line && /^goroutine \d+ .*\]:$/.test(text))
+  const stack = lines.findIndex((text, at) => at > line && goroutineIn(text) !== undefined)
   if (line < 0 || stack < 0) return undefined
   const error = (lines[line] ?? '').replace(/ \[recovered.*\]$/, '')
   const kind = /^(fatal error|panic: (runtime error|.*(closed channel|nil map)|assert))/i.test(error)
     ? 'defect'
     : 'panic'
-  const frames: Frame[] = []
-  for (let at = stack + 1; lines[at + 1]?.startsWith('\t'); at += 2) {
-    const name = (lines[at] ?? '').replace(/\([^()]*\)$/, '')
-    const place = /\S+:\d+/.exec(lines[at + 1] ?? '')?.[0] ?? ''
-    // The last entry has started the goroutine, and is no caller.
-    if (frames.length > 0 && name.startsWith('created by ')) break
-    if (!goLibrary.test(name)) frames.push({ name: baseName(name), place })
-  }
-  return { kind, error, ...placesOf(frames, ({ place }) => goPackages.test(place)), line }
+  const frames = goFramesIn(lines.slice(stack + 1))
+    .filter((frame) => !goLibrary.test(frame.name) && !isWrapper(frame))
+    .map(({ name, file, line, isOwn }) => ({ name: withoutImportPath(name), place: `${file}:${line}`, isOwn }))
+  return { kind, error, ...placesOf(frames, ({ isOwn }) => !isOwn), line }
 }
 
 const rustPackages = /cargo\/(registry|git)\/|(^|\/)vendor\/|^\/rustc\/|\/rustlib\/|^library\//
@@ -128,6 +121,13 @@ function pythonTraceback(lines: readonly string[]): LastError | undefined {
 const javaPackages =
   /^(io\.(grpc|netty)|com\.(google|fasterxml)|org\.(apache\.(commons|hc|http|thrift)|eclipse\.jetty|rocksdb|springframework)|okhttp3|okio|kotlinx?|scala)\./
 
+const javaRuntime = /^(javax?|jdk|sun|com\.sun)\./
+
+/** Takes the name of a method with its class and package. */
+export function isOwnJavaMethod(name: string): boolean {
+  return !javaRuntime.test(name) && !javaPackages.test(name)
+}
+
 /** Names the root cause, because the exceptions around it are the same for many errors. */
 function javaException(lines: readonly string[]): LastError | undefined {
   const framePattern = /^\tat (?:\S*\/)?([\w$.<>]+)\((.*)\)/
@@ -142,7 +142,7 @@ function javaException(lines: readonly string[]): LastError | undefined {
     const [, method = '', place = ''] = framePattern.exec(text) ?? []
     return { method, name: method.split('.').slice(-2).join('.'), place }
   })
-  const calls = frames.filter(({ method }) => !/^(javax?|jdk|sun)\./.test(method))
+  const calls = frames.filter(({ method }) => !javaRuntime.test(method))
   const places = placesOf(calls.length > 0 ? calls : frames.slice(0, 1), ({ method }) => javaPackages.test(method))
   const isDefect =
     lines[line]?.startsWith('Exception in thread') &&

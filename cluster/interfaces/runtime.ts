@@ -220,6 +220,10 @@ export interface Simulation {
   wasInspected?(): boolean
   /** See `Outcome`. */
   ignoredError?(): string | undefined
+  /** Whether a node has run a Go program. */
+  hasRunGo?(): boolean
+  /** Contains the directory of each node, if the nodes have files. */
+  readonly directory?: string
   /** Says where the simulation has let time pass for a program. */
   notes?(): readonly string[]
   /** Sentences about a node whose memory was still growing, but had not reached its limit. */

@@ -11,6 +11,7 @@ import type { Delivery, NodeId, Reply, Request, Response } from './operation.ts'
 import type { RaftFacts } from './raft-facts.ts'
 import type { Stack } from './stacks.ts'
 import type { SystemEvent } from './system-event.ts'
+import type { NodeStacks } from './waiting.ts'
 
 export type { NodeId }
 
@@ -117,6 +118,8 @@ export interface QuotedLine {
   readonly timeUs: number
   readonly node: NodeId
   readonly text: string
+  /** If a stack of Go follows the line in its log: the first frame in the store's own code, as `function (file:line)`. */
+  readonly frame?: string
   /** Only a message has a receiver, and an id among the messages of its run. */
   readonly to?: NodeId
   readonly messageId?: number
@@ -231,6 +234,10 @@ export interface System {
   untestedInHost?(): readonly HostFunction[]
   /** Exists if faultline has kept a node from a write. Also works after `stop`. */
   writeError?(): WriteError | undefined
+  /** Exists in a simulation: where the goroutines of the nodes wait now. It changes nothing in the run. */
+  goroutines?(): readonly NodeStacks[]
+  /** Exists for real processes: lets the nodes dump their stacks. They may exit, so only `stop` may follow. */
+  dumpStacks?(): Promise<readonly NodeStacks[]>
   /** The client address of each node: `{ n1: 'http://127.0.0.1:40001' }`; empty in simulation. */
   addresses(): Readonly<Record<NodeId, string>>
   /** The log file of each node; empty if the system writes no log files. */

@@ -9,3 +9,17 @@ export interface Waiting {
   /** For how long it has waited, if that is known. */
   readonly waitedUs?: number
 }
+
+export interface NodeStacks {
+  readonly node: string
+  readonly unit: 'goroutine' | 'thread'
+  readonly waiting: readonly Waiting[]
+  /** The program's own dump is in `NODE.stacks.txt`, beside its log. */
+  readonly isInFile?: true
+}
+
+/** The stacks of the nodes at one moment of the history's clock. */
+export interface StackSample {
+  readonly timeUs: number
+  readonly nodes: readonly NodeStacks[]
+}

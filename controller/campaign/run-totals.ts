@@ -13,12 +13,14 @@ export class RunTotals {
   readonly #setupWarnings = new Set<string>()
   /** An option may connect a function in some runs only, so this has those that all valid runs lacked. */
   #untestedInHost: CampaignRun['untestedInHost']
+  #hidesDataRaces = false
   #acceptedPayloads: CampaignRun['acceptedPayloads']
 
   add(run: CampaignRun, { isFirstTry }: { readonly isFirstTry: boolean }): void {
     const { setupWarnings = [], untestedInHost = [] } = run
     if (run.outcome === 'valid')
       this.#untestedInHost = untestedInHost.filter((name) => this.#untestedInHost?.includes(name) ?? true)
+    this.#hidesDataRaces ||= run.hidesDataRaces === true
     const probes = [this.#acceptedPayloads ?? [], run.acceptedPayloads ?? []].flat()
     this.#acceptedPayloads = probes.sort((a, b) => b.kinds.length - a.kinds.length || b.bytes - a.bytes)[0]
     for (const warning of setupWarnings) this.#setupWarnings.add(warning)
@@ -36,6 +38,7 @@ export class RunTotals {
       ...(setupWarnings.length > 0 && { setupWarnings }),
       ...(this.#acceptedPayloads && { acceptedPayloads: this.#acceptedPayloads }),
       ...(this.#untestedInHost?.length ? { untestedInHost: this.#untestedInHost } : {}),
+      ...((this.#hidesDataRaces || before?.hidesDataRaces) && { hidesDataRaces: true }),
       ...(functions && { functions }),
       ...(blindSpots.length > 0 && { blindSpots }),
       ...(hints.length > 0 && { hints }),

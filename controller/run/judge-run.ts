@@ -35,10 +35,12 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
     {
       kind,
       lagMs,
+      races: recording.races,
       inside: {
         traffic: run.traffic.recorder.traffic(originUs),
         tape: run.traffic.tape(originUs),
         logLines: recording.logLines,
+        stackSamples: recording.stackSamples,
       },
       audited: run.nodes.system.audited?.(originUs) ?? {},
       rules: checkRules(result.events, kind.protocol, run.audit?.result(originUs), startUs !== undefined),

@@ -5,12 +5,14 @@ import type { HistoryEvent } from 'porcupine-ts/formats'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
+import type { StackSample } from '../../cluster/interfaces/waiting.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { type LineFile, reasonOf, StoreError } from '../../results/store/disk.ts'
 import { createHistory, type RunDirectory } from './directory.ts'
 import { type HistorySize, historyLimits, limitHeapGrowth, limitReached, monitoredLimits } from './history-limits.ts'
+import { type DataRace, dataRacesIn } from './judge/data-races.ts'
 import { type Logged, logErrorsOf } from './judge/log-errors.ts'
-import { withStoreErrors } from './judge/reasons.ts'
+import { endsStalled, withStoreErrors } from './judge/reasons.ts'
 import type { SessionResult } from './judge/session-result.ts'
 import { LogGrowth } from './log-growth.ts'
 import type { PreparedRun, RunOptions } from './prepare.ts'
@@ -32,6 +34,9 @@ export interface Recording {
   readonly lagMs: number
   readonly logged: Logged
   logLines(): Iterable<QuotedLine>
+  readonly races: readonly DataRace[]
+  /** Empty unless the run has ended in a stall. */
+  readonly stackSamples: readonly StackSample[]
   /** Whether the nodes have started, and are not frozen. */
   readonly mayKeepNodes: boolean
   /** Frees the memory of the history. `result.history` is empty afterwards. */
@@ -107,6 +112,12 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     if (result.startError instanceof UsageError) throw result.startError
     const { originUs, startUs } = session
     const mayKeepNodes = startUs !== undefined && result.frozen === undefined
+    const timeUs = clock.monotonicUs() - originUs
+    // What the nodes print from now on is no part of the run.
+    logs.stop()
+    if (startUs !== undefined) logs.sample(timeUs)
+    const logLines = (): Iterable<QuotedLine> => logs.entries(run.stored.nodes)
+    const dumps = endsStalled(result) && !options.keepRunning ? await run.nodes.system.dumpStacks?.() : undefined
     return {
       result,
       isDiskFull: errors.some(({ isDiskFull }) => isDiskFull),
@@ -115,8 +126,10 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
       clientsBeganAt,
       phasesMs,
       lagMs,
-      logged: logErrorsOf(logs.lines(), result),
-      logLines: () => logs.lines(),
+      logged: logErrorsOf(logLines(), result),
+      logLines,
+      races: dataRacesIn(logLines()),
+      stackSamples: dumps ? [{ timeUs, nodes: dumps }] : [],
       mayKeepNodes,
       clearHistory: () => session.history?.clear(),
     }

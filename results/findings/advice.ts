@@ -40,7 +40,8 @@ export function findingTitle({
   if (cause === '') return outcomeTitles[outcome]
   if (outcome === 'invariant' || invariants.has(cause) || isMembershipRule(cause)) return ruleTitle(cause)
   const words = cause.replaceAll('-', ' ')
-  if (isDeathOutcome(outcome)) return `${outcomeTitles[outcome]}: ${shortenedAtWord(problemName ?? words, 80)}`
+  if (isDeathOutcome(outcome) || outcome === 'data-race')
+    return `${outcomeTitles[outcome]}: ${shortenedAtWord(problemName ?? words, 80)}`
   return causeTitles.get(cause) ?? nameOf(problemName && word(problemName) === cause ? problemName : words)
 }
 

@@ -13,6 +13,7 @@ export const worstFirst: readonly OutcomeName[] = [
   'runaway',
   'harness',
   'stuck',
+  'data-race',
   'unknown',
 ]
 

@@ -255,6 +255,8 @@ export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemNa
   readonly setupWarnings?: readonly string[]
   /** As in its outcome. */
   readonly untestedInHost?: readonly HostFunction[]
+  /** As in its outcome. */
+  readonly hidesDataRaces?: true
   /** See `Plan`. */
   readonly acceptedPayloads?: AcceptedPayloads
   /** The hints of a valid run, and the patterns of the errors that it logged before any fault. Listed like `situations`. */

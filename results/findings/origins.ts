@@ -38,6 +38,7 @@ export function causeOfProblem(problem: Problem): Cause {
   if (stall !== undefined) return { name: `no-progress-${stall}`, layer: 'anomaly' }
   // A crash of which nothing is known is named after its outcome.
   if (type === 'crash') return { name: name === outcome ? '' : word(name).replace(/^-|-$/g, ''), layer: type }
+  if (type === 'race') return { name: word(name).replace(/^-|-$/g, ''), layer: type }
   // A change of members is a write too, which a system may lose like any other.
   if (type === 'rule') return { name: word(name), layer: type, ...(isMembershipRule(name) && { mayBe: 'write' }) }
   const own = anomaly?.class === undefined ? '' : anomalyWord(anomaly.class)

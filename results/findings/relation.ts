@@ -12,6 +12,8 @@ const effects: Readonly<Record<Layer, readonly Layer[]>> = {
   anomaly: ['read', 'recovery'],
   read: [],
   recovery: [],
+  // Many races are harmless in the run that reports them, so another failure is no symptom of one.
+  race: [],
 }
 
 /** A failure of a run, or only its signature. */

@@ -16,7 +16,7 @@ export interface Failure {
 }
 
 /** `write`: a write went missing. `read`: a read was wrong, which may have any deeper cause. `anomaly`: any other anomaly. */
-export type Layer = 'rule' | 'write' | 'anomaly' | 'read' | 'crash' | 'recovery'
+export type Layer = 'rule' | 'write' | 'anomaly' | 'read' | 'crash' | 'recovery' | 'race'
 
 export function signatureOf({ system, outcome, cause }: Failure): string {
   return cause === '' ? `${system}/${outcome}` : `${system}/${outcome}/${cause}`

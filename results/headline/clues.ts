@@ -18,6 +18,7 @@ import type {
 } from '../store/clues.ts'
 import { decidedIn } from '../store/trail.ts'
 import { operationName } from './facts.ts'
+import { waitLines } from './waits.ts'
 
 const list = new Intl.ListFormat('en-GB')
 
@@ -52,8 +53,9 @@ export interface ClueLine {
 }
 
 /** The rows of a trail have the messages. Without one, they are listed here. */
-export function clueLines({ errors = [], quoted = [], trail }: Partial<Clues> = {}): ClueLine[] {
+export function clueLines({ errors = [], quoted = [], trail, waits = [] }: Partial<Clues> = {}): ClueLine[] {
   return [
+    ...waitLines(waits).map((text) => ({ text })),
     ...(trail ? [] : quoted).map((line) => ({ text: quotedText(line), messageId: line.messageId })),
     ...errors.map((error) => ({ text: errorText(error) })),
   ]
@@ -67,7 +69,13 @@ export function sourceLine(source: Source): string {
   return `${sourceEvent(source)} ${verb} ${stackText((decided ?? source.stack).slice(0, framesAtMost))}`
 }
 
-function errorText({ count: times, node, others = [], text, timeUs, to, type }: NewError): string {
+/** A line of a log, with the frame of the stack below it. */
+export function entryText({ frame, text }: Pick<QuotedLine, 'frame' | 'text'>): string {
+  return frame === undefined ? text : `${text}, at ${frame}`
+}
+
+function errorText(error: NewError): string {
+  const { count: times, node, others = [], timeUs, to, type } = error
   const event = {
     log: `${node} logged`,
     'last-log': `${node} logged its last line`,
@@ -77,7 +85,7 @@ function errorText({ count: times, node, others = [], text, timeUs, to, type }: 
     times > 1 ? `at least ${count(times)} times` : [],
     others.length > 0 ? `also ${list.format(others)}` : [],
   ].flat()
-  return `${event} at ${moment(timeUs)}${more.length > 0 ? ` (${more.join('; ')})` : ''}: ${text}`
+  return `${event} at ${moment(timeUs)}${more.length > 0 ? ` (${more.join('; ')})` : ''}: ${entryText(error)}`
 }
 
 function quotedText({ timeUs, node, to, text }: QuotedLine): string {

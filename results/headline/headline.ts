@@ -254,6 +254,7 @@ export const outcomeTitles: Readonly<Record<OutcomeName, string>> = {
   invariant: 'Broken Raft invariant',
   'node-crash': 'Node crash',
   runaway: 'Runaway node',
+  'data-race': 'Data race',
   unknown: 'No verdict',
   vacuous: 'Inconclusive',
   harness: 'The test could not be completed',

@@ -1,5 +1,6 @@
 /** What the messages, logs and stacks of the nodes add to the cause of a failure. None of it names or groups a finding. */
 
+import type { Stack } from '../../cluster/interfaces/stacks.ts'
 import type { QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { Rejection } from '../../cluster/interfaces/wire.ts'
 import type { Answer, Range } from '../../cluster/messages/record/flows.ts'
@@ -13,10 +14,35 @@ export interface Clues {
   readonly handling?: Handling
   /** The messages that show these three. */
   readonly quoted: readonly QuotedLine[]
+  /** Only a stall of Go programs or JVMs can have them. */
+  readonly waits?: readonly NodeWaits[]
   /** The most telling comes first. */
   readonly errors?: readonly NewError[]
   /** The most telling comes first. */
   readonly sources: readonly Source[]
+}
+
+/** Where the goroutines or threads of a node waited at `timeUs`, without those that were only idle. */
+export interface NodeWaits {
+  readonly node: string
+  readonly unit: 'goroutine' | 'thread'
+  readonly timeUs: number
+  /** The most telling of each kind comes first. */
+  readonly places: readonly WaitPlace[]
+  /** The run has the program's own dump, in `logs/NODE.stacks.txt`. */
+  readonly isInFile?: true
+}
+
+export interface WaitPlace {
+  /** `send` and `receive` are on a channel. `queue`: a thread waits for room in one. `group`: a `sync.WaitGroup`. */
+  readonly kind: 'lock' | 'send' | 'queue' | 'receive' | 'select' | 'condition' | 'group'
+  /** The name of the lock in the line of the first frame. Absent if it is unknown. */
+  readonly lock?: string
+  /** The innermost frames in the store's own code. */
+  readonly stack: Stack
+  readonly count: number
+  /** When the first of them began to wait. Only a simulation knows that. */
+  readonly sinceUs?: number
 }
 
 /** What a node logged or responded before the failure, and not while the healthy cluster started. */

@@ -16,8 +16,8 @@ export interface Failure {
 }
 
 /**
- * The moment of a run's failure. For an anomaly this is its last answer, for a crash the death of the node. In all other
- * cases it is the end of the run.
+ * The moment of a run's failure. For an anomaly this is its last answer, for a crash the death of the node, and for a
+ * data race its report. In all other cases it is the end of the run.
  */
 export function failureOf(outcome: Outcome | undefined, events: readonly SystemEvent[], endUs: number): Failure {
   const answers = (outcome?.anomaly?.core ?? []).map(({ callUs, returnUs = callUs }) => returnUs)
@@ -25,6 +25,11 @@ export function failureOf(outcome: Outcome | undefined, events: readonly SystemE
   const death = crashesIn(events)[0] ?? crashesIn(events, { mayExitIfRemoved: false })[0]
   if (isDeathOutcome(outcome?.outcome) && death !== undefined)
     return { timeUs: death.timeUs, what: `${death.node} ${death.cause === 'runaway' ? 'was stopped' : 'crashed'}` }
+  const raceUs =
+    outcome?.outcome === 'data-race'
+      ? outcome.problems.find(({ cause }) => cause === outcome.cause)?.timesUs[0]
+      : undefined
+  if (raceUs !== undefined) return { timeUs: raceUs, what: 'the data race was reported' }
   return { timeUs: endUs, what: 'the run ended' }
 }
 

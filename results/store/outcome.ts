@@ -31,6 +31,7 @@ export const outcomes = {
   invariant: { exitCode: 1, sign: '‡' },
   'node-crash': { exitCode: 1, sign: '†' },
   runaway: { exitCode: 1, sign: '∞' },
+  'data-race': { exitCode: 1, sign: '⇄' },
   unknown: { exitCode: 2, sign: '?' },
   vacuous: { exitCode: 2, sign: '○' },
   harness: { exitCode: 3, sign: '!' },
@@ -149,8 +150,11 @@ export interface Reason {
 
 /** A reason that is a failure of the system. It stands for all occurrences of one kind. */
 export interface Problem extends Reason {
-  readonly type: 'anomaly' | 'crash' | 'rule' | 'recovery'
-  /** The same in all runs: the class of the anomaly, the name of the crash or the rule, or how the recovery failed. */
+  readonly type: 'anomaly' | 'crash' | 'rule' | 'recovery' | 'race'
+  /**
+   * The same in all runs: the class of the anomaly, the name of the crash or the rule, how the recovery failed, or the
+   * functions of a data race.
+   */
   readonly name: string
   /** Only for a crash in a library: the names that its errors have without the store's frames, such as `TimeoutError in call`. */
   readonly symptoms?: readonly string[]
@@ -247,6 +251,8 @@ export interface Outcome extends AuditResult {
   readonly setupWarnings?: readonly string[]
   /** For a pass of a Raft library in the host, the optional functions that were not connected. */
   readonly untestedInHost?: readonly HostFunction[]
+  /** The pass is that of a simulated Go program, whose data races cannot show. */
+  readonly hidesDataRaces?: true
   /** The rarest errors that the nodes logged only after the first fault, and the patterns of those before it. */
   readonly logErrors?: readonly LogError[]
   readonly usualLogErrors?: readonly string[]

@@ -96,6 +96,7 @@ const expectations: Readonly<Partial<Record<OutcomeName, string>>> = {
   stuck: 'the system serves requests again soon after all faults have ended.',
   'node-crash': 'a node keeps running unless it is killed.',
   runaway: 'a node returns to its event loop, and its messages and memory stay within bounds.',
+  'data-race': 'goroutines synchronize their accesses to shared memory.',
   invariant: 'the nodes keep the invariants of Raft.',
 }
 

@@ -16,6 +16,7 @@ import type {
   WriteError,
 } from '../../interfaces/system.ts'
 import type { ReportedEvent } from '../../interfaces/system-event.ts'
+import type { NodeStacks } from '../../interfaces/waiting.ts'
 import type { DiskEffect } from '../../machine/disk/disk.ts'
 import type { LinkProxies, NodePorts } from '../../machine/network/links.ts'
 import type { Exit } from '../../machine/processes/children.ts'
@@ -96,6 +97,7 @@ export interface NodeRunner extends Changes {
   setupWarnings?(): readonly string[]
   untestedInHost?(): readonly HostFunction[]
   writeError?(): WriteError | undefined
+  dumpStacks?(nodes: readonly NodeId[]): Promise<readonly NodeStacks[]>
   /** Called after `close`, when no process of a node is left. */
   onStopped?(): void
   /** Called once, when all nodes are ready for the first time. After that, the system has started. */

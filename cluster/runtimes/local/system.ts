@@ -22,6 +22,7 @@ import {
   type System,
 } from '../../interfaces/system.ts'
 import type { SystemEvent } from '../../interfaces/system-event.ts'
+import type { NodeStacks } from '../../interfaces/waiting.ts'
 import { LinkProxies, type NodePorts, type SharedPort, type TrafficOptions } from '../../machine/network/links.ts'
 import { tailOf } from '../../machine/processes/children.ts'
 import { changeControls } from '../change-controls.ts'
@@ -92,6 +93,8 @@ class ProcessSystem implements System {
   /** Lets `start` fail, unless it has ended. */
   #failStart: (error: Error) => void = () => undefined
   #hasStarted = false
+  /** A node that exits after its dump must not start again, even if that looks like an expected crash. */
+  #hasDumped = false
   #stopped: Promise<void> | undefined
   /** Exists if the nodes report their status. */
   status?: NonNullable<System['status']>
@@ -284,6 +287,11 @@ class ProcessSystem implements System {
     return this.#runner?.writeError?.()
   }
 
+  async dumpStacks(): Promise<readonly NodeStacks[]> {
+    this.#hasDumped = true
+    return (await this.#runner?.dumpStacks?.(this.nodes.filter((node) => !this.#child(node).isGone))) ?? []
+  }
+
   audited(startUs?: number): AuditResult {
     return this.#options.audit?.(this.#logDirectory, startUs) ?? {}
   }
@@ -308,7 +316,7 @@ class ProcessSystem implements System {
       clock: this.#options.clock,
       log: this.#log(id),
       expectedCrashes: this.#options.expectedCrashes,
-      isNeeded: () => this.memberState(id) !== 'removed',
+      isNeeded: () => !this.#hasDumped && this.memberState(id) !== 'removed',
       machineRandom: this.#options.machineRandom?.fork(id),
       files: this.#options.files?.get(id),
       watcher: this.#options.watchers?.get(id),

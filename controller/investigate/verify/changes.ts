@@ -31,4 +31,9 @@ export function hidingFields(reproducer: Reproducer): string[] {
 }
 
 /** For a failure whose layer was not stored. Any other one may be a stall, which the most fields can hide. */
-const layersOfOutcomes: Readonly<Record<string, Layer>> = { invariant: 'rule', 'node-crash': 'crash', runaway: 'crash' }
+const layersOfOutcomes: Readonly<Record<string, Layer>> = {
+  invariant: 'rule',
+  'node-crash': 'crash',
+  runaway: 'crash',
+  'data-race': 'race',
+}

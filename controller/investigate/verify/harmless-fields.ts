@@ -34,6 +34,7 @@ const byLayer: Readonly<Record<Layer, readonly string[]>> = {
   read: [...ofMessages, ...limits, 'ready', 'applied', 'clientErrors'],
   anomaly: [...ofMessages, ...limits],
   recovery: ['workBudget'],
+  race: [...ofClients, ...ofMessages, ...limits],
 }
 
 /** A definition that gains one of these fields only lets a run see or do more. */

@@ -1,4 +1,5 @@
 /** The checks of a run, composed like the checkers of Jepsen. Each one returns its reasons against the outcome `valid`. */
+
 import {
   anomalyProblem,
   isAboutLiveness,
@@ -7,6 +8,7 @@ import {
   ruleProblem,
 } from '../../../results/store/problems.ts'
 import { crashProblems, runawayProblems } from './crashes.ts'
+import { raceProblems } from './data-races.ts'
 import type { Facts } from './facts.ts'
 import { withFailedElections } from './first-election.ts'
 import { malformedProblem } from './malformed.ts'
@@ -41,6 +43,8 @@ const checks: readonly Check[] = [
   rulesAndRecovery,
   availability,
   liveness,
+  dataRaces,
+  undecidedLiveness,
   misreadResponses,
   undecidedHistory,
   tooLittleEvidence,
@@ -139,8 +143,15 @@ function availability({ available }: Facts): Reason[] {
 }
 
 function liveness(facts: Facts): readonly Reason[] {
-  const { problems, undecided } = facts.liveness
-  return [...problems, ...undecided.map((cause) => reasonFor('unknown', cause, 'a majority made no progress'))]
+  return facts.liveness.problems
+}
+
+function undecidedLiveness(facts: Facts): Reason[] {
+  return facts.liveness.undecided.map((cause) => reasonFor('unknown', cause, 'a majority made no progress'))
+}
+
+function dataRaces({ conditions }: Facts): Reason[] {
+  return raceProblems(conditions.races ?? [])
 }
 
 function misreadResponses({ conditions, misread, result }: Facts): Reason[] {

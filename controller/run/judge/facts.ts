@@ -1,4 +1,5 @@
 /** Analyses a run once, for all its checks and for its outcome. */
+
 import type { CheckOptions } from 'porcupine-ts'
 import type { Matched } from 'porcupine-ts/formats'
 import type { AuditResult } from '../../../cluster/interfaces/system.ts'
@@ -10,6 +11,7 @@ import { matchedOperations } from '../../../results/store/operations.ts'
 import { type Guarantee, guaranteeOf } from '../../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import { availabilityOf } from './availability.ts'
+import type { DataRace } from './data-races.ts'
 import { decide } from './decide.ts'
 import { measure } from './durations.ts'
 import { withClearestExamples } from './examples.ts'
@@ -32,6 +34,8 @@ export interface Conditions {
   readonly audited?: AuditResult
   /** What the events and messages show of the rules of Raft and of member lists. Default: no violation. */
   readonly rules?: RuleResult
+  /** What Go's race detector has reported. Default: nothing. */
+  readonly races?: readonly DataRace[]
   /** The messages, logs and stacks of the nodes, as far as the run has recorded them. */
   readonly inside?: Inside
   /** Where the files of the nodes are that `--fail-fast` has frozen. */

@@ -117,10 +117,12 @@ function withOrigins(problems: readonly Problem[], { conditions, outside, plan, 
     const test = begunScenarios && exposingTest(plan, begunScenarios, problem)
     return test ? { ...problem, test } : problem
   }
+  // The cause of a data race is in its two stacks, and not in the state of the cluster.
+  const hasOrigin = ({ type }: Problem): boolean => type !== 'race' && result.events.length > 0
   return problems
     .map(withTest)
     .map((each) => (areFaultsKnown ? withFaults(each, evidence) : each))
-    .map((each) => (result.events.length === 0 ? each : { ...each, origin: originOf(each, observed) }))
+    .map((each) => (hasOrigin(each) ? { ...each, origin: originOf(each, observed) } : each))
 }
 
 function allNotes(facts: Facts, reasons: readonly Reason[], problems: readonly Problem[]): string[] {

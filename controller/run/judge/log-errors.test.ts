@@ -67,5 +67,5 @@ test('a log file needs no timestamps, and its shutdown does not count', () => {
   clock.after(9e6, () => growth.stop())
   clock.after(10e6, () => appendFileSync(n1, 'ERROR stopping\n'))
   while (clock.step());
-  expect(logErrorsOf(growth.lines(), faults).logErrors).toMatchObject([{ text: 'ERROR late', timeUs: 2e6 }])
+  expect(logErrorsOf(growth.entries(dir), faults).logErrors).toMatchObject([{ text: 'ERROR late', timeUs: 2e6 }])
 })

@@ -1,7 +1,9 @@
 /** Finds the errors in the logs of the nodes, and tells those that began with the faults from those of a healthy cluster. */
+import { join } from 'node:path'
 import type { NodeId, QuotedLine } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
+import { logEntries } from '../../../results/analysis/logs/entries.ts'
 import { virtualStamp } from '../../../results/analysis/logs/log-clock.ts'
 import { errorIn, patternOf } from '../../../results/analysis/origin/clues/log-lines.ts'
 import { ofNode, type Period, spansAt, timelineOf } from '../../../results/analysis/timeline/timeline.ts'
@@ -41,13 +43,16 @@ export function logErrorsOf(lines: Iterable<QuotedLine>, { events, evidence }: F
   return { ...(shown.length > 0 && { logErrors: shown }), ...(usual.length > 0 && { usualLogErrors: usual }) }
 }
 
-/** The lines of the logs of a simulation, with their times. */
-export function* simulatedLines(logs: Readonly<Record<string, string>> = {}): Generator<QuotedLine> {
-  for (const [node, log] of Object.entries(logs))
-    for (const line of log.split('\n')) {
-      const stamp = virtualStamp(line)
-      if (stamp) yield { node, timeUs: stamp.timeUs, text: line.slice(stamp.end + 1) }
-    }
+/** The entries of the logs of a simulation, with their times. `directory` contains that of each node. */
+export function* simulatedLines(logs: Readonly<Record<string, string>> = {}, directory?: string): Generator<QuotedLine> {
+  for (const [node, log] of Object.entries(logs)) yield* logEntries(stampedLines(node, log), directory && join(directory, node))
+}
+
+function* stampedLines(node: string, log: string): Generator<QuotedLine> {
+  for (const line of log.split('\n')) {
+    const stamp = virtualStamp(line)
+    if (stamp) yield { node, timeUs: stamp.timeUs, text: line.slice(stamp.end + 1) }
+  }
 }
 
 /** When disks failed or had damaged files, and when nodes exited because of that, which may be after the repair. */

@@ -5,7 +5,7 @@ import { TrialError } from '../../../cluster/definitions/clients/trial.ts'
 import type { NodeId } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { noDataText } from '../../../nemesis/faults/node-faults.ts'
-import { isOfLivenessCheck, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
+import { hasFailed, isOfLivenessCheck, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { type FaultEvidence, type HungNodes, type Plan, tookEffect } from '../../../nemesis/plan/plan.ts'
 import { refusalsText } from '../../../nemesis/recovery/refusals.ts'
 import { linkFaults } from '../../../nemesis/registry.ts'
@@ -137,6 +137,13 @@ export function recoveryProblems(result: SessionResult): Problem[] {
   return [
     stuck('hung node', hungText(hung), `${hung.nodes.join(', ')} stopped ${hung.refusals ? 'serving' : 'responding'}`),
   ]
+}
+
+/** Whether a stall has failed the run, and was not over at its end. */
+export function endsStalled(result: SessionResult): boolean {
+  const { isInterrupted, isRecoveryUndecided = false, livenessResults = [] } = result
+  const lacksProgress = livenessResults.some(({ absences }) => absences.some(hasFailed))
+  return !isInterrupted && (recoveryProblems(result).length > 0 || (lacksProgress && isRecoveryUndecided))
 }
 
 /** Names the hung nodes that are not reported as a separate problem. */

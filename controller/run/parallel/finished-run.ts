@@ -157,6 +157,7 @@ export function finishedRun(
     ...(outcome.setupError && { setupErrorKind: outcome.setupError.kind }),
     ...(outcome.setupWarnings && { setupWarnings: outcome.setupWarnings }),
     ...(outcome.untestedInHost && { untestedInHost: outcome.untestedInHost }),
+    ...(outcome.hidesDataRaces && { hidesDataRaces: true }),
     ...(plan.acceptedPayloads && { acceptedPayloads: plan.acceptedPayloads }),
     ...(hints.length > 0 && { hints }),
     ...(outcome.hasFailedOver !== undefined && { hasFailedOver: outcome.hasFailedOver }),

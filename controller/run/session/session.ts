@@ -279,7 +279,10 @@ export class Session {
       },
       onMistake: fail,
       onPlayed: () => this.#shortened ?? this.#endMainWithin(),
-      endMain: (reason) => this.shorten(reason, { isPlanned: true }),
+      endMain: (reason) => {
+        this.#options.onStall?.()
+        this.shorten(reason, { isPlanned: true })
+      },
     })
     this.#checks = new FinalChecks({
       ...shared,

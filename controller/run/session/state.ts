@@ -16,6 +16,8 @@ export interface SessionOptions extends FinalReadsOptions {
   /** Receives every event at once, so that the history is on disk even if the tester crashes. */
   readonly onHistory: (event: HistoryEvent) => void
   readonly onSystem: (event: SystemEvent) => void
+  /** Called when a liveness check gives up, before its faults end. */
+  readonly onStall?: () => void
   readonly onPhase: (phase: Phase) => void
   readonly ending?: Ending | undefined
   /** Looks for the first failure during the run, even if the plan does not end there. That changes nothing in the run. */

@@ -9,6 +9,7 @@ import type { Cutoff, EndlessLoop, Observers, Simulation } from '../../../cluste
 import type { Act, Callback, Stacks } from '../../../cluster/interfaces/stacks.ts'
 import type { NodeMessage } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { StackSample } from '../../../cluster/interfaces/waiting.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { RunWait } from '../../../nemesis/recovery/run-wait.ts'
 import { setupOf } from '../../../nemesis/setup.ts'
@@ -17,6 +18,7 @@ import { partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { onUncaught } from '../../terminal/uncaught.ts'
 import { judge } from '../judge/judge.ts'
 import { logErrorsOf, simulatedLines } from '../judge/log-errors.ts'
+import { endsStalled } from '../judge/reasons.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 import type { SessionResult } from '../judge/session-result.ts'
 import { lostStateWarnings } from '../lost-state.ts'
@@ -24,7 +26,7 @@ import type { RunProgress } from '../progress.ts'
 import type { Ending } from '../session/end-policy.ts'
 import { Session } from '../session/session.ts'
 import { requireWatcher } from '../session/watcher.ts'
-import { withHostGap, withSetupWarnings } from '../setup-warnings.ts'
+import { withHostGap, withRaceGap, withSetupWarnings } from '../setup-warnings.ts'
 import { auditOf, participantsOf, RunWire, wireTo } from '../wire.ts'
 import { branchedRandom } from './branches.ts'
 import { watchStall } from './costly-stall.ts'
@@ -165,6 +167,10 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   const { system, clock, stacks } = simulation
   traffic?.follow(system, stacks)
   let result: SessionResult | undefined
+  const stackSamples: StackSample[] = []
+  const sampleStacks = (): void => {
+    stackSamples.push({ timeUs: clock.monotonicUs() - session.originUs, nodes: system.goroutines?.() ?? [] })
+  }
   const session: Session = new Session({
     plan,
     parts,
@@ -183,7 +189,9 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
       if (phase !== 'main') return
       for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', clock.monotonicUs() + timeUs)
     },
+    onStall: sampleStacks,
     done: (ended) => {
+      if (endsStalled(ended)) sampleStacks()
       result = ended
     },
   })
@@ -219,12 +227,14 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     const ended = uncaught === undefined ? result : { ...result, harness: [...result.harness, uncaught] }
     const { startUs } = session
     const logs = simulation.logs?.(startUs ?? 0)
+    const logLines = () => simulatedLines(logs, simulation.directory)
     const outcome = judge(plan, workload, ended, {
       kind,
       inside: {
         traffic: traffic?.recorder.traffic(startUs ?? 0),
         tape: isTaped ? traffic?.tape(startUs ?? 0, () => simulation.tape?.()) : undefined,
-        logLines: () => simulatedLines(logs),
+        logLines,
+        stackSamples,
         stacks: stacks && onHistoryClock(stacks, startUs ?? 0),
       },
       audited: system.audited?.(startUs) ?? {},
@@ -247,14 +257,15 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     ]
     const noted = {
       ...outcome,
-      ...logErrorsOf(simulatedLines(logs), ended),
+      ...logErrorsOf(logLines(), ended),
       ...(ignoredError && { ignoredError }),
       ...(outcome.outcome === 'valid' && simulationHints.length > 0 && { simulationHints }),
       notes: [...outcome.notes, ...notes],
     }
+    const withGaps = withRaceGap(withHostGap(noted, system), simulation.hasRunGo?.() ?? false)
     return {
       ...ended,
-      outcome: withSetupWarnings(withGrowth(withHostGap(noted, system), simulation.memoryGrowth?.()), parts, [
+      outcome: withSetupWarnings(withGrowth(withGaps, simulation.memoryGrowth?.()), parts, [
         ...(system.setupWarnings?.() ?? []),
         ...lostStateWarnings(parts, outcome, ended.evidence),
       ]),

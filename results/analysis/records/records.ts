@@ -5,6 +5,7 @@ import type { Stacks } from '../../../cluster/interfaces/stacks.ts'
 import type { BrokenInvariant, NodeStatus, QuotedLine } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Tape } from '../../../cluster/interfaces/tape.ts'
+import type { StackSample } from '../../../cluster/interfaces/waiting.ts'
 import type { RecordedTraffic } from '../../../cluster/messages/record/recorder.ts'
 import type { LivenessResult } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Recovery } from '../../../nemesis/plan/plan.ts'
@@ -31,6 +32,8 @@ export interface Inside {
   /** Only a failure asks for it, so it may be costly to assemble. */
   readonly tape?: (() => Tape) | undefined
   readonly logLines?: (() => Iterable<QuotedLine>) | undefined
+  /** Taken at stalls, in order of time. */
+  readonly stackSamples?: readonly StackSample[] | undefined
   readonly stacks?: Omit<Stacks, 'ofMessage'> | undefined
 }
 

@@ -13,6 +13,7 @@ import { quoted } from '../../format/shell.ts'
 import { fatalText } from '../../headline/payloads.ts'
 import { hostGap } from '../host-gap.ts'
 import { payloadGap } from '../payload-gap.ts'
+import { raceGapText } from '../race-gap.ts'
 import { type BlindSpotRow, blindSpotLines } from './blind-spots.ts'
 import { neverRanTexts } from './functions.ts'
 import type { CampaignSummary } from './of-campaign.ts'
@@ -36,6 +37,7 @@ const finders: readonly Finder[] = [
   openWait,
   unrepeatedBreakdown,
   ({ untestedInHost }) => hostGap(untestedInHost),
+  dataRaces,
   sparedFiles,
   singleNode,
   withPeers(noRuleChecked),
@@ -194,6 +196,12 @@ function noRealRuns(summary: CampaignSummary): Gap | undefined {
     text: 'No run used real processes, sockets and disks.',
     fix: summary.onlySimulated ?? runLine({ ...summary, mode: 'real' }, '--for 10m'),
   }
+}
+
+function dataRaces(summary: CampaignSummary): Gap | undefined {
+  if (!summary.hidesDataRaces) return undefined
+  const onRealProcesses = runLine({ ...summary, mode: 'real' }, '--for 10m')
+  return { text: raceGapText, fix: `Write \`go run -race\` in \`start\`. ${onRealProcesses}` }
 }
 
 function sparedFiles({ coverage }: CampaignSummary): Gap | undefined {

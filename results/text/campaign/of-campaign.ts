@@ -109,6 +109,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly setupWarnings?: readonly string[]
   /** For a Raft library in the host, the optional functions that no valid run had connected. */
   readonly untestedInHost?: readonly HostFunction[]
+  /** Present if a Go program has passed in simulation. */
+  readonly hidesDataRaces?: true
   /** The probe of payloads in which the store took most. Absent if no run had one. */
   readonly acceptedPayloads?: AcceptedPayloads
   /** The most important first. Absent if the runs were not grouped. */

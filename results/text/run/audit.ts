@@ -3,6 +3,7 @@
 import type { AuditResult, QuotedLine } from '../../../cluster/interfaces/system.ts'
 import { ruleNamed } from '../../../cluster/messages/audit/rules/rules.ts'
 import { moment, plural, timestamp } from '../../format/figures.ts'
+import { entryText } from '../../headline/clues.ts'
 import type { LogError, Outcome } from '../../store/outcome.ts'
 
 export type Audited = AuditResult & Partial<Pick<Outcome, 'cause' | 'logErrors'>>
@@ -28,8 +29,9 @@ export function hintLines(audited: Audited): string[] {
 }
 
 /** `n2 at 3.120 s, 4 times in all: TypeError: …` */
-export function logErrorText({ count, node, text, timeUs }: LogError): string {
-  return `${node} at ${moment(timeUs)}${count > 1 ? `, ${plural(count, 'time')} in all` : ''}: ${text}`
+export function logErrorText(error: LogError): string {
+  const { count, node, timeUs } = error
+  return `${node} at ${moment(timeUs)}${count > 1 ? `, ${plural(count, 'time')} in all` : ''}: ${entryText(error)}`
 }
 
 export function violations({ cause, invariant, invariants = invariant ? [invariant] : [] }: Audited): Entry[] {

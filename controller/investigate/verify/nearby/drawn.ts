@@ -48,6 +48,7 @@ const topicsOfLayer: Readonly<Record<Layer, readonly (keyof typeof topics)[]>> =
   rule: ['elections', 'logs'],
   crash: ['disks', 'catchingUp'],
   recovery: ['progress', 'catchingUp'],
+  race: ['elections', 'logs', 'catchingUp'],
 }
 
 /** The planner deals all of its scenarios at least twice for a main phase of this length. */

@@ -10,6 +10,7 @@ import { type Stall, stallOf } from '../../records/stalls.ts'
 import { newErrorsOf } from './new-errors.ts'
 import { oversizeOf } from './oversize.ts'
 import { floodOf, standstillOf } from './standstill.ts'
+import { waitsOf } from './waits.ts'
 
 /** The clues before they are stored, with whole messages. */
 export interface Seen extends Omit<Clues, 'quoted' | 'sources'> {
@@ -23,7 +24,8 @@ export function seenIn(facts: readonly Fact[], records: Records): Seen {
   const halted = facts.flatMap((fact) => (fact.type === 'halted' ? fact.errors.map(({ node }) => node) : []))
   const involved = seen.standstill && [...seen.standstill.senders, ...seen.standstill.receivers]
   const errors = newErrorsOf(records, { halted, involved })
-  return { ...seen, ...(errors.length > 0 && { errors }) }
+  const waits = waitsOf(records)
+  return { ...seen, ...(waits.length > 0 && { waits }), ...(errors.length > 0 && { errors }) }
 }
 
 export function quotesOf({ messages }: Seen): QuotedLine[] {

@@ -47,7 +47,7 @@ export function errorIn(line: string): string | undefined {
   const text = line.includes('\u001b') ? stripVTControlCharacters(line) : line
   const at = text.slice(0, maxErrorLength).search(errorMark)
   if (at < 0 || lowLevel.test(text.slice(0, at)) || shortLowLevel.test(text.slice(0, at))) return undefined
-  if (noMessage.test(text) || ofFaults.test(text)) return undefined
+  if (noMessage.test(text) || reportsFault(text)) return undefined
   return readable(text.trim(), maxErrorLength)
 }
 
@@ -57,8 +57,9 @@ export function messageIn(line: string): string | undefined {
   return /[a-z]{3}/i.test(text) && !noMessage.test(text) ? text.trim() : undefined
 }
 
+/** A handler that panics on such an error may leave a lock held, so its line says more than the fault does. */
 export function reportsFault(text: string): boolean {
-  return ofFaults.test(text)
+  return ofFaults.test(text) && !/\bhttp2?: panic serving /.test(text)
 }
 
 /** Times, ids, indexes and paths differ between the occurrences of one line. */

@@ -1,4 +1,5 @@
 /** What the pass of one run leaves out. */
+
 import { isDefinitionFile } from '../../../../cluster/systems/load.ts'
 import { keptNamesText, unsyncedLoadText } from '../../../../nemesis/faults/node-faults.ts'
 import { scenarioOf } from '../../../../nemesis/plan/fault-id.ts'
@@ -6,6 +7,7 @@ import { effectiveKinds, faultsOf } from '../../../../nemesis/plan/plan.ts'
 import { plural } from '../../../format/figures.ts'
 import { type Html, html } from '../../../format/html.ts'
 import type { LoadedRun } from '../../../store/run.ts'
+import { raceGapText } from '../../../text/race-gap.ts'
 
 export function notCoveredList({ evidence, outcome, plan }: LoadedRun): Html | undefined {
   if (outcome?.outcome !== 'valid') return undefined
@@ -29,6 +31,7 @@ export function notCoveredList({ evidence, outcome, plan }: LoadedRun): Html | u
   const undoesNames = begun.some(({ fault, target }) => fault === 'disk-step' && target.pick === 'names')
   const hasCuts = effective.includes('power') && isDefinitionFile(plan.system.name)
   const ofCuts = hasCuts ? [...(undoesNames ? [] : [keptNamesText]), unsyncedLoadText] : []
-  return html`<h2>Not covered by this pass</h2><ul id="not-covered">${items}${ofCuts.map((text) => html`<li>${text}</li>`)}
+  const sentences = [...(outcome.hidesDataRaces ? [raceGapText] : []), ...ofCuts]
+  return html`<h2>Not covered by this pass</h2><ul id="not-covered">${items}${sentences.map((text) => html`<li>${text}</li>`)}
 <li>Only the workload ${plan.workload.name} ran, on ${plural(plan.system.nodes, 'node')}. ${effective.length === 0 ? 'No fault took effect' : `Only these faults took effect: ${effective.join(', ')}`}.</li></ul>`
 }

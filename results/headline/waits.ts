@@ -1,0 +1,61 @@
+/** Writes where the goroutines or threads of stalled nodes waited. */
+import { stackText } from '../../cluster/interfaces/stacks.ts'
+import { count, moment, plural } from '../format/figures.ts'
+import type { NodeWaits, WaitPlace } from '../store/clues.ts'
+
+const [linesOfNode, linesInAll, placesInLine] = [3, 6, 3]
+
+/** The most telling comes first. */
+const purposes: Readonly<Record<WaitPlace['kind'], string>> = {
+  lock: 'for a lock',
+  send: 'to send on a channel',
+  queue: 'for room in a queue',
+  receive: 'to receive from a channel',
+  select: 'in a `select`',
+  condition: 'for a condition',
+  group: 'for a `WaitGroup`',
+}
+
+/** One line has the places at which a node waited for the same thing. */
+export function waitLines(nodes: readonly NodeWaits[]): string[] {
+  const all = nodes.flatMap((node) => groupsOf(node).map((places, turn) => ({ node, places, turn })))
+  // Each node gets one line before any gets another.
+  const kept = all.toSorted((a, b) => a.turn - b.turn).slice(0, linesInAll)
+  const lines = all.filter((each) => kept.includes(each)).map(({ node, places }) => waitLine(node, places))
+  const files = nodes.flatMap(({ isInFile, node }) => (isInFile ? `logs/${node}.stacks.txt` : []))
+  return files.length === 0 ? lines : [...lines, `All stacks are in the run's ${files.join(', ')}`]
+}
+
+/** If the node also waited in another way, the locks leave a line for that. It may show the holder of a lock. */
+function groupsOf({ places }: NodeWaits): WaitPlace[][] {
+  const rankOf = ({ kind }: WaitPlace): number => Object.keys(purposes).indexOf(kind)
+  const ranked = places.toSorted((a, b) => rankOf(a) - rankOf(b))
+  const groups = [...Map.groupBy(ranked, purposeOf).values()]
+  const locks = groups.filter(([first]) => first?.kind === 'lock')
+  const others = groups.slice(locks.length)
+  return [...locks.slice(0, linesOfNode - Math.min(1, others.length)), ...others].slice(0, linesOfNode)
+}
+
+function purposeOf({ kind, lock }: WaitPlace): string {
+  return lock === undefined ? purposes[kind] : `for \`${lock}\``
+}
+
+/** "41 goroutines of n1 had waited for `mu`, the first since 3.300 s, at main.(*Node).put (node.go:29)" */
+function waitLine({ node, timeUs, unit }: NodeWaits, places: readonly WaitPlace[]): string {
+  const [first] = places
+  if (first === undefined) return ''
+  const total = countOf(places)
+  const who = `${plural(total, unit)} of ${node}`
+  const what =
+    first.sinceUs === undefined
+      ? `At ${moment(timeUs)}, ${who} waited ${purposeOf(first)}`
+      : `${who} had waited ${purposeOf(first)}${total > 1 ? ', the first' : ''} since ${moment(first.sinceUs)}`
+  if (places.length === 1) return `${what}, at ${stackText(first.stack)}`
+  const shown = places.slice(0, placesInLine).map((place) => `${count(place.count)} at ${stackText(place.stack)}`)
+  const others = countOf(places.slice(placesInLine))
+  return `${what}: ${[...shown, ...(others > 0 ? [`${count(others)} elsewhere`] : [])].join('; ')}`
+}
+
+function countOf(places: readonly WaitPlace[]): number {
+  return places.reduce((sum, place) => sum + place.count, 0)
+}
