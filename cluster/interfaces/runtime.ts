@@ -68,6 +68,8 @@ export interface SimulatedRuntime extends Runtime {
     readonly flags: readonly string[]
     /** Throws `SimulationRefused` if it is clear without a run that the nodes cannot be simulated. */
     check(cluster: ClusterSettings): void
+    /** Returns a reason if the simulation also fails with its own program, in the languages of these nodes. */
+    selfTest(cluster: ClusterSettings, signal?: AbortSignal): Promise<Refusal | undefined>
   }
   /** Creates the simulation, but does not start its system. */
   create(setup: SimulatedSetup): Simulation | Promise<Simulation>

@@ -1,4 +1,4 @@
-/** Simulates the nodes of a definition, if they are Node.js programs. See docs/node-simulation.md. */
+/** Simulates the nodes of a definition, if they are programs in Node.js or Go. See docs/node-simulation.md. */
 import { obstacleToNodeSimulation } from '../../base/platform.ts'
 import { warn } from '../../base/warnings.ts'
 import { fieldsWithCommands } from '../../definitions/command-words.ts'
@@ -26,9 +26,10 @@ import {
 } from '../unsupported-faults.ts'
 import { programOf } from './command.ts'
 import { guestFlags } from './guest/flags.ts'
+import { whyGoIsUnsupported, whyNodeIsUnsupported } from './self-test/self-test.ts'
 import { simulatedNodes } from './views.ts'
 
-const onlyReal = 'the simulation of Node.js programs does not have it'
+const onlyReal = 'the simulation of programs does not have it'
 const noSnapshots = 'faultline does not see when a third-party program takes a snapshot'
 
 export const unsimulatedFaults: Reasons = {
@@ -92,6 +93,10 @@ export function isolationOf(
       const obstacle = obstacleToNodeSimulation()
       if (obstacle) throw new SimulationRefused(obstacle.why, { ...obstacle, isOfPlatform: true })
     },
+    async selfTest(cluster, signal) {
+      const go = commandsOf(definition, cluster).find((command) => command.go)?.go
+      return (await whyNodeIsUnsupported(signal)) ?? (go && whyGoIsUnsupported(go.build, signal))
+    },
   }
 }
 
@@ -111,20 +116,30 @@ function whyNotSimulated(control: Control, definition: SystemDefinition, cluster
   }
 }
 
-/** Throws `SimulationRefused` unless all commands run Node.js programs. */
+type Started = Pick<SystemDefinition, 'hostname' | 'hosts' | 'ports' | 'start'>
+
+/** Throws `SimulationRefused` unless all commands run programs that can be simulated. */
 function checkPrograms(
-  definition: Pick<SystemDefinition, 'hostname' | 'hosts' | 'ports' | 'start'>,
-  { nodes: count, options }: ClusterSettings,
+  definition: Started,
+  cluster: ClusterSettings,
   { workingDirectory = process.cwd(), ...more }: { readonly workingDirectory?: string; readonly roster?: Roster } = {},
 ): void {
+  for (const command of commandsOf(definition, cluster, more))
+    withGoAdvice(command, definition, () => programOf(command, workingDirectory))
+}
+
+function commandsOf(
+  definition: Started,
+  { nodes: count, options }: ClusterSettings,
+  more: { readonly roster?: Roster } = {},
+): NodeCommand[] {
   const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
-  for (const node of simulatedNodes(definition, { ...more, nodes, options })) {
+  return simulatedNodes(definition, { ...more, nodes, options }).flatMap((node) => {
     // This process stores the run, so it must also know the secrets of the start.
     const { commands, warnings } = startOf(definition, node)
-    for (const command of Object.values(commands))
-      withGoAdvice(command, definition, () => programOf(command, workingDirectory))
     warnings.forEach(warn)
-  }
+    return Object.values(commands)
+  })
 }
 
 /** Adds a remedy to the refusal of a Go binary that was built from the definition's project. */

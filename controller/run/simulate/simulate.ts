@@ -3,7 +3,6 @@
  * play.
  */
 import { type Refusal, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
-import { whyNodeIsUnsupported } from '../../../cluster/runtimes/nodejs/self-test/self-test.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { asSimulationUsage, asUsage, NotSimulated, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
@@ -33,13 +32,13 @@ export function checkSimulable({ system }: Plan): void {
   }
 }
 
-/** Call this before a program is blamed. Throws `NotSimulated` if the simulation itself fails on this Node.js. */
+/** Call this before a program is blamed. Throws `NotSimulated` if the simulation itself fails on this Node.js or Go. */
 export async function checkNodeSupport(
-  { system: { name } }: Plan,
+  { system }: Plan,
   { signal, refusal }: { readonly signal?: AbortSignal | undefined; readonly refusal?: Refusal } = {},
 ): Promise<void> {
-  const obstacle = isIsolated(name) ? await whyNodeIsUnsupported(signal) : undefined
-  if (obstacle) throw new NotSimulated(name, obstacle.why, { ...refusal, ...obstacle, isOfPlatform: true })
+  const obstacle = await systemNamed(system.name).runtimes.sim?.isolation?.selfTest(system, signal)
+  if (obstacle) throw new NotSimulated(system.name, obstacle.why, { ...refusal, ...obstacle, isOfPlatform: true })
 }
 
 /**

@@ -3,7 +3,6 @@ import { dirname } from 'node:path'
 import type { SourceLine } from '../../../interfaces/stacks.ts'
 import type { Waiting } from '../../../interfaces/waiting.ts'
 import type { GoProgram } from '../guest/process.ts'
-import { callSites } from '../guest/user-frames.ts'
 import type { Memory } from './linux/memory.ts'
 import { type Exports, type Module, wasm } from './wasm.ts'
 
@@ -48,15 +47,17 @@ export class Frames {
     return ownIn(this.all())
   }
 
-  /** Go does not know where an interrupted goroutine is, but V8 knows its functions. */
-  interrupted(): SourceLine[] {
+  callingFunction(): string {
+    return this.all().find(({ name = '' }) => !/^(stack$|runtime\.)|Syscall\w*$/.test(name))?.name ?? 'unknown code'
+  }
+
+  /** The first lines of the functions in a stack trace of V8. Go does not know where an interrupted goroutine is. */
+  inTrace(trace: string): SourceLine[] {
     const { exports, module } = this.#options
     const imports = wasm.Module.imports(module).length
     this.#frames = []
-    for (const site of callSites()) {
-      const [, index] = /wasm-function\[(\d+)\]/.exec(String(site)) ?? []
-      if (index) exports.function(BigInt(Number(index) - imports + firstFunction) << 16n)
-    }
+    for (const [, index] of trace.matchAll(/wasm-function\[(\d+)\]/g))
+      exports.function(BigInt(Number(index) - imports + firstFunction) << 16n)
     const own = ownIn(this.#frames)
     return own.length > 0 ? own : this.#frames
   }

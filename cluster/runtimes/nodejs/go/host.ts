@@ -1,11 +1,13 @@
 /** Runs a Go program as a simulated process. `overlay/runtime.go` has the other side of the imports and exports. */
 import { readFileSync } from 'node:fs'
 import { inspect } from 'node:util'
+import { frameText } from '../guest/own-code.ts'
 import { exited, type GoProgram, type Process, type Program, type Task } from '../guest/process.ts'
 import { variablesOf } from '../guest/process-object.ts'
 import { refuse } from '../guest/refusals.ts'
 import { outside } from '../guest/replace.ts'
 import { StackTaker } from '../guest/stack-taker.ts'
+import { callSites } from '../guest/user-frames.ts'
 import { GoClock } from './clock.ts'
 import { Frames } from './frames.ts'
 import { Kernel } from './linux/kernel.ts'
@@ -35,6 +37,7 @@ class Host {
   /** The arguments and the variables that the program has not read yet. `undefined` ends each list. */
   readonly #strings: (string | undefined)[]
   #timer: Task | undefined
+  #isRunning = false
 
   constructor(self: Process, program: GoProgram, args: readonly string[]) {
     const module = modules.getOrInsertComputed(program.file, (file) =>
@@ -47,7 +50,13 @@ class Host {
     this.#exports = new wasm.Instance(module, { gojs: this.#runtimeImports(), host: this.#ownImports() }).exports
     this.#memory = new Memory(this.#exports)
     this.#clock = new GoClock(self)
-    this.#kernel = new Kernel({ self, memory: this.#memory, executable, resume: () => this.#resume() })
+    this.#kernel = new Kernel({
+      self,
+      memory: this.#memory,
+      executable,
+      resume: () => this.#resume(),
+      callingFunction: () => this.#frames.callingFunction(),
+    })
     this.#switches = new Switches(self)
     this.#frames = new Frames({ exports: this.#exports, memory: this.#memory, module, program })
   }
@@ -55,8 +64,8 @@ class Host {
   start(): void {
     const self = this.#self
     self.resources.add({ hasRef: () => true, release: () => this.#kernel.release() })
-    self.ownFrames = () => this.#frames.own()
-    self.interruptedFrames = () => this.#frames.interrupted()
+    self.ownFrames = () => (this.#isRunning ? this.#frames.own() : [])
+    self.interruptedFrames = () => this.#frames.inTrace(callSites().join('\n'))
     self.goroutines = () => (self.isDead ? [] : this.#frames.goroutines())
     this.#enter(() => this.#exports.run(0, zeros))
   }
@@ -70,14 +79,23 @@ class Host {
     const self = this.#self
     if (self.isDead) return
     this.#switches.beginStep()
+    this.#isRunning = true
     try {
       run()
     } catch (error) {
       if (self.isDead) return
       if (error instanceof RangeError && error.message === 'Maximum call stack size exceeded')
-        self.refuse(`a goroutine of ${self.machine.id} recurses more deeply than the stack of WebAssembly allows`)
+        this.#refuseRecursion(error)
       else self.failInternally(inspect(error))
+    } finally {
+      this.#isRunning = false
     }
+  }
+
+  #refuseRecursion({ stack = '' }: Error): void {
+    const [frame] = this.#frames.inTrace(stack)
+    const place = frame ? ` in ${frameText(frame)}` : ''
+    this.#self.refuse(`a goroutine of ${this.#self.machine.id} recurses${place} more deeply than WebAssembly allows`)
   }
 
   /** Go's own imports get the stack pointer, above which are their arguments and results. */

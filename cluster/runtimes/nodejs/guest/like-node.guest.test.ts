@@ -20,7 +20,7 @@ import { signalProbes } from './probes/signal.fixture.ts'
 import { socketProbes } from './probes/socket.fixture.ts'
 import { type Main, projectWith, sourceOf } from './programs.fixture.ts'
 
-const simulateScript = join(import.meta.dirname, '../self-test/simulate-script.ts')
+const simulateScript = join(import.meta.dirname, '../self-test/simulate-program.ts')
 
 function scriptOf(method: Main): string {
   const source = sourceOf(method).replace(/^\((async )?'.*?'\(/, '($1function (')
@@ -47,7 +47,7 @@ async function inSimulation(...words: string[]) {
 
 /** HTTP/2 turns the real event loop, so the callbacks of a test runner would belong to the program. */
 function inOwnSimulation(script: string) {
-  return onNode(...guestFlags, '--no-warnings', simulateScript, script)
+  return onNode(...guestFlags, '--no-warnings', simulateScript, JSON.stringify({ script }))
 }
 
 test.each(Object.entries({ ...processProbes, ...fileProbes, ...socketProbes }))('%s', async (_name, probe) => {
@@ -59,7 +59,8 @@ test.each(['respondWithFile(__filename)', 'respondWithFD(0)'])('%s of HTTP/2 is 
   const main = `const http2 = require('http2')
     const server = http2.createServer().on('stream', (stream) => stream.${call})
     server.listen(7000, () => http2.connect('http://localhost:7000').request())`
-  const words = [...guestFlags, simulateScript, join(projectWith({ 'main.cjs': main }), 'main.cjs')]
+  const script = join(projectWith({ 'main.cjs': main }), 'main.cjs')
+  const words = [...guestFlags, simulateScript, JSON.stringify({ script })]
   expect(spawnSync(process.execPath, words, { encoding: 'utf8' }).stderr).toMatch(
     new RegExp(`n1 uses ${call.split('(')[0]} of node:http2 at .*main.cjs:2`),
   )

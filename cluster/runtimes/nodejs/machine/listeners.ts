@@ -18,9 +18,13 @@ export class Listeners<Listener extends Binding> {
   /** Returns a function that removes the listener, or `undefined` if its address is in use. */
   add(machine: Endpoint, added: Listener): (() => void) | undefined {
     const others = () => this.at(machine, added.port).filter((each) => each !== added)
-    if (others().some((other) => covers(other, added.address) || covers(added, other.address))) return undefined
+    if (this.isInUse(machine, added)) return undefined
     this.#byPort.set(`${machine} ${added.port}`, [...others(), added])
     return () => void this.#byPort.set(`${machine} ${added.port}`, others())
+  }
+
+  isInUse(machine: Endpoint, wanted: Binding): boolean {
+    return this.at(machine, wanted.port).some((other) => covers(other, wanted.address) || covers(wanted, other.address))
   }
 
   at(machine: Endpoint, port: Address['port']): readonly Listener[] {

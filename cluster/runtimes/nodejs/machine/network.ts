@@ -64,6 +64,10 @@ export class Network {
     return this.#listeners.add(machine, { ...binding, accept })
   }
 
+  isInUse(machine: Endpoint, binding: Binding): boolean {
+    return this.#listeners.isInUse(machine, binding)
+  }
+
   hasEverListened(machine: Endpoint): boolean {
     return this.#servers.has(machine)
   }

@@ -1,13 +1,18 @@
 /**
- * Tells a Node.js that breaks the simulation from a program that does. The simulation depends on internals, which any
- * release may change. The self-test simulates `program.ts` in two new processes, which must print the same.
+ * Tells a Node.js or a Go that breaks the simulation from a program that does. The simulation depends on internals, which
+ * any release may change. The self-test simulates a program of ours in two new processes, which must print the same.
  */
 import { execFile } from 'node:child_process'
 import module from 'node:module'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Obstacle, unsupportedNode } from '../../../base/platform.ts'
+import type { GoBuild } from '../../../definitions/project/go/go-run.ts'
+import { SimulationRefused } from '../../../interfaces/runtime.ts'
+import { simulatedProgramOf } from '../go/build/build.ts'
+import { goFile } from '../go/build/edits.ts'
 import { guestFlags } from '../guest/flags.ts'
+import type { Program } from '../guest/process.ts'
 
 interface Play {
   readonly lines: readonly string[]
@@ -16,18 +21,38 @@ interface Play {
 
 const timeoutMs = 60_000
 
-/** The results by `NODE_OPTIONS`, which can change Node.js too. */
-const results = new Map<string | undefined, Obstacle | undefined>()
+/** By the program and `NODE_OPTIONS`, which can change Node.js too. */
+const problems = new Map<string, string | undefined>()
 
 /** Returns an obstacle if the self-test fails. A test that was stopped proves nothing against Node.js. */
 export async function whyNodeIsUnsupported(signal?: AbortSignal): Promise<Obstacle | undefined> {
-  const key = process.env.NODE_OPTIONS
-  if (results.has(key) || signal?.aborted) return results.get(key)
-  const [first, second] = await Promise.all([play(signal), play(signal)])
-  if (first === undefined || second === undefined) return undefined
-  const problem = problemOf(first, second)
-  results.set(key, problem === undefined ? undefined : unsupportedNode(`its own test program ${problem}`))
-  return results.get(key)
+  const problem = await selfTest({ script: fileURLToPath(new URL('./program.ts', import.meta.url)) }, signal)
+  return problem === undefined ? undefined : unsupportedNode(`its own test program ${problem}`)
+}
+
+/** The same for the Go of this build. */
+export async function whyGoIsUnsupported(build: GoBuild, signal?: AbortSignal): Promise<Obstacle | undefined> {
+  let problem: string | undefined
+  try {
+    const go = simulatedProgramOf({ ...build, flags: [], targets: [goFile('self-test/main.go')] })
+    problem = await selfTest({ go }, signal)
+  } catch (error) {
+    if (!(error instanceof SimulationRefused)) throw error
+    problem = `is refused, because ${error.message}`
+  }
+  if (problem === undefined) return undefined
+  return {
+    why: `the simulation fails with this Go: its own test program ${problem}`,
+    remedy: 'upgrade faultline, or install another release of Go',
+  }
+}
+
+async function selfTest(program: Partial<Program>, signal: AbortSignal | undefined): Promise<string | undefined> {
+  const key = JSON.stringify([program, process.env.NODE_OPTIONS])
+  if (problems.has(key) || signal?.aborted) return problems.get(key)
+  const [first, second] = await Promise.all([play(program, signal), play(program, signal)])
+  if (first && second) problems.set(key, problemOf(first, second))
+  return problems.get(key)
 }
 
 function problemOf(first: Play, second: Play): string | undefined {
@@ -38,9 +63,9 @@ function problemOf(first: Play, second: Play): string | undefined {
 }
 
 /** Returns `undefined` if the process did not start, or was stopped from outside. */
-function play(signal: AbortSignal | undefined): Promise<Play | undefined> {
-  const files = [new URL('./simulate-script.ts', import.meta.url), new URL('./program.ts', import.meta.url)]
-  const words = [...guestFlags, '--no-warnings', ...files.map((file) => fileURLToPath(file))]
+function play(program: Partial<Program>, signal: AbortSignal | undefined): Promise<Play | undefined> {
+  const script = fileURLToPath(new URL('./simulate-program.ts', import.meta.url))
+  const words = [...guestFlags, '--no-warnings', script, JSON.stringify(program)]
   const cache = module.getCompileCacheDir?.()
   const env = { ...(cache && { NODE_COMPILE_CACHE: dirname(cache) }), ...process.env }
   return new Promise((resolve) => {

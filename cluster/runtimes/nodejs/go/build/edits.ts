@@ -1,6 +1,7 @@
 /** The changes to the standard library, which connect it to the files in `../overlay`. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { packageRoot } from '../../../../base/package-root.ts'
 
 /** Each pattern must match exactly once. */
@@ -72,7 +73,12 @@ export function editedLibrary(source: string): Map<string, string> {
 }
 
 export function overlayFile(name: string): string {
-  return readFileSync(new URL(`cluster/runtimes/nodejs/go/overlay/${name}`, packageRoot), 'utf8')
+  return readFileSync(goFile(`overlay/${name}`), 'utf8')
+}
+
+/** The path of a file in Go that the package has. */
+export function goFile(name: string): string {
+  return fileURLToPath(new URL(`cluster/runtimes/nodejs/go/${name}`, packageRoot))
 }
 
 function edited(text: string, [pattern, replacement]: Edit, file: string): string {

@@ -33,20 +33,16 @@ const systemCalls = /^syscall$|(^|\/)golang\.org\/x\/sys\/unix$/
 export function selectFiles(build: GoBuild): Selection {
   const native = packagesOn('linux/amd64', build)
   const portable = packagesOn('linux/wasm', build)
+  const usual = packagesOn('js/wasm', build)
   const runtime = packagesOn('js/wasm', { ...build, targets: ['runtime'] })
   const names = [...new Set([...native.keys(), ...portable.keys()])].filter(
     (name) => !runtime.has(name) && !name.startsWith('internal/runtime/'),
   )
-  const usual = packagesOn(
-    'js/wasm',
-    build,
-    names.filter((name) => name !== 'command-line-arguments'),
-  )
+  const others = names.filter((name) => !usual.has(name))
+  const known = new Map([...usual, ...(others.length > 0 ? packagesOn('js/wasm', build, others) : [])])
   const packages = names.flatMap((name) => chosen(native.get(name), portable.get(name)) ?? [])
   const changes = packages.flatMap((own) => {
-    // Go compiles the files of its command line for each platform.
-    const others = usual.get(own.ImportPath) ?? own
-    const [wanted, given] = [new Set(filesOf(own)), new Set(filesOf(others))]
+    const [wanted, given] = [new Set(filesOf(own)), new Set(filesOf(known.get(own.ImportPath) ?? own))]
     const [added, hidden] = [[...wanted.difference(given)], [...given.difference(wanted)]]
     return added.length + hidden.length > 0 ? { package: own, added, hidden } : []
   })

@@ -14,7 +14,7 @@ import { askGo, type Module } from './packages.ts'
 /** Go's cache finds a compiled package by its directory, so a link outlives the command if the user has a cache. */
 export function linkTo(directory: string): string {
   const cache = userDirectory('XDG_CACHE_HOME')
-  const name = join(nameFor(directory).slice(0, 8), basename(directory))
+  const name = join(nameFor(directory).slice(0, 8), basename(directory).replace('@', '-'))
   const link = cache && linked(directory, join(cache, 'go', name))
   return link ?? linked(directory, join(scratchFolder('links'), name)) ?? directory
 }

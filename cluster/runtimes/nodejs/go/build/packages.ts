@@ -19,7 +19,6 @@ export interface Package {
   readonly GoFiles?: readonly string[]
   readonly CgoFiles?: readonly string[]
   readonly SFiles?: readonly string[]
-  readonly Deps?: readonly string[]
 }
 
 export type Packages = ReadonlyMap<string, Package>
@@ -27,7 +26,7 @@ export type Packages = ReadonlyMap<string, Package>
 /** The `go` command has failed. The message has its output. */
 export class GoFailed extends Error {}
 
-const fields = ['ImportPath', 'Dir', 'Standard', 'Module', 'GoFiles', 'CgoFiles', 'SFiles', 'Deps']
+const fields = ['ImportPath', 'Dir', 'Standard', 'Module', 'GoFiles', 'CgoFiles', 'SFiles']
 
 /** The packages of the program, by their import paths. `only` lists these packages instead. */
 export function packagesOn(platform: string, build: GoBuild, only?: readonly string[]): Packages {

@@ -35,6 +35,8 @@ interface KernelOptions {
   readonly executable: string
   /** Lets the program take its events. */
   resume(): void
+  /** The function that has asked for the current system call, such as `syscall.Setsid`. */
+  callingFunction(): string
 }
 
 /** The kinds of events, as in `../overlay/runtime.go`. */
@@ -46,6 +48,7 @@ export class Kernel {
   readonly self: Process
   readonly memory: Memory
   readonly executable: string
+  readonly callingFunction: () => string
   readonly channels = new Map<number, Channel>()
   /** Called when the process dies. */
   readonly cleanups = new Set<() => void>()
@@ -57,10 +60,11 @@ export class Kernel {
   #isResumePlanned = false
   #nextFd = firstChannel
 
-  constructor({ executable, memory, resume, self }: KernelOptions) {
+  constructor({ callingFunction, executable, memory, resume, self }: KernelOptions) {
     this.self = self
     this.memory = memory
     this.executable = executable
+    this.callingFunction = callingFunction
     this.#resume = resume
     self.onSignal = (name) => this.raise(constants.signals[name])
   }

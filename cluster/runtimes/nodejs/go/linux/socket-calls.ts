@@ -31,11 +31,17 @@ export const socketCalls = {
   bind(kernel, [fd, address, length]) {
     if (channelOf(kernel, fd) instanceof Netlink) return 0
     const stream = streamOf(kernel, fd)
-    const { network } = kernel.self.machine
+    const { id, network } = kernel.self.machine
     const local = decodeAddress(kernel.memory.view(address, length))
     if (typeof local.port === 'string') return bindToName(kernel, stream, local.port)
     if (network.route('clients', local) === undefined) return failure('EADDRNOTAVAIL')
-    stream.local = { address: local.address, port: local.port || network.ephemeralPort() }
+    const binding = {
+      address: local.address,
+      port: local.port || network.ephemeralPort(),
+      isIpv6Only: stream.isIpv6Only,
+    }
+    if (network.isInUse(id, binding)) return failure('EADDRINUSE')
+    stream.local = binding
     return 0
   },
   listen(kernel, [fd]) {

@@ -43,7 +43,7 @@ export class Stream extends Channel {
 
   listen(binding: Binding): number {
     const { id, network } = this.#kernel.self.machine
-    this.#stopListening ??= network.listen(id, { ...binding, isIpv6Only: this.isIpv6Only }, (socket) => {
+    this.#stopListening ??= network.listen(id, binding, (socket) => {
       const accepted = new Stream(this.#kernel, this.family)
       accepted.#attach(socket)
       accepted.#isConnected = true

@@ -104,7 +104,7 @@ const byNumber = new Map<number, SystemCall>(
 )
 
 export function systemCall(kernel: Kernel, number: number, given: Arguments): number {
-  const call = byNumber.get(number) ?? refuse(kernel.self, `makes the system call ${number} of Linux on amd64`)
+  const call = byNumber.get(number) ?? refuse(kernel.self, `makes the system call of ${kernel.callingFunction()}`)
   return resultOf(() => call(kernel, given))
 }
 
