@@ -8,6 +8,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { goMod, goProjectWith, hasGo } from '../../../cluster/definitions/project/go/go.fixture.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { defaultRoot } from '../../../results/store/run.ts'
+import { typedIn } from '../../commands/investigate/bisect.fixture.ts'
 import { launch } from '../fixtures/launch.ts'
 
 const fixture = (name: string): string => readFileSync(join(import.meta.dirname, '../fixtures/stores', name), 'utf8')
@@ -42,5 +45,36 @@ describe.skipIf(!hasGo)('a store in Go (needs go)', () => {
     execFileSync('go', ['build', './cmd/kvd'], { cwd })
     write('kv.yaml', definition.replace('go run ./cmd/kvd', './kvd'))
     expect((await typed('simulate --system ./kv.yaml')).stderr).toContain('`start: go run ./cmd/kvd …`')
+  })
+
+  test('has its bug replayed, bisected, and measured with its old code after a fix', {
+    timeout: 1_200_000,
+  }, async () => {
+    const { cwd, write } = project()
+    const typed = async (commands: string, expected = 0): Promise<string> => {
+      const { all, exitCode } = await typedIn(cwd, commands)
+      expect(exitCode, all).toBe(expected)
+      return all
+    }
+    const commit = (message: string) => typed(`git add cmd go.mod kv.yaml; git commit -qm ${message}`)
+    await typed('git init -q; git config user.name test; git config user.email test@example.com')
+    await commit('good')
+    write('cmd/kvd/main.go', correct.replace('isLazy = false', 'isLazy = true'))
+    await commit('bug')
+    const settings = '--workload register --faults kill --time 4 --clients 2 --with rate=20 --with keys=8'
+    await typed(`npx faultline simulate --system kv.yaml --plain ${settings} --first-seed v6-1 --runs 20 --jobs 1`, 1)
+    const { signature } = readFindings(join(cwd, defaultRoot))[0] ?? expect.unreachable()
+    expect(await typed(`npx faultline replay ${signature}`, 1)).toContain('identical')
+
+    // The old code must not get this file, which would declare its constant a second time.
+    write('cmd/kvd/fix.go', 'package main\n\nconst isLazy = false\n')
+    write('cmd/kvd/main.go', correct.replace('const isLazy = false', ''))
+    await commit('fix')
+    const verified = await typed(`npx faultline verify ${signature}`)
+    expect(verified).toMatch(/old code from the cache.*^fixed: .*before +failed in \d+ of/ms)
+
+    await typed(`npx faultline save ${signature} .git/bisect.sh`)
+    const bisected = await typed('for _ in bug good; do git checkout -q HEAD~; .git/bisect.sh || :; done')
+    expect(bisected).toMatch(/^bad: .*^good: /ms)
   })
 })

@@ -9,6 +9,7 @@ import type { NodeCommand } from '../node-start.ts'
 import { failureText } from '../scripts/recorder.ts'
 import type { GoBuild } from './go-run.ts'
 import { linkGo } from './link.ts'
+import { goSourcesOf } from './sources.ts'
 
 type Result = { readonly path: string } | { readonly problem: string }
 
@@ -31,6 +32,7 @@ function compile(build: GoBuild): Result {
   if (folder === undefined)
     return { problem: `a Go program cannot be executed in ${tmpdir()}. Set TMPDIR to a folder without noexec` }
   const subject = `the build of \`go run ${build.targets.join(' ')}\``
+  goSourcesOf(build)
   const recording = linkGo(build, folder)
   if (recording.failure) return { problem: failureText(subject, recording) }
   const [name] = readdirSync(folder)

@@ -34,6 +34,8 @@ type Package = Partial<Record<(typeof fileFields)[number], string[]>> & {
 /**
  * The inputs of a build outside the standard library and the module cache, each with the path of a copy. The copies are made
  * once for each command, as the program is, so later edits do not reach them. Empty if Go cannot list the files.
+ *
+ * Call this before a build. Otherwise the copies could have an edit that the program lacks.
  */
 export function goSourcesOf(build: GoBuild): Map<string, string> {
   const copyAll = (): [path: string, copy: string][] => {
