@@ -198,10 +198,8 @@ function noRealRuns(summary: CampaignSummary): Gap | undefined {
   }
 }
 
-function dataRaces(summary: CampaignSummary): Gap | undefined {
-  if (!summary.hidesDataRaces) return undefined
-  const onRealProcesses = runLine({ ...summary, mode: 'real' }, '--for 10m')
-  return { text: raceGapText, fix: `Write \`go run -race\` in \`start\`. ${onRealProcesses}` }
+function dataRaces({ hidesDataRaces }: CampaignSummary): Gap | undefined {
+  return hidesDataRaces && { text: raceGapText, fix: 'With that flag, `npx faultline test` uses real processes' }
 }
 
 function sparedFiles({ coverage }: CampaignSummary): Gap | undefined {
