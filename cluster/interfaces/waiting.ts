@@ -14,6 +14,8 @@ export interface NodeStacks {
   readonly node: string
   readonly unit: 'goroutine' | 'thread'
   readonly waiting: readonly Waiting[]
+  /** Its dump has not ended in time, so it has more of them. */
+  readonly isPartial?: true
   /** The program's own dump is in `NODE.stacks.txt`, beside its log. */
   readonly isInFile?: true
 }

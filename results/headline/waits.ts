@@ -23,7 +23,7 @@ export function waitLines(nodes: readonly NodeWaits[]): string[] {
   const kept = all.toSorted((a, b) => a.turn - b.turn).slice(0, linesInAll)
   const lines = all.filter((each) => kept.includes(each)).map(({ node, places }) => waitLine(node, places))
   const files = nodes.flatMap(({ isInFile, node }) => (isInFile ? `logs/${node}.stacks.txt` : []))
-  return files.length === 0 ? lines : [...lines, `All stacks are in the run's ${files.join(', ')}`]
+  return files.length === 0 ? lines : [...lines, `The dumps are in the run's ${files.join(', ')}`]
 }
 
 /** If the node also waited in another way, the locks leave a line for that. It may show the holder of a lock. */
@@ -41,11 +41,11 @@ function purposeOf({ kind, lock }: WaitPlace): string {
 }
 
 /** "41 goroutines of n1 had waited for `mu`, the first since 3.300 s, at main.(*Node).put (node.go:29)" */
-function waitLine({ node, timeUs, unit }: NodeWaits, places: readonly WaitPlace[]): string {
+function waitLine({ isPartial, node, timeUs, unit }: NodeWaits, places: readonly WaitPlace[]): string {
   const [first] = places
   if (first === undefined) return ''
   const total = countOf(places)
-  const who = `${plural(total, unit)} of ${node}`
+  const who = `${isPartial ? 'at least ' : ''}${plural(total, unit)} of ${node}`
   const what =
     first.sinceUs === undefined
       ? `At ${moment(timeUs)}, ${who} waited ${purposeOf(first)}`

@@ -29,6 +29,8 @@ export interface NodeWaits {
   readonly timeUs: number
   /** The most telling of each kind comes first. */
   readonly places: readonly WaitPlace[]
+  /** Only a part of its stacks is known, so the counts may be too low. */
+  readonly isPartial?: true
   /** The run has the program's own dump, in `logs/NODE.stacks.txt`. */
   readonly isInFile?: true
 }

@@ -24,6 +24,7 @@ test.each<[Layer, string, string, string[], boolean]>([
   ['rule', 'GET /{key}', 'GET /{key}?fresh', ['operations.read'], false],
   ['read', 'protocol', "  delete: { request: 'DELETE /{key}' }\nprotocol", ['operations.delete'], false],
   ['write', 'store.mjs', 'store.mjs --fsync', ['start'], false],
+  ['race', 'store.mjs', 'store.mjs --fsync', ['start'], true],
   ['write', 'protocol', 'surelyFailed: [500]\nprotocol', ['surelyFailed'], true],
   ['rule', 'protocol: raft', '', ['protocol'], true],
   ['anomaly', 'protocol', 'promises: { progress: false }\nprotocol', ['promises.progress'], true],

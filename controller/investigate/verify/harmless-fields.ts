@@ -54,6 +54,8 @@ export function isHarmless(field: string, { before, layer, plan }: Failed): bool
   const [top = '', entry] = field.split('.')
   const isIn = (names: readonly string[]): boolean => names.includes(field) || names.includes(top)
   const isNew = (path: string): boolean => !Object.keys(before).some((old) => `${old}.`.startsWith(`${path}.`))
+  // Without `-race`, no try can show a data race.
+  if (layer === 'race' && isIn(['build', 'start'])) return false
   if (isIn(always) || isIn(byLayer[layer])) return true
   if (top === 'payloads') return plan.acceptedPayloads === undefined
   // The hash of a list in code depends on the path of the project. Each of its faults has its own hash.
