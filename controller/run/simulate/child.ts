@@ -7,6 +7,7 @@ import { masked } from '../../../cluster/base/secrets.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import { setKnownLoops, startWatchdog } from '../../../cluster/runtimes/nodejs/budget/watchdog.ts'
+import { goMemory } from '../../../cluster/runtimes/nodejs/go/instances.ts'
 import {
   channelFd,
   frameOf,
@@ -79,7 +80,7 @@ async function simulate({ plan, announcesFailure, isObserved, knownLoops, ...opt
         'trace' in each ? { trace: [each.trace[0], each.trace[1], masked(each.trace[2])] } : each,
     )
     const { user, system } = process.cpuUsage(before)
-    const isLast = residentBytes() > maxBytes
+    const isLast = residentBytes() > maxBytes + goMemory.instanceBytes + goMemory.codeBytes
     return { run: { ...run, cpuSeconds: (user + system) / 1e6 }, observed: shown, isLast }
   }
   setKnownLoops(knownLoops)

@@ -12,6 +12,7 @@ import { getHeapStatistics } from 'node:v8'
 import { compileFunction } from 'node:vm'
 import type { Clock } from '../../../base/clock.ts'
 import type { Cutoff } from '../../../interfaces/runtime.ts'
+import { goMemory } from '../go/instances.ts'
 import { type Frame, frameText, isInPackage, ownCode, pathOfUrl } from '../guest/own-code.ts'
 import { Process } from '../guest/process.ts'
 import { outside } from '../guest/replace.ts'
@@ -294,7 +295,7 @@ type CallFrame = ProfileNode['callFrame']
 
 export function usedBytes(): number {
   const { used_heap_size: heap, external_memory: external } = getHeapStatistics()
-  return heap + external
+  return heap + external - goMemory.instanceBytes
 }
 
 function limitText({ bytes, of }: Limit): string {

@@ -1,5 +1,4 @@
 /** Runs a Go program as a simulated process. `overlay/runtime.go` has the other side of the imports and exports. */
-import { readFileSync } from 'node:fs'
 import { inspect } from 'node:util'
 import { frameText } from '../guest/own-code.ts'
 import { exited, type GoProgram, type Process, type Program, type Task } from '../guest/process.ts'
@@ -14,10 +13,9 @@ import { Kernel } from './linux/kernel.ts'
 import { Memory } from './linux/memory.ts'
 import { dieOfSignal, fillRandom, systemCall } from './linux/system-calls.ts'
 import { Switches } from './switches.ts'
-import { type Exports, type Module, wasm } from './wasm.ts'
+import { type Imports, instanceOf } from './instances.ts'
+import type { Exports } from './wasm.ts'
 
-/** By file. All starts share the code that V8 has compiled and optimized. */
-const modules = new Map<string, Module>()
 /** An address in a program's memory that holds zeros. It stands for the arguments, which the program asks for later. */
 const zeros = 4096
 
@@ -40,14 +38,15 @@ class Host {
   #isRunning = false
 
   constructor(self: Process, program: GoProgram, args: readonly string[]) {
-    const module = modules.getOrInsertComputed(program.file, (file) =>
-      outside(() => new wasm.Module(readFileSync(file))),
-    )
     const executable = `/faultline/bin/${program.name}`
     const variables = Object.entries(variablesOf(self)).map(([name, value]) => `${name}=${value}`)
     this.#self = self
     this.#strings = [executable, ...args, undefined, ...variables, undefined]
-    this.#exports = new wasm.Instance(module, { gojs: this.#runtimeImports(), host: this.#ownImports() }).exports
+    const imports = { gojs: this.#runtimeImports(), host: this.#ownImports() }
+    const { exports, module, recycle } = outside(() => instanceOf(program.file, imports))
+    // A process may die in the middle of a call, whose callers still read its memory.
+    self.onDeath(() => self.machine.clock.after(0, recycle))
+    this.#exports = exports
     this.#memory = new Memory(this.#exports)
     this.#clock = new GoClock(self)
     this.#kernel = new Kernel({
@@ -99,7 +98,7 @@ class Host {
   }
 
   /** Go's own imports get the stack pointer, above which are their arguments and results. */
-  #runtimeImports(): object {
+  #runtimeImports(): Imports[string] {
     const self = this.#self
     const numberAt = (sp: number, offset: number): number => this.#memory.int64((sp >>> 0) + offset)
     return {
@@ -116,12 +115,10 @@ class Host {
       'runtime.nanotime1': (sp: number) => this.#memory.setInt64((sp >>> 0) + 8, this.#clock.monotonicNs()),
       'runtime.walltime': (sp: number) => this.#clock.writeWallTime(this.#memory, (sp >>> 0) + 8),
       'runtime.getRandomData': (sp: number) => fillRandom(self, this.#memory.view(numberAt(sp, 8), numberAt(sp, 16))),
-      'runtime.scheduleTimeoutEvent': () => refuse(self, 'uses a timer of the runtime that is not simulated'),
-      'runtime.clearTimeoutEvent': () => undefined,
     }
   }
 
-  #ownImports(): object {
+  #ownImports(): Imports[string] {
     const self = this.#self
     return {
       call: (goroutine: number, number: number, a: number, b: number, c: number, d: number, e: number, f: number) => {
@@ -130,6 +127,7 @@ class Host {
         if (self.isDead) throw exited
         return result
       },
+      unknown: () => refuse(self, 'uses a part of Go that exists only for JavaScript'),
       result: (goroutine: number) => this.#kernel.resultOf(goroutine >>> 0),
       nextEvent: () => this.#kernel.nextEvent(),
       watch: (fd: number, poller: number) => this.#kernel.watch(fd, poller >>> 0),

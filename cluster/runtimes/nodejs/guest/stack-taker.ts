@@ -184,7 +184,7 @@ export class StackTaker implements Stacks {
     this.working(Process.current)
     // The later steps of `fs.writeFile` have no frame of the program.
     const stack = this.#frames.current() ?? this.#openers.get(path)
-    if (kind === 'name' && syscall === 'open') this.#openers.set(path, stack)
+    if (kind === 'name' && syscall === 'open' && !Process.current?.options.program?.go) this.#openers.set(path, stack)
     return () => {
       this.#fileStack = stack
       try {

@@ -21,6 +21,7 @@ const edits: Readonly<Record<string, readonly Edit[]>> = {
   // The program sees Linux.
   'runtime/extern.go': [['const GOOS string = goos.GOOS', 'const GOOS string = "linux"; const _ = goos.GOOS']],
   'runtime/runtime.go': [['return int(physPageSize)', 'return 4096']],
+  'runtime/debug.go': [skip('func NumCPU() int', '2')],
   'runtime/os_wasm.go': [['const _NSIG = 0', 'const _NSIG = 65']],
   'runtime/os_js.go': [['goenvs_unix()', 'startInHost()']],
   'syscall/syscall_linux.go': [
@@ -54,6 +55,13 @@ const edits: Readonly<Record<string, readonly Edit[]>> = {
   'runtime/mgcscavenge.go': [skip('func (s *scavengerState) wake()')],
   'runtime/mfinal.go': [skip('func SetFinalizer(obj any, finalizer any)')],
   'runtime/mcleanup.go': [skip('func AddCleanup[T, S any](ptr *T, cleanup func(S), arg S) Cleanup', 'Cleanup{}')],
+
+  // A stack grows slowly in WebAssembly, and each goroutine of net/http would need that.
+  'runtime/stack.go': [
+    ['var startingStackSize uint32 = fixedStack', 'var startingStackSize uint32 = 16 << 10'],
+    skip('func gcComputeStartingStackSize()'),
+    skip('func shrinkstack(gp *g)'),
+  ],
 }
 
 /** An edit does not fit the source of this Go. */
