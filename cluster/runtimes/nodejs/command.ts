@@ -28,7 +28,7 @@ export function programOf({ env: ofScript, go, managed, words: all }: NodeComman
   if (!areHarmless(env.NODE_OPTIONS ?? '')) refuse('sets NODE_OPTIONS')
   let launcher = launcherNamed(name.replace(/-(esm|transpile-only)$/, ''))
   if (launcher === undefined && !/^node(js)?$/.test(name) && file !== process.execPath) {
-    const script = nodeScript(resolve(cwd, file)) ?? refuse('is not a Node.js program')
+    const script = nodeScript(resolve(cwd, file)) ?? refuse('is not a Node.js program, and not `go run`')
     return { script, args: given, env, preloads: [] }
   }
   const preloads: string[] = []

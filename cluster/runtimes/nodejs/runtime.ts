@@ -5,7 +5,6 @@ import { fieldsWithCommands } from '../../definitions/command-words.ts'
 import type { SystemDefinition } from '../../definitions/definition.ts'
 import type { Roster } from '../../definitions/nodes.ts'
 import { goRunAdvice } from '../../definitions/project/go/advice.ts'
-import { goSourcesOf } from '../../definitions/project/go/sources.ts'
 import { type NodeCommand, startOf } from '../../definitions/project/node-start.ts'
 import { definedIn, type InProject } from '../../definitions/project/project-files.ts'
 import type { Control } from '../../interfaces/fault.ts'
@@ -125,10 +124,8 @@ function checkPrograms(
   cluster: ClusterSettings,
   { workingDirectory = process.cwd(), ...more }: { readonly workingDirectory?: string; readonly roster?: Roster } = {},
 ): void {
-  for (const command of commandsOf(definition, cluster, more)) {
-    if (command.go) goSourcesOf(command.go.build)
+  for (const command of commandsOf(definition, cluster, more))
     withGoAdvice(command, definition, () => programOf(command, workingDirectory))
-  }
 }
 
 function commandsOf(

@@ -64,10 +64,10 @@ export function shrinkCommand(runner: Runner = {}): Command {
     .option('--finding <name>', 'the failure to look for, if the run has several (default: that in its headline)')
     .option(
       '--for <duration>',
-      'time limit, such as 90s, 10m or 2h. A simulation of built-in nodes finishes (default: 5m for a real run, 100s for simulated Node.js programs, 20s for other simulations)',
+      'time limit, such as 90s, 10m or 2h. A simulation of built-in nodes finishes (default: 5m for a real run, 100s for a simulation of your store, 20s for other simulations)',
       duration,
     )
-    .addOption(jobsOption(', or of simulations of Node.js programs'))
+    .addOption(jobsOption(', or of simulations of your store'))
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, options: ShrinkOptions) => shrinkRun(given, options, runner))
 }

@@ -81,7 +81,7 @@ const manySeeds = ['runs', 'for', 'firstSeed', 'keepGoing', 'name', 'database']
 export function simulateCommand(): Command {
   const command = new Command('simulate')
     .description(
-      'Run many seeds in a deterministic simulation. Each seed randomizes the settings that are not given. Every failure can be replayed exactly. It runs the built-in stores, and your own if its nodes are Node.js programs.',
+      'Run many seeds in a deterministic simulation. Each seed randomizes the settings that are not given. Every failure can be replayed exactly. It runs the built-in stores, and your own if it is in Node.js or Go.',
     )
     .option('--runs <n>', `number of seeds (default: ${defaultRuns}, or no limit with --for)`, whole(1))
     .addOption(

@@ -233,7 +233,7 @@ export function runtimeOf<Of extends Mode>(
       ? {
           given: `a simulation of ${name}`,
           expected:
-            'a built-in store, or a definition whose nodes are Node.js programs; other systems run only on real processes',
+            'a built-in store, or a definition whose nodes start with `node` or `go run`; other systems run only on real processes',
           type: realRunAdvice(name),
         }
       : {
@@ -253,7 +253,7 @@ export class NotSimulated extends UsageError {
       given: `a simulation of ${name}, but ${why}`,
       expected: facts.isOfPlatform
         ? 'a platform that the simulation supports'
-        : 'Node.js programs within the limits of docs/node-simulation.md',
+        : 'programs within the limits of docs/node-simulation.md or docs/go-simulation.md',
       type: facts.remedy ?? realRunAdvice(name),
     })
     this.refusal = { ...facts, why }
@@ -271,7 +271,9 @@ export function asSimulationUsage(name: string, error: unknown): unknown {
 export function requireLinux(): void {
   const obstacle = obstacleToProcesses()
   if (obstacle === undefined) return
-  const simulated = obstacleToNodeSimulation() ? 'the built-in stores' : 'Node.js programs and the built-in stores'
+  const simulated = obstacleToNodeSimulation()
+    ? 'the built-in stores'
+    : 'stores in Node.js or Go, and the built-in ones'
   throw new UsageError({
     given: `a real run, but ${obstacle.why}`,
     expected: `Linux; here, \`simulate\` can test ${simulated}`,

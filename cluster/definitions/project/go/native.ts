@@ -7,8 +7,8 @@ import { DefinitionError } from '../../../base/definition-error.ts'
 import { programFolder, remembered } from '../../../base/scratch.ts'
 import type { NodeCommand } from '../node-start.ts'
 import { failureText } from '../scripts/recorder.ts'
+import { linkGo } from './go-command.ts'
 import type { GoBuild } from './go-run.ts'
-import { linkGo } from './link.ts'
 import { goSourcesOf } from './sources.ts'
 
 type Result = { readonly path: string } | { readonly problem: string }

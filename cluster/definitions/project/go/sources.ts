@@ -6,30 +6,8 @@ import { makeDirectory } from '../../../base/make-directory.ts'
 import { remembered, scratchFolder } from '../../../base/scratch.ts'
 import { realPathOf, upwardsFrom } from '../files/list-files.ts'
 import { isFile } from '../project-files.ts'
+import { askGo, fileFields, listPackages } from './go-command.ts'
 import { flagValue, type GoBuild } from './go-run.ts'
-import { askGo, readOnlyFlags } from './link.ts'
-
-/** The ignored files are among them, because other settings, such as those of the simulation, may select them. */
-const fileFields = [
-  'GoFiles',
-  'CgoFiles',
-  'IgnoredGoFiles',
-  'InvalidGoFiles',
-  'CFiles',
-  'CXXFiles',
-  'HFiles',
-  'SFiles',
-  'SysoFiles',
-  'EmbedFiles',
-] as const
-
-type Package = Partial<Record<(typeof fileFields)[number], string[]>> & {
-  readonly Dir?: string
-  readonly ImportPath: string
-  readonly Name?: string
-  readonly Standard?: boolean
-  readonly Module?: { readonly GoMod?: string }
-}
 
 /**
  * The inputs of a build outside the standard library and the module cache, each with the path of a copy. The copies are made
@@ -40,7 +18,7 @@ type Package = Partial<Record<(typeof fileFields)[number], string[]>> & {
 export function goSourcesOf(build: GoBuild): Map<string, string> {
   const copyAll = (): [path: string, copy: string][] => {
     const folder = scratchFolder(['copies of Go sources', build])
-    return unlessGoIsMissing(() => inputsOf(build)).map((path) => {
+    return unlessGoFails(() => inputsOf(build)).map((path) => {
       makeDirectory(dirname(join(folder, path)), 0o700)
       copyFileSync(path, join(folder, path))
       return [path, join(folder, path)]
@@ -61,9 +39,9 @@ export function mainPackagesOf(given: string): MainPackage[] {
   const root = upwardsFrom(directory).find((each) => isFile(join(each, 'go.mod')) || isFile(join(each, 'go.work')))
   if (root === undefined) return []
   // Advice is not worth a download.
-  const env = { GOPROXY: 'off' }
+  const env = { GOOS: 'linux', GOPROXY: 'off' }
   const targets = [isFile(join(root, 'go.mod')) ? './...' : 'work']
-  const all = unlessGoIsMissing(() => listed({ go: 'go', directory: root, flags: [], targets, env }, '-find'))
+  const all = unlessGoFails(() => listPackages({ go: 'go', directory: root, flags: [], targets, env }, '-find'))
   return all
     .filter(({ Name }) => Name === 'main')
     .map(({ Dir = root, ImportPath }) => {
@@ -73,10 +51,12 @@ export function mainPackagesOf(given: string): MainPackage[] {
 }
 
 function inputsOf(build: GoBuild): string[] {
-  const settings: Record<string, string> = JSON.parse(askGo(build, ['env', '-json']) ?? '{}')
+  const settings: Record<string, string> = JSON.parse(askGo(build, ['env', '-json']))
   const { GOMOD = '', GOMODCACHE = '', GOWORK = '' } = settings
   const isOwn = (path: string): boolean => !path.startsWith(`${GOMODCACHE}/`) || GOMODCACHE === ''
-  const packages = listed(build, '-deps').filter(({ Standard }) => !Standard)
+  const packages = listPackages({ ...build, env: { ...build.env, GOOS: 'linux' } }, '-deps').filter(
+    ({ Standard }) => !Standard,
+  )
   const sources = packages.flatMap((each) =>
     fileFields.flatMap((field) => each[field] ?? []).map((name) => resolve(each.Dir ?? build.directory, name)),
   )
@@ -92,16 +72,8 @@ function sumsOf(manifest: string): string {
   return join(dirname(manifest), `${basename(manifest, '.mod')}.sum`)
 }
 
-/** `go list` prints one indented object after another. */
-function listed(build: GoBuild, flag: '-deps' | '-find'): Package[] {
-  const fields = ['Dir', 'ImportPath', 'Name', 'Standard', 'Module', ...fileFields]
-  const words = ['list', '-e', flag, `-json=${fields}`, ...readOnlyFlags(build), '-buildvcs=false', ...build.targets]
-  const output = askGo({ ...build, env: { ...build.env, GOOS: 'linux' } }, words) ?? ''
-  return JSON.parse(`[${output.replaceAll('\n}\n{', '},{')}]`)
-}
-
 /** The build reports that. */
-function unlessGoIsMissing<Item>(list: () => Item[]): Item[] {
+function unlessGoFails<Item>(list: () => Item[]): Item[] {
   try {
     return list()
   } catch (error) {

@@ -9,11 +9,11 @@ import { StackTaker } from '../guest/stack-taker.ts'
 import { callSites } from '../guest/user-frames.ts'
 import { GoClock } from './clock.ts'
 import { Frames } from './frames.ts'
+import { type Imports, instanceOf } from './instances.ts'
 import { Kernel } from './linux/kernel.ts'
 import { Memory } from './linux/memory.ts'
 import { dieOfSignal, fillRandom, systemCall } from './linux/system-calls.ts'
 import { Switches } from './switches.ts'
-import { type Imports, instanceOf } from './instances.ts'
 import type { Exports } from './wasm.ts'
 
 /** An address in a program's memory that holds zeros. It stands for the arguments, which the program asks for later. */

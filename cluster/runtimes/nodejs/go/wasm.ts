@@ -15,7 +15,10 @@ export interface Exports {
 }
 
 interface Wasm {
-  readonly Module: { new (bytes: Uint8Array): Module; imports(module: Module): readonly { readonly module: string; readonly name: string }[] }
+  readonly Module: {
+    new (bytes: Uint8Array): Module
+    imports(module: Module): readonly { readonly module: string; readonly name: string }[]
+  }
   readonly Instance: new (module: Module, imports: object) => { readonly exports: Exports }
 }
 

@@ -52,6 +52,10 @@ export class DebuggerStop {
   #isDue(self: Process | undefined): boolean {
     const { from, node, untilUs } = this.#inspection
     if (self?.options.program === undefined || (node !== undefined && self.machine.id !== node)) return false
+    if (self.options.program.go) {
+      self.refuse('no debugger can attach to a simulated Go program', 'add log lines, and replay without --inspect')
+      return false
+    }
     const nowUs = this.#clock.monotonicUs()
     return nowUs === from.timeUs ? self.callbacks >= from.number : nowUs > from.timeUs && nowUs <= untilUs
   }

@@ -2,15 +2,15 @@
 import { writeFileSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { nameFor, remembered, scratchFolder } from '../../../../base/scratch.ts'
+import { askGo, GoFailed, linkGo, listPackages, type Package } from '../../../../definitions/project/go/go-command.ts'
 import { flagValue, type GoBuild } from '../../../../definitions/project/go/go-run.ts'
-import { linkGo, readOnlyFlags } from '../../../../definitions/project/go/link.ts'
 import { nativeProgramOf } from '../../../../definitions/project/go/native.ts'
+import { goSourcesOf } from '../../../../definitions/project/go/sources.ts'
 import { type Refusal, SimulationRefused } from '../../../../interfaces/runtime.ts'
 import type { GoProgram } from '../../guest/process.ts'
 import { editedLibrary, knownVersions, UnknownSource } from './edits.ts'
 import { type Overlay, overlayOf, selectFiles } from './linux-files.ts'
 import { linkTo, replacing } from './module-cache.ts'
-import { askGo, GoFailed, type Package, packagesOn } from './packages.ts'
 
 type GoEnv = Readonly<Record<(typeof settings)[number], string>>
 
@@ -21,7 +21,8 @@ const unsimulatedFlag = /^--?(race|msan|asan|overlay|exec|buildmode|linkshared)(
 export function simulatedProgramOf(build: GoBuild): GoProgram {
   const result = remembered(['simulated Go', build], (): GoProgram | Refusal => {
     try {
-      return built({ ...build, flags: readOnlyFlags(build) })
+      goSourcesOf(build) // The fingerprint must be that of the files which are compiled now.
+      return built(build)
     } catch (error) {
       if (error instanceof SimulationRefused) return error.refusal
       if (!(error instanceof GoFailed)) throw error
@@ -77,8 +78,8 @@ function refuseUnknown({ GOFLAGS, GOVERSION }: GoEnv, { flags }: GoBuild): void 
 
 /** Without cgo, such a package would be left out, or be a stub. The standard library has complete replacements. */
 function refuseCgo(build: GoBuild): void {
-  const all = packagesOn('linux/amd64', { ...build, env: { ...build.env, CGO_ENABLED: '1' } })
-  const user = all.values().find(({ CgoFiles, Standard }) => CgoFiles && !Standard)
+  const all = listPackages({ ...build, env: { ...build.env, GOOS: 'linux', CGO_ENABLED: '1' } }, '-deps')
+  const user = all.find(({ CgoFiles, Standard }) => CgoFiles && !Standard)
   if (user)
     throw new SimulationRefused(`the package ${user.ImportPath} uses cgo in ${user.CgoFiles?.[0]}`, {
       remedy: 'put `CGO_ENABLED=0` before `go run` if the store works without it',

@@ -7,9 +7,9 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { listPackages, type Package } from '../../../../definitions/project/go/go-command.ts'
 import type { GoBuild } from '../../../../definitions/project/go/go-run.ts'
 import { overlayFile } from './edits.ts'
-import { type Package, packagesOn } from './packages.ts'
 
 /** The text of each file by its path, or `undefined` to hide it. */
 export type Overlay = Map<string, string | undefined>
@@ -39,7 +39,10 @@ export function selectFiles(build: GoBuild): Selection {
     (name) => !runtime.has(name) && !name.startsWith('internal/runtime/'),
   )
   const others = names.filter((name) => !usual.has(name))
-  const known = new Map([...usual, ...(others.length > 0 ? packagesOn('js/wasm', build, others) : [])])
+  const known = new Map([
+    ...usual,
+    ...(others.length > 0 ? packagesOn('js/wasm', { ...build, targets: others }, '-find') : []),
+  ])
   const packages = names.flatMap((name) => chosen(native.get(name), portable.get(name)) ?? [])
   const changes = packages.flatMap((own) => {
     const [wanted, given] = [new Set(filesOf(own)), new Set(filesOf(known.get(own.ImportPath) ?? own))]
@@ -47,6 +50,13 @@ export function selectFiles(build: GoBuild): Selection {
     return added.length + hidden.length > 0 ? { package: own, added, hidden } : []
   })
   return { packages, changes }
+}
+
+/** By their import paths. `platform` is such as `linux/amd64`. */
+function packagesOn(platform: string, build: GoBuild, flag: '-deps' | '-find' = '-deps'): Map<string, Package> {
+  const [GOOS = '', GOARCH = ''] = platform.split('/')
+  const all = listPackages({ ...build, env: { ...build.env, GOOS, GOARCH } }, flag)
+  return new Map(all.map((each) => [each.ImportPath, each]))
 }
 
 function chosen(native: Package | undefined, portable: Package | undefined): Package | undefined {

@@ -7,9 +7,9 @@ import { basename, dirname, join } from 'node:path'
 import { makeDirectory } from '../../../../base/make-directory.ts'
 import { nameFor, scratchFolder, writeWhole } from '../../../../base/scratch.ts'
 import { userDirectory } from '../../../../base/user-directories.ts'
+import { askGo, type Module } from '../../../../definitions/project/go/go-command.ts'
 import type { GoBuild } from '../../../../definitions/project/go/go-run.ts'
 import type { Overlay } from './linux-files.ts'
-import { askGo, type Module } from './packages.ts'
 
 /** Go's cache finds a compiled package by its directory, so a link outlives the command if the user has a cache. */
 export function linkTo(directory: string): string {
