@@ -18,6 +18,7 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
+      - uses: mamba-org/setup-micromamba@v3 # .ci/run installs Go with it.
       - name: Allow namespaces and strace for ordinary users
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 kernel.yama.ptrace_scope=0
       # As root, it installs what it needs, and follows the manual as an ordinary user.

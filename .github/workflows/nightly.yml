@@ -24,6 +24,7 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
+      - uses: mamba-org/setup-micromamba@v3 # .ci/run installs Go with it.
       - name: Enable namespaces and disk faults
         run: |
           sudo apt-get update

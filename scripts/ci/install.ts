@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { $, which } from 'zx'
 import { adminPath } from '../../cluster/machine/namespaces.fixture.ts'
 
@@ -24,16 +24,24 @@ const otherPackages: Packages = {
   mariadbd: 'mariadb-server',
   '/usr/include/dqlite.h': 'libdqlite-dev',
   '/usr/share/zookeeper/bin/zkServer.sh': 'zookeeper',
+  // CI reaches no module proxy, so the tests of Go take these libraries from Debian.
+  '/usr/share/gocode/src/go.etcd.io/bbolt': 'golang-github-coreos-bbolt-dev',
+  '/usr/share/gocode/src/github.com/boltdb/bolt': 'golang-github-boltdb-bolt-dev',
+  '/usr/share/gocode/src/github.com/hashicorp/raft': 'golang-github-hashicorp-raft-dev',
+  '/usr/share/gocode/src/github.com/hashicorp/raft-boltdb': 'golang-github-hashicorp-raft-boltdb-dev',
+  '/usr/share/gocode/src/google.golang.org/grpc': 'golang-google-grpc-dev',
 }
 
 const sh = $({ stdio: ['ignore', 'inherit', 'inherit'] })
 
-export function installForGate(): Promise<void> {
-  return installPackages(packagesOfGate)
+export async function installForGate(): Promise<void> {
+  await installPackages(packagesOfGate)
+  await installNewestGo()
 }
 
 export async function installAll(): Promise<void> {
   await installPackages({ ...packagesOfGate, ...otherPackages })
+  await installNewestGo()
   await installMongodb()
   await installPackageManagers()
 }
@@ -44,6 +52,27 @@ export async function installOldestNode(): Promise<string> {
   const folder = join(tmpdir(), 'faultline-oldest-node')
   await sh`npm install --silent --prefix ${folder} ${name}@26.1.0`
   return join(folder, 'node_modules', name, 'bin/node')
+}
+
+/** Installs the oldest release of Go that the simulation supports, and returns the folder of its commands. */
+export function installOldestGo(): Promise<string | undefined> {
+  return installGo('1.25')
+}
+
+async function installNewestGo(): Promise<void> {
+  const folder = await installGo('1.26')
+  if (folder !== undefined) process.env.PATH = folder + delimiter + process.env.PATH
+}
+
+/** Debian's Go is too old. Returns `undefined` on a machine without micromamba. */
+async function installGo(version: string): Promise<string | undefined> {
+  if (!isInstalled('micromamba')) return void console.log(`Only micromamba can install Go ${version}.`)
+  const folder = join(tmpdir(), `faultline-go-${version}`)
+  const go = join(folder, 'bin/go')
+  if (!existsSync(go))
+    await sh`micromamba create -qy -p ${folder} --override-channels -c conda-forge go-nocgo=${version}`
+  assert(existsSync(go), `${go} is still missing`)
+  return dirname(go)
 }
 
 async function installPackages(packages: Packages): Promise<void> {

@@ -7,10 +7,10 @@
  */
 import { randomInt } from 'node:crypto'
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { delimiter, resolve } from 'node:path'
 import { Argument, program } from 'commander'
 import { $ } from 'zx'
-import { installAll, installForGate, installOldestNode } from './install.ts'
+import { installAll, installForGate, installOldestGo, installOldestNode } from './install.ts'
 import { gateFiles, partNames, testFiles } from './parts.ts'
 import { type FileResult, readResults, resultsFile, storeResults, summaryLines } from './results.ts'
 
@@ -34,6 +34,7 @@ await (isAll ? installAll() : installForGate())
 await packForJourneys()
 if (parts.length === 0) {
   await step('lint', ['npm', 'run', 'lint'])
+  await step('lint of Go', ['node', 'scripts/lint-go.ts'])
   await step('types', ['npm', 'run', 'types'])
 }
 if (!isAll) await runGate()
@@ -54,14 +55,18 @@ async function runGate(): Promise<void> {
 async function runPart(name: string): Promise<void> {
   const files = testFiles().flatMap(({ part, path }) => (part === name ? path : []))
   await testStep(name, files)
-  // The simulation uses internals of Node.js.
-  if (name === 'simulation')
-    await testStep('the oldest Node.js', ['--project=guests', ...files], await installOldestNode())
+  if (name !== 'simulation') return
+  // The simulation uses internals of Node.js and of Go.
+  await testStep('the oldest Node.js', ['--project=guests', ...files], [await installOldestNode()])
+  const go = await installOldestGo()
+  if (go === undefined) return
+  const withOldestGo = ['env', `PATH=${go}${delimiter}${process.env.PATH}`, process.execPath]
+  await testStep('the oldest Go', ['cluster/runtimes/nodejs/go/'], withOldestGo)
 }
 
-async function testStep(name: string, filters: readonly string[], node = process.execPath): Promise<void> {
+async function testStep(name: string, filters: readonly string[], node = [process.execPath]): Promise<void> {
   rmSync(resultsFile, { force: true })
-  await step(name, [node, 'node_modules/vitest/vitest.mjs', 'run', ...filters])
+  await step(name, [...node, 'node_modules/vitest/vitest.mjs', 'run', ...filters])
   // If Vitest has crashed, the step has failed.
   if (existsSync(resultsFile)) results.push(...readResults())
 }
