@@ -54,7 +54,7 @@ const rows: readonly Row[] = [
     'controller/run/{judge/examples,parallel/do-runs}.real',
   ],
   ['namespaces', 'journeys-alone', `${journeys}/namespaces.real`],
-  ['journeys', 'journeys-alone', `${journeys}/{readme-loop,guide,workflow,real-processes}.real`],
+  ['journeys', 'journeys-alone', `${journeys}/{readme-loop,guide,workflow,real-processes,go}.real`],
   ['journeys', 'journeys', `${journeys}/*`],
   ['clusters', 'clusters', '**/*'],
 ]
@@ -86,6 +86,8 @@ const gate = [
   // One short real run for each runtime, and for each outcome.
   'controller/tests/conformance/runtimes.real',
   'calibration/outcomes.real',
+  // One planted bug in the simulation of Go.
+  'calibration/go/store.real',
 ]
 
 export const partNames: readonly string[] = [...new Set(rows.flatMap(([part]) => part ?? []))]
