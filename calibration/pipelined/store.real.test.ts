@@ -64,7 +64,7 @@ test('a message that arrives after the end of a run does not crash the simulatio
 })
 
 test.for([
-  ['backtrack', 'truncation-leaves-gap', '--seed v6-109 --with rate=3', 'node-crash'],
+  ['backtrack', 'truncation-leaves-gap', '--seed v6-101 --with rate=3', 'node-crash'],
   ['rounds', 'leader-counts-unsynced-entries', '--seed v6-101 --with rate=2', 'illegal'],
 ])('%s finds %s, and the correct store passes', { tags: ['long'] }, async ([scenario, bug, more, failure]) => {
   const outcomeWith = async (name = 'none') => {

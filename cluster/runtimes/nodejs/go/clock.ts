@@ -8,6 +8,8 @@ import type { Memory } from './linux/memory.ts'
 
 /** The other half of each microsecond is for further readings. */
 const variedNs = 499
+/** Programs set timers that never fire, at times that are too large for a number. */
+const farthestUs = 1e15
 
 export class GoClock {
   readonly #self: Process
@@ -36,7 +38,7 @@ export class GoClock {
 
   /** The first uptime of the process at which this time has surely come. */
   uptimeUsAt(monotonicNs: number): number {
-    return this.#self.uptimeUs + Math.floor(monotonicNs / 1000) + 1 - this.#monotonicUs
+    return Math.min(farthestUs, Math.floor(monotonicNs / 1000) + 1 - bootedUs)
   }
 
   get #monotonicUs(): number {

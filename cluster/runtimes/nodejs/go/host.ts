@@ -39,7 +39,9 @@ class Host {
 
   constructor(self: Process, program: GoProgram, args: readonly string[]) {
     const executable = `/faultline/bin/${program.name}`
-    const variables = Object.entries(variablesOf(self)).map(([name, value]) => `${name}=${value}`)
+    // The runtime would try to start threads.
+    const variables = Object.entries(variablesOf(self)).flatMap(([name, value]) =>
+ name === 'GOMAXPROCS' ? [] : `${name}=${value}`)
     this.#self = self
     this.#strings = [executable, ...args, undefined, ...variables, undefined]
     const imports = { gojs: this.#runtimeImports(), host: this.#ownImports() }

@@ -13,7 +13,7 @@ const names = [
   ...['Unix sockets', 'wall clock', 'timers', 'polling', 'signals', 'memory', 'stack', 'arguments and environment'],
   ...['time zone', 'build tags', 'panic'],
 ]
-const env = { LONG: 'v'.repeat(50_000), GREETING: 'grüß dich', TZ: 'America/New_York' }
+const env = { LONG: 'v'.repeat(50_000), GREETING: 'grüß dich', TZ: 'America/New_York', GOMAXPROCS: '4' }
 
 /** The report of a panic has addresses after its first line. */
 const withoutStack = (output: string): string => output.replace(/^(panic: .*\n)[\s\S]*/m, '$1')

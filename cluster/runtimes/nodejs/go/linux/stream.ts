@@ -136,12 +136,16 @@ export class Stream extends Channel {
   }
 
   close(): void {
-    const { self } = this.#kernel
+    const { cleanups, self } = this.#kernel
     this.#stopListening?.()
     this.#stopListening = undefined
     for (const waiting of this.#backlog.splice(0)) waiting.#socket?.close(true)
-    const release = (): void => this.#socket?.close(this.resetsAtClose || this.#unread.length > 0 || undefined)
-    if (self.isDead) release()
-    else self.act(release)
+    const release = (): void => {
+      cleanups.delete(release)
+      this.#socket?.close(this.resetsAtClose || this.#unread.length > 0 || undefined)
+    }
+    // The process may be dead, or die before it acts.
+    cleanups.add(release)
+    self.act(release)
   }
 }
