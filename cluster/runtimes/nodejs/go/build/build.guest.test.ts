@@ -79,6 +79,18 @@ describe.skipIf(!hasGo)('a library is compiled from its files for Linux (needs g
     expect(filesOf(directory)).toEqual(before)
   })
 
+  test('also if it has assembly for amd64', async () => {
+    const assembly = {
+      'disk/fast_amd64.go': 'package disk\nfunc fast()\n',
+      'disk/fast_amd64.s': 'TEXT ·fast(SB),4,$0\n\tRET\n',
+      'disk/fast_other.go': '//go:build !amd64\n\npackage disk\nfunc fast() {}\n',
+      'disk/stub_wasm.go': 'package disk\nfunc Sync() string { return "stub" }\n',
+    }
+    const replaced = `${requires}replace example.com/disk => ./disk\n`
+    const directory = goProjectWith({ 'go.mod': replaced, 'main.go': main, ...below('disk'), ...assembly })
+    expect(await outputOf(buildIn(directory))).toBe(synced)
+  })
+
   test('with the tags and flags of the command', async () => {
     const tagged = '//go:build linux && extra\n\npackage main\nvar version string\nfunc main() { println(version) }\n'
     const directory = goProjectWith({ 'go.mod': goMod(), 'main.go': tagged })

@@ -3,7 +3,8 @@
  * Linux, and no library can fall back to a stub for other systems, such as one that syncs nothing. There are two exceptions:
  *
  * 1. The runtime, and the packages below it, stay those for WebAssembly.
- * 2. A package with assembly for the processor gets its portable files for Linux.
+ * 2. A library with assembly for amd64 gets its files for Linux on a similar processor, for which hardly any has assembly.
+ *    The standard library has its own for WebAssembly.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -27,23 +28,29 @@ interface Change {
   readonly hidden: readonly string[]
 }
 
+const [native, portable] = ['linux/amd64', 'linux/mips64le']
+
 /** The assembly of these packages only enters the kernel, and the overlay has a replacement for it. */
 const systemCalls = /^syscall$|(^|\/)golang\.org\/x\/sys\/unix$/
 
 export function selectFiles(build: GoBuild): Selection {
-  const native = packagesOn('linux/amd64', build)
-  const portable = packagesOn('linux/wasm', build)
-  const usual = packagesOn('js/wasm', build)
   const runtime = packagesOn('js/wasm', { ...build, targets: ['runtime'] })
-  const names = [...new Set([...native.keys(), ...portable.keys()])].filter(
+  const listed = { native: packagesOn(native, build), portable: packagesOn(portable, build) }
+  const names = [...new Set([...listed.native.keys(), ...listed.portable.keys()])].filter(
     (name) => !runtime.has(name) && !name.startsWith('internal/runtime/'),
   )
-  const others = names.filter((name) => !usual.has(name))
-  const known = new Map([
-    ...usual,
-    ...(others.length > 0 ? packagesOn('js/wasm', { ...build, targets: others }, '-find') : []),
-  ])
-  const packages = names.flatMap((name) => chosen(native.get(name), portable.get(name)) ?? [])
+  const completed = (platform: string, known = packagesOn(platform, build)): ReadonlyMap<string, Package> => {
+    const targets = names.filter((name) => !known.has(name))
+    return new Map([...known, ...(targets.length > 0 ? packagesOn(platform, { ...build, targets }, '-find') : [])])
+  }
+  const [onLinux, known] = [completed(native, listed.native), completed('js/wasm')]
+  const packages = names.flatMap((name) => {
+    const [own, usual] = [onLinux.get(name), known.get(name)]
+    if (own && systemCalls.test(name)) return { ...own, SFiles: [] }
+    if (String(own?.SFiles) === String(usual?.SFiles)) return own ?? []
+    const other = own?.Standard ? undefined : listed.portable.get(name)
+    return (String(other?.SFiles) === String(usual?.SFiles) && other) || usual || []
+  })
   const changes = packages.flatMap((own) => {
     const [wanted, given] = [new Set(filesOf(own)), new Set(filesOf(known.get(own.ImportPath) ?? own))]
     const [added, hidden] = [[...wanted.difference(given)], [...given.difference(wanted)]]
@@ -57,12 +64,6 @@ function packagesOn(platform: string, build: GoBuild, flag: '-deps' | '-find' = 
   const [GOOS = '', GOARCH = ''] = platform.split('/')
   const all = listPackages({ ...build, env: { ...build.env, GOOS, GOARCH } }, flag)
   return new Map(all.map((each) => [each.ImportPath, each]))
-}
-
-function chosen(native: Package | undefined, portable: Package | undefined): Package | undefined {
-  if (native && systemCalls.test(native.ImportPath)) return { ...native, SFiles: [] }
-  const hasAssembly = String(native?.SFiles) !== String(portable?.SFiles)
-  return hasAssembly ? portable : (native ?? portable)
 }
 
 function filesOf({ GoFiles = [], SFiles = [] }: Package): string[] {
