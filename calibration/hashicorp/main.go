@@ -81,10 +81,10 @@ func main() {
 	id, api, listen, shown, members, dir := os.Args[1], os.Args[2], os.Args[3], os.Args[4], os.Args[5], os.Args[6]
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(id)
-	config.SnapshotThreshold, config.TrailingLogs, config.SnapshotInterval = 50, 20, time.Second
+	config.SnapshotThreshold, config.TrailingLogs, config.SnapshotInterval = 200, 100, time.Second
 	advertised, err := net.ResolveTCPAddr("tcp", shown)
 	must(err)
-	transport, err := raft.NewTCPTransport(listen, advertised, 3, 2*time.Second, os.Stderr)
+	transport, err := raft.NewTCPTransport(listen, advertised, 3, 10*time.Second, os.Stderr)
 	must(err)
 	snapshots, err := raft.NewFileSnapshotStore(dir, 2, os.Stderr)
 	must(err)

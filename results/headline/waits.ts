@@ -51,8 +51,11 @@ function waitLine({ isPartial, node, timeUs, unit }: NodeWaits, places: readonly
       ? `At ${moment(timeUs)}, ${who} waited ${purposeOf(first)}`
       : `${who} had waited ${purposeOf(first)}${total > 1 ? ', the first' : ''} since ${moment(first.sinceUs)}`
   if (places.length === 1) return `${what}, at ${stackText(first.stack)}`
-  const shown = places.slice(0, placesInLine).map((place) => `${count(place.count)} at ${stackText(place.stack)}`)
-  const others = countOf(places.slice(placesInLine))
+  // The first places show how the wait began, and the fullest of the others what it has blocked.
+  const later = places.slice(placesInLine - 1).sort((a, b) => b.count - a.count)
+  const named = [...places.slice(0, placesInLine - 1), ...later.slice(0, 1)]
+  const shown = named.map((place) => `${count(place.count)} at ${stackText(place.stack)}`)
+  const others = countOf(later.slice(1))
   return `${what}: ${[...shown, ...(others > 0 ? [`${count(others)} elsewhere`] : [])].join('; ')}`
 }
 
