@@ -34,7 +34,12 @@ describe.skipIf(!hasGo || !hasLibraries)("hashicorp/raft (needs go, and Debian's
       begin: { atMs: 200 + 2500 * at },
       forMs: 300,
     }))
-    const plans = Array.from({ length: 100 }, (_none, seed) => ({ ...calm, seed: `r${seed}`, durationMs: 3500, faults }))
+    const plans = Array.from({ length: 100 }, (_none, seed) => ({
+      ...calm,
+      seed: `r${seed}`,
+      durationMs: 3500,
+      faults,
+    }))
     const runs: SimulatedRun[] = []
     for (const each of plans) runs.push(await runSimulated(each))
     expect(new Set(runs.map(({ digest }) => digest)).size).toBe(100)

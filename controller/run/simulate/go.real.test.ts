@@ -1,5 +1,5 @@
 /** What only a whole simulation of a Go store can show. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { goMod, goProjectWith, hasGo } from '../../../cluster/definitions/project/go/go.fixture.ts'
 import { launch } from '../../tests/fixtures/launch.ts'
 
@@ -19,8 +19,9 @@ func await() { for !isDone.Load() {} }
 func main() { time.AfterFunc(time.Second, func() { isDone.Store(true) }); await() }
 `
     const cwd = goProjectWith({ 'go.mod': goMod(), 'main.go': main, 'kv.yaml': definition })
+    vi.stubEnv('FAULTLINE_LOOP_LIMIT', '3')
     const words = 'simulate --system ./kv.yaml --seed plain-1 --faults none'.split(' ')
-    const { exitCode, stderr } = await launch(words, { cwd, env: { FAULTLINE_LOOP_LIMIT: '3' } })
+    const { exitCode, stderr } = await launch(words, { cwd })
     expect([exitCode, stderr]).toEqual([254, expect.stringContaining('n1 spins in main.await (main.go:5)')])
   })
 })

@@ -81,6 +81,13 @@ describe.skipIf(!hasGo)('the disk of a Go program (needs go)', () => {
     expect(contentOf(started, 'mapped')).toBe('')
   })
 
+  test('keeps only the range of an msync in a power cut', async () => {
+    const started = await probed('partly synced mapping')
+    expect(contentOf(started, 'mapped')).toBe('headbody')
+    started.process.machine.disk.losePower()
+    expect(contentOf(started, 'mapped')).toBe('head')
+  })
+
   test('fails with the errors of Linux', async () => {
     const { output } = await probed('failing disk', '1', ({ process }, { loop }) =>
       loop.clock.after(500_000, () => process.machine.disk.impair({ fails: 'enospc' })),

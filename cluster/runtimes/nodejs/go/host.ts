@@ -41,7 +41,8 @@ class Host {
     const executable = `/faultline/bin/${program.name}`
     // The runtime would try to start threads.
     const variables = Object.entries(variablesOf(self)).flatMap(([name, value]) =>
- name === 'GOMAXPROCS' ? [] : `${name}=${value}`)
+      name === 'GOMAXPROCS' ? [] : `${name}=${value}`,
+    )
     this.#self = self
     this.#strings = [executable, ...args, undefined, ...variables, undefined]
     const imports = { gojs: this.#runtimeImports(), host: this.#ownImports() }

@@ -67,6 +67,7 @@ export function beginCall(self: Process, call: FileCall, { given, isBlocking }: 
       if (call.kind === 'sync') pass('after-sync')
       return result
     } catch (error) {
+      endSync?.(true)
       if (error instanceof FileError) taped?.failed(error.code)
       if (error instanceof FileError) throw systemError(error, call, given)
       if (error instanceof Error && 'syscall' in error) throw error // A real file could not be read.

@@ -58,6 +58,19 @@ test('a sync does not cover what is appended while it runs', () => {
   expect(contents).toEqual(['abc'])
 })
 
+test('a sync does not cover what is overwritten while it runs, unless a later one has ended first', () => {
+  const during = (more: (steps: Steps) => void) =>
+    afterCut((steps) => {
+      steps.write('X', 0)
+      const end = steps.beginSync()
+      steps.write('Y', 1)
+      more(steps)
+      end()
+    })
+  expect(during(() => undefined)).toEqual(['Xb'])
+  expect(during(({ beginSync }) => beginSync()())).toEqual(['XY'])
+})
+
 test.for<[string, (steps: Steps) => void, string, string]>([
   ['is lost if the same process syncs again', () => {}, 'first', 'ab\0\0'],
   ['leaves a hole before later data', ({ write }) => write('e'), 'first', 'ab\0\0e'],

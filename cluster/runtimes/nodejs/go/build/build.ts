@@ -97,10 +97,10 @@ function libraryOf({ GOVERSION }: GoEnv, root: string): Map<string, string> {
   }
 }
 
-/** Without modules, the store is the code below the directory of the build. */
+/** A module in `vendor` has no directory. Without modules, the store is the code below the directory of the build. */
 function isOwn({ Dir = '', Module, Standard }: Package, { directory }: GoBuild): boolean {
-  if (Standard || Dir.includes('/vendor/')) return false
-  return Module !== undefined || `${Dir}/`.startsWith(`${directory}/`)
+  if (Module) return Module.Dir !== undefined
+  return !Standard && !/^\.\.|(^|\/)vendor\//.test(relative(directory, Dir))
 }
 
 function programName({ directory, targets: [first = ''] }: GoBuild): string {

@@ -72,13 +72,13 @@ export const mappingCalls = {
     return 0
   },
   mremap: ({ self }) => refuse(self, 'resizes a mapping with mremap'),
-  msync(kernel, [address, , flags]) {
+  msync(kernel, [address, length, flags]) {
     const { self } = kernel
     const mapping = mappingsOf(self)
       .values()
       .find((each) => address >= each.address && address < each.address + each.length)
     if (mapping === undefined) return failure('ENOMEM')
-    store(kernel, mapping)
+    store(kernel, mapping, { from: address - mapping.address, to: address - mapping.address + length })
     if (mapping.file === undefined || !(flags & waitsForDisk)) return 0
     // A mapping outlives the descriptor of its file.
     const fd = calls.addOpenFile(self, mapping.file.open)
@@ -101,7 +101,7 @@ export function storeMappings(kernel: Kernel, entry: Entry | number): void {
 }
 
 /** Writes the pages that differ from the file. They are then in the page cache, and not yet synced. */
-function store({ memory, self }: Kernel, { address, file, length }: Mapping): void {
+function store({ memory, self }: Kernel, { address, file, length }: Mapping, range = { from: 0, to: length }): void {
   if (!file?.isWritten) return
   const { entry, offset, open } = file
   const visit = (from: number, to: number): void => {
@@ -113,7 +113,8 @@ function store({ memory, self }: Kernel, { address, file, length }: Mapping): vo
     visit(from, middle)
     visit(middle, to)
   }
-  visit(0, Math.max(0, Math.min(length, entry.size - offset)))
+  const end = Math.min(Math.ceil(range.to / pageBytes) * pageBytes, length, entry.size - offset)
+  if (range.from < end) visit(range.from, end)
 }
 
 function unmap(kernel: Kernel, mapping: Mapping): void {
