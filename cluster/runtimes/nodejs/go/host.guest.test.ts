@@ -50,12 +50,19 @@ describe.skipIf(!hasGo)('the order of goroutines (needs go)', () => {
         onOutput(...given)
       }
     })
-    expect(stacks).toBe(20)
+    expect(stacks).toBe(140)
     expect(output).toBe((await probed('schedule')).output)
   })
 
   test('lets time pass between two critical sections', async () => {
     expect(new Set(await outputsOf('two critical sections'))).toEqual(new Set(['1\n', '2\n']))
+  })
+
+  test('switches before a channel is closed', async () => {
+    const outputs = await outputsOf('double close')
+    expect(new Set(outputs.map((output) => output.split('\n')[0]))).toEqual(
+      new Set(['', 'panic: close of closed channel']),
+    )
   })
 
   test('shows where they wait, and since when', async () => {
@@ -104,6 +111,10 @@ describe.skipIf(!hasGo)('the disk of a Go program (needs go)', () => {
 })
 
 describe.skipIf(!hasGo)('what is not simulated (needs go)', () => {
+  test('a panic dumps no core', async () => {
+    expect(await probed('crash')).toMatchObject({ exitCode: 2, output: expect.stringMatching(/^panic: boom/) })
+  })
+
   test('the name server knows only addresses', async () => {
     expect((await probed('records of a name')).output).toBe('true [127.0.0.1]\n')
   })
@@ -114,6 +125,9 @@ describe.skipIf(!hasGo)('what is not simulated (needs go)', () => {
     ['unknown host', /db\.invalid/],
     ['unknown call', /makes the system call of syscall\.Setsid in .*simulated\.go:\d+/],
     ['symbolic link', /creates a symbolic link in .*simulated\.go:\d+/],
+    ['two mappings', /maps a part of a file twice/],
+    ['huge file', /makes a file of more than 4 GB/],
+    ['huge slice', /asks for more memory than the 4 GB/],
     ['deep recursion', /recurses in main\.depth .* more deeply/],
   ])('%s is refused by name', async (name, why) => {
     await expect(probed(name)).rejects.toThrow(why)

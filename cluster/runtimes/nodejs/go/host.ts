@@ -131,6 +131,7 @@ class Host {
         return result
       },
       unknown: () => refuse(self, 'uses a part of Go that exists only for JavaScript'),
+      outOfMemory: () => refuse(self, 'asks for more memory than the 4 GB of WebAssembly'),
       result: (goroutine: number) => this.#kernel.resultOf(goroutine >>> 0),
       nextEvent: () => this.#kernel.nextEvent(),
       watch: (fd: number, poller: number) => this.#kernel.watch(fd, poller >>> 0),

@@ -1,6 +1,6 @@
 /** Builds a Go program for the simulation, once for each command. It changes neither the project nor the toolchain. */
 import { writeFileSync } from 'node:fs'
-import { basename, join, relative } from 'node:path'
+import { basename, join, relative, resolve } from 'node:path'
 import { nameFor, remembered, scratchFolder } from '../../../../base/scratch.ts'
 import { askGo, GoFailed, linkGo, listPackages, type Package } from '../../../../definitions/project/go/go-command.ts'
 import { flagValue, type GoBuild } from '../../../../definitions/project/go/go-run.ts'
@@ -49,7 +49,7 @@ function built(given: GoBuild): GoProgram {
   const edited = libraryOf(go, root)
   const modules = changes.flatMap(({ package: { Dir, Module } }) => (Module && isInCache(Dir) ? Module : []))
   const moduleFile = go.GOWORK.replace(/^off$/, '') || (flagValue(build.flags, '-modfile') ?? go.GOMOD)
-  const overlay: Overlay = new Map([...edited, ...replacing(modules, moduleFile, build)])
+  const overlay: Overlay = new Map([...edited, ...replacing(modules, resolve(build.directory, moduleFile), build)])
   for (const change of changes) {
     const { Dir = '', Module: { Dir: top = '' } = {} } = change.package
     const directory = isInCache(Dir) ? join(linkTo(top), relative(top, Dir)) : Dir

@@ -22,8 +22,12 @@ const edits: Readonly<Record<string, readonly Edit[]>> = {
   'runtime/extern.go': [['const GOOS string = goos.GOOS', 'const GOOS string = "linux"; const _ = goos.GOOS']],
   'runtime/runtime.go': [['return int(physPageSize)', 'return 4096']],
   'runtime/debug.go': [skip('func NumCPU() int', '2')],
-  'runtime/os_wasm.go': [['const _NSIG = 0', 'const _NSIG = 65']],
-  'runtime/os_js.go': [['goenvs_unix()', 'startInHost()']],
+  'runtime/os_wasm.go': [['const _NSIG = 0', 'const _NSIG = 65'], begin('func crash()', 'exit(2)')],
+  'runtime/os_js.go': [
+    ['goenvs_unix()', 'startInHost()'],
+    ['throw("runtime.write to fd > 2 is unsupported")', 'return n'],
+  ],
+  'runtime/panic.go': [begin('func throw(s string)', 'if s == "out of memory" { hostOutOfMemory() }')],
   'syscall/syscall_linux.go': [
     [/\t(\w+ )?"internal\/runtime\/syscall(\/linux)?"/g, ''],
     [/= \w+\.Syscall6\(trap/g, '= hostTrap(trap'],
@@ -41,14 +45,20 @@ const edits: Readonly<Record<string, readonly Edit[]>> = {
     skip('func entersyscall()'),
     skip('func exitsyscall()'),
   ],
-  'runtime/chan.go': ['chansend1', 'chanrecv1', 'chanrecv2', 'selectnbsend', 'selectnbrecv'].map(switches),
+  'runtime/chan.go': ['chansend1', 'chanrecv1', 'chanrecv2', 'selectnbsend', 'selectnbrecv', 'closechan'].map(switches),
   'runtime/select.go': [switches('selectgo'), ['cheaprandn(uint32(norder + 1))', 'drawBelow(uint32(norder + 1))']],
   'sync/mutex.go': [rename('(m *Mutex) Lock', 'lock')],
   'sync/rwmutex.go': [rename('(rw *RWMutex) Lock', 'lock'), rename('(rw *RWMutex) RLock', 'rLock')],
 
   // Nothing else influences that order. A garbage collector that never runs a finalizer is a legal one.
-  'time/time.go': [rename('Now', 'readClock')],
-  'runtime/rand.go': [begin('func maps_rand() uint64', 'if true { return mapRand() }')],
+  'time/time.go': [rename('Now', 'readClock'), rename('Since', 'since'), rename('Until', 'until')],
+  'runtime/rand.go': [
+    skip('func rand() uint64', 'mapRand()'),
+    skip('func legacy_fastrand() uint32', 'uint32(programRand())'),
+    skip('func legacy_fastrandn(n uint32) uint32', 'uint32(programRand() >> 32 * uint64(n) >> 32)'),
+    skip('func legacy_fastrand64() uint64', 'programRand()'),
+  ],
+  'os/tempfile.go': [ownRandomStream],
   'math/rand/rand.go': [ownRandomStream],
   'math/rand/v2/rand.go': [ownRandomStream],
   'runtime/mgc.go': [['gcController.init(readGOGC(), readGOMEMLIMIT())', 'gcController.init(-1, 2<<30)']],

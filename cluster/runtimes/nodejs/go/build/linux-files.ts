@@ -86,6 +86,10 @@ export function overlayOf(change: Change, directory: string, edited: ReadonlyMap
   return overlay
 }
 
+/** A version that the constraint requires is also that of the file's language, so it stays. */
 function withoutConstraints(text: string): string {
-  return text.replace(/^\uFEFF/, '').replace(/^\/\/( \+build|go:build) .*/gm, '//')
+  return text.replace(/^\uFEFF/, '').replace(/^\/\/( \+build|go:build) .*/gm, (line) => {
+    const [, version] = /(?:go:build|&&) (go1\.\d+)(?= &&|\s*$)/.exec(line) ?? []
+    return version ? `//go:build ${version}` : '//'
+  })
 }

@@ -1,5 +1,6 @@
 /** The system calls on open files. */
 import { join } from 'node:path'
+import { crc32 } from 'node:zlib'
 import * as calls from '../../guest/file-calls.ts'
 import { pathOf } from '../../guest/file-names.ts'
 import type { Process } from '../../guest/process.ts'
@@ -13,10 +14,11 @@ import { onDisk } from './on-disk.ts'
 
 const [seekSet, seekCurrent, seekEnd] = [0, 1, 2]
 const keepSize = 1
+const largestFileBytes = 2 ** 32
 /** The bytes of `linux_dirent64` before the name. */
 const direntHead = 19
 
-/** The names that each open directory has still to list. */
+/** The names that each open directory has still to list. As in ext4, they are ordered by a hash. */
 const listings = ownedByProcess(() => new WeakMap<calls.OpenFile, string[]>())
 
 const sync =
@@ -41,11 +43,12 @@ export const fileCalls = {
       kind: 'truncate',
       syscall: 'ftruncate',
       given: [fd],
-      run: () => calls.truncate(kernel.self, fd, size),
+      run: () => calls.truncate(kernel.self, fd, checkedSize(kernel, size)),
     }),
   fallocate(kernel, [fd, mode, offset, length]) {
     if (mode > keepSize) return failure('EOPNOTSUPP')
-    const run = (): void => calls.allocate(kernel.self, fd, { end: offset + length, keepsSize: mode === keepSize })
+    const run = (): void =>
+      calls.allocate(kernel.self, fd, { end: checkedSize(kernel, offset + length), keepsSize: mode === keepSize })
     return onDisk(kernel, { kind: 'write', syscall: 'fallocate', given: [fd], run })
   },
   fstat: (kernel, [fd, address]) =>
@@ -67,7 +70,9 @@ export const fileCalls = {
     const file = calls.opened(self, fd)
     if (!(file.entry instanceof Directory)) return failure('ENOTDIR')
     const path = directoryOf(self, fd)
-    const names = listings(self).getOrInsertComputed(file, () => self.machine.files.list(path))
+    const names = listings(self).getOrInsertComputed(file, () =>
+      self.machine.files.list(path).sort((a, b) => crc32(a) - crc32(b)),
+    )
     const buffer = memory.view(address, length).fill(0)
     let at = 0
     for (let name = names[0]; name !== undefined; name = names[0]) {
@@ -94,6 +99,12 @@ export function writeFile(kernel: Kernel, fd: number, bytes: Buffer, position?: 
   const run = (): number => calls.write(kernel.self, fd, bytes, position)
   if (typeof calls.opened(kernel.self, fd).entry === 'number') return run()
   return onDisk(kernel, { kind: 'write', syscall: 'write', given: [fd, bytes, position], positionAt: 2, run })
+}
+
+/** The simulation keeps each file in one buffer. */
+export function checkedSize({ self }: Kernel, size: number): number {
+  if (size < 0) throw new FileError('EINVAL')
+  return size > largestFileBytes ? refuse(self, 'makes a file of more than 4 GB') : size
 }
 
 /** The path that a call names with a directory and a string. */

@@ -4,6 +4,7 @@
  */
 import { constants } from 'node:fs'
 import * as calls from '../../guest/file-calls.ts'
+import type { Process } from '../../guest/process.ts'
 import { refuse } from '../../guest/refusals.ts'
 import { ownedByProcess } from '../../guest/replace.ts'
 import { type Entry, File } from '../../machine/files.ts'
@@ -44,6 +45,10 @@ export const mappingCalls = {
     if (open && !(open.entry instanceof File)) return failure('ENODEV')
     if (open && isWritten && !(open.flags & constants.O_RDWR)) return failure('EACCES')
     const entry = open?.entry instanceof File ? open.entry : undefined
+    for (const { file, length } of mappingsOf(self).values()) {
+      const overlaps = file && file.entry === entry && offset < file.offset + length && file.offset < offset + asked
+      if (overlaps && (isWritten || file.isWritten)) refuse(self, 'maps a part of a file twice, and may write to it')
+    }
     const length = entry ? Math.min(asked, Math.max(reservedBytes, 2 * entry.size)) : asked
     const address =
       (length < 2 ** 31 && memory.allocate(length)) || refuse(self, 'maps more memory than WebAssembly has')
@@ -74,9 +79,7 @@ export const mappingCalls = {
   mremap: ({ self }) => refuse(self, 'resizes a mapping with mremap'),
   msync(kernel, [address, length, flags]) {
     const { self } = kernel
-    const mapping = mappingsOf(self)
-      .values()
-      .find((each) => address >= each.address && address < each.address + each.length)
+    const mapping = mappingAt(self, address)
     if (mapping === undefined) return failure('ENOMEM')
     store(kernel, mapping, { from: address - mapping.address, to: address - mapping.address + length })
     if (mapping.file === undefined || !(flags & waitsForDisk)) return 0
@@ -89,7 +92,10 @@ export const mappingCalls = {
     return onDisk(kernel, { kind: 'sync', syscall: 'msync', given: [fd], run })
   },
   madvise: succeeds,
-  mprotect: succeeds,
+  mprotect({ self }, [address, , protection]) {
+    const file = mappingAt(self, address)?.file
+    return file && !file.isWritten && protection & mayWrite ? refuse(self, 'makes a mapping writable') : 0
+  },
   mlock: succeeds,
   munlock: succeeds,
 } satisfies Partial<Record<CallName, SystemCall>>
@@ -98,6 +104,12 @@ export const mappingCalls = {
 export function storeMappings(kernel: Kernel, entry: Entry | number): void {
   if (!(entry instanceof File && entry.watchers)) return
   for (const mapping of mappingsOf(kernel.self).values()) if (mapping.file?.entry === entry) store(kernel, mapping)
+}
+
+function mappingAt(self: Process, address: number): Mapping | undefined {
+  return mappingsOf(self)
+    .values()
+    .find((each) => address >= each.address && address < each.address + each.length)
 }
 
 /** Writes the pages that differ from the file. They are then in the page cache, and not yet synced. */

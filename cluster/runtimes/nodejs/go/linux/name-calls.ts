@@ -5,7 +5,7 @@ import { link, mkdir, remove, rename } from '../../guest/file-names.ts'
 import { refuse } from '../../guest/refusals.ts'
 import { wallUs } from '../../guest/time.ts'
 import { Directory, type Entry, File } from '../../machine/files.ts'
-import { directoryOf, pathAt, writeSpace, writeStats } from './file-calls.ts'
+import { checkedSize, directoryOf, pathAt, writeSpace, writeStats } from './file-calls.ts'
 import { failure, type Kernel, type SystemCall, succeed } from './kernel.ts'
 import { resolverFile } from './name-server.ts'
 import type { CallName } from './numbers.ts'
@@ -32,6 +32,9 @@ const renameAt: SystemCall = (kernel, [fromDirectory, from, toDirectory, to, fla
   if (flags === noReplace && kernel.self.machine.files.find(target)) return failure('EEXIST')
   return onName(kernel, 'rename', source, () => rename(kernel.self, source, target))
 }
+
+const changeMode: SystemCall = (kernel, [directory, name, mode]) =>
+  succeed(calls.changeInode(kernel.self, pathAt(kernel, directory, name), { permissions: mode & 0o777 }))
 
 export const nameCalls = {
   openat(kernel, [directory, name, flags, mode]) {
@@ -79,12 +82,14 @@ export const nameCalls = {
     const { self } = kernel
     const path = pathAt(kernel, currentDirectory, name)
     const run = (): void =>
-      calls.withFile(self, path, { flags: constants.O_WRONLY }, (fd) => calls.truncate(self, fd, size))
+      calls.withFile(self, path, { flags: constants.O_WRONLY }, (fd) =>
+        calls.truncate(self, fd, checkedSize(kernel, size)),
+      )
     return onDisk(kernel, { kind: 'truncate', syscall: 'truncate', given: [path], run })
   },
   fchmod: ({ self }, [fd, mode]) => succeed(calls.changeInode(self, fd, { permissions: mode & 0o777 })),
-  fchmodat: (kernel, [directory, name, mode]) =>
-    succeed(calls.changeInode(kernel.self, pathAt(kernel, directory, name), { permissions: mode & 0o777 })),
+  fchmodat: changeMode,
+  fchmodat2: changeMode,
   utimensat(kernel, [directory, name, times]) {
     const { memory, self } = kernel
     const timeAt = (field: string, address: number): object => {

@@ -87,7 +87,6 @@ const processCalls = {
   pidfd_open: missing,
   statx: missing,
   faccessat2: missing,
-  fchmodat2: missing,
   openat2: missing,
 } satisfies Partial<Record<CallName, SystemCall>>
 

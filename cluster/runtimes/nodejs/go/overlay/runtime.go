@@ -96,6 +96,9 @@ func freeForHost(address unsafe.Pointer, bytes uintptr) {
 	sysFreeOS(address, bytes)
 }
 
+//go:wasmimport host outOfMemory
+func hostOutOfMemory()
+
 // The start
 
 // Copies the arguments and then the variables. Each list ends with a length of -1.
@@ -115,7 +118,7 @@ func readStrings() (all []string) {
 func startInHost() {
 	argslice = readStrings()
 	envs = append([]string{}, readStrings()...)
-	scheduleStream, mapStream, programStream = stream(rand()), stream(rand()), stream(rand())
+	scheduleStream, mapStream, programStream = stream(bootstrapRand()), stream(bootstrapRand()), stream(bootstrapRand())
 }
 
 // Events
@@ -249,10 +252,13 @@ func programRand() uint64 {
 
 var mapDraws uint64
 
-// Loggers create and iterate maps. So the number changes only at a switch of goroutines, and after many draws.
+// The runtime's own numbers seed maps, and order their loops. Loggers use maps too. So the number changes only at a
+// switch of goroutines, and after so many draws that a loop may be waiting for another order.
+//
+//go:nosplit
 func mapRand() uint64 {
 	mapDraws++
-	copied := mapStream + stream(mapDraws/256)
+	copied := mapStream + stream(mapDraws>>20)
 	return copied.next()
 }
 

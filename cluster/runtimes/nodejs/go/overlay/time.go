@@ -16,3 +16,13 @@ func Now() Time {
 	tickAt(sys.GetCallerPC())
 	return readClock()
 }
+
+func Since(t Time) Duration {
+	tickAt(sys.GetCallerPC())
+	return since(t)
+}
+
+func Until(t Time) Duration {
+	tickAt(sys.GetCallerPC())
+	return until(t)
+}
