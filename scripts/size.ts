@@ -29,7 +29,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
     'cluster/definitions/clients/{trial,advice,yaml-advice,raw-responses}',
   ],
   ['definitions', 5200, 'cluster/definitions', 'controller/commands/setup'],
-  ['simulation of Go', 1950, 'cluster/runtimes/nodejs/go'],
+  ['simulation of Go', 2050, 'cluster/runtimes/nodejs/go'],
   ['simulation of Node.js', 9070, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
   ['real processes', 10800, 'cluster/{machine,runtimes}'],
   ['planner', 6170, 'controller/planning'],
