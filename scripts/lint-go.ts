@@ -4,6 +4,8 @@ import { $ } from 'zx'
 
 /** These files become part of other packages, such as Go's runtime, and do not compile alone. */
 const fragments = ':!cluster/runtimes/nodejs/go/overlay'
+/** The gate does not install the libraries of this program. Its test compiles it. */
+const withLibraries = 'calibration/hashicorp/main.go'
 
 const sh = $({ cwd: join(import.meta.dirname, '..'), nothrow: true })
 const files = (await sh`git ls-files -- '*.go' ${fragments}`).lines()
@@ -12,7 +14,7 @@ const singleFiles = files.filter((file) => !modules.some((module) => file.starts
 
 report('gofmt would change these files', await sh`gofmt -l ${files}`)
 for (const module of modules) report(module, await sh`go -C ${module} vet ./...`)
-for (const file of singleFiles) report(file, await sh`go vet ${file}`)
+for (const file of singleFiles) if (file !== withLibraries) report(file, await sh`go vet ${file}`)
 
 /** `gofmt -l` exits with 0 even if it lists files, so any output is a failure. */
 function report(subject: string, { ok, stdall }: { readonly ok: boolean; readonly stdall: string }): void {

@@ -44,8 +44,12 @@ export function logErrorsOf(lines: Iterable<QuotedLine>, { events, evidence }: F
 }
 
 /** The entries of the logs of a simulation, with their times. `directory` contains that of each node. */
-export function* simulatedLines(logs: Readonly<Record<string, string>> = {}, directory?: string): Generator<QuotedLine> {
-  for (const [node, log] of Object.entries(logs)) yield* logEntries(stampedLines(node, log), directory && join(directory, node))
+export function* simulatedLines(
+  logs: Readonly<Record<string, string>> = {},
+  directory?: string,
+): Generator<QuotedLine> {
+  for (const [node, log] of Object.entries(logs))
+    yield* logEntries(stampedLines(node, log), directory && join(directory, node))
 }
 
 function* stampedLines(node: string, log: string): Generator<QuotedLine> {

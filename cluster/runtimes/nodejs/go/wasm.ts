@@ -1,6 +1,6 @@
 /** The part of WebAssembly that a Go program needs. The types of Node.js lack it. */
 
-export type Module = { readonly __module: never }
+export type Module = object
 
 export interface Exports {
   readonly mem: { readonly buffer: ArrayBuffer; grow(pages: number): number }
@@ -22,4 +22,4 @@ interface Wasm {
   readonly Instance: new (module: Module, imports: object) => { readonly exports: Exports }
 }
 
-export const wasm: Wasm = Reflect.get(globalThis, 'WebAssembly')
+export const wasm: Wasm = Reflect.get(globalThis as object, 'WebAssembly')
