@@ -10,6 +10,7 @@ test('only valid passes; harness is an error, and every other outcome is a failu
     illegal: 'failure',
     stuck: 'failure',
     runaway: 'failure',
+    'data-race': 'failure',
     invariant: 'failure',
     'node-crash': 'failure',
     unknown: 'failure',
