@@ -1,4 +1,4 @@
-/** Builds the package of `go run` for this machine. All nodes of a command run that one program, whatever is edited later. */
+/** Builds the package of `go run` for this machine. Later edits of the source take effect in the next command. */
 import { randomUUID } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
