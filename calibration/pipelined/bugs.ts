@@ -1,7 +1,7 @@
 /**
  * The bugs of the store. Each adapts the mechanism in a public report, and contains no code of that project.
  * The search was tuned on `leader-counts-unsynced-entries`, `truncation-leaves-gap` and `recovery-compares-only-index`.
- * So were the scenarios for disks on the last six.
+ * So were the scenarios for disks on the last seven.
  * The others measure it on unfamiliar bugs, so do not tune it on them.
  */
 
@@ -126,5 +126,9 @@ export const bugs = {
   'failed-snapshot-blocks-later-ones': {
     mistake: 'a node survives a disk error while it installs a snapshot, but never saves a snapshot again',
     source: 'RedisLabs/raft#162',
+  },
+  'running-sync-outlives-truncation': {
+    mistake: 'a sync that ends after a truncation raises the stored index to the end of the removed entries',
+    source: 'redpanda-data/redpanda#3114',
   },
 } as const satisfies Record<string, Bug>

@@ -25,7 +25,7 @@ test('every bug has one plan, which switches it on', () => {
   expect(names.map((bug) => planOf(bug).system.options.bug)).toEqual(names)
 })
 
-/** The plans of these six are short, and show that the model of a disk works. */
+/** The plans of these seven are short, and show that the model of a disk works. */
 const diskBugs = names.slice(names.indexOf('short-write-kept'))
 const otherBugs = names.filter((name) => !diskBugs.includes(name))
 

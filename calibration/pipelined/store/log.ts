@@ -75,7 +75,8 @@ export function append(added: readonly Entry[]): void {
 export function truncate(index: number): void {
   entries.length = index - base.index - 1
   if (!hasBug('stored-index-survives-truncation')) storedIndex = Math.min(storedIndex, index - 1)
-  for (const job of jobs) job.storedIndex = Math.min(job.storedIndex, index - 1)
+  for (const job of hasBug('running-sync-outlives-truncation') ? jobs.slice(1) : jobs)
+    job.storedIndex = Math.min(job.storedIndex, index - 1)
   if (hasBug('truncation-lost-during-snapshot') && pendingSnapshots > 0) return
   enqueue({ run: () => removeSuffix(index), storedIndex: 0, waiters: [] })
 }
