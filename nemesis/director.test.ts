@@ -148,6 +148,7 @@ function playedOnce(
   const system = new ScriptedSystem({ nodes, scheduler: clock })
   const happened: string[] = []
   const bursts: string[] = []
+  const inVain: unknown[] = []
   const cued = { sent: 1, open: 0, ok: 1 }
   let acknowledged = 0
   const note = (what: string): void => void happened.push(`${what} after ${acknowledged} writes`)
@@ -167,7 +168,13 @@ function playedOnce(
     hasOddList: () => false,
     begin() {
       note('fault')
-      return { end: (lacks) => lacks && note(`no ${lacks}`), isDone: () => acknowledged >= struckAfter }
+      return {
+        end(lacks, vainSteps) {
+          if (lacks) note(`no ${lacks}`)
+          inVain.push(vainSteps)
+        },
+        isDone: () => acknowledged >= struckAfter,
+      }
     },
     checkLiveness: () => note('check'),
     onPlayed: () => note('end'),
@@ -184,7 +191,7 @@ function playedOnce(
   })
   system.elect('n2', 1)
   clock.runUntil(600e6)
-  return { bursts, happened }
+  return { bursts, happened, inVain }
 }
 
 const filling: readonly Step[] = [{ step: 'fill', count: 60, outside: [] }, ...steps.slice(0, 2)]
@@ -199,6 +206,17 @@ test('a step fill ends its scenario if the nodes stop acknowledging, and the liv
   expect(playedOnce(filling, { accepted: 30 }).happened).toEqual(
     ['check', 'check', 'end'].map((what) => `${what} after 30 writes`),
   )
+})
+
+test('the faults of a scenario learn which of its steps waited in vain', () => {
+  const { inVain } = playedOnce([
+    ...steps.slice(0, 2),
+    { step: 'election', outside: [], failovers: 1 },
+    { step: 'election', outside: ['old'], failovers: 1 },
+    { step: 'ready', on: 'old', failovers: 1 },
+    { step: 'writes', count: 1, outside: [], failovers: 1 },
+  ])
+  expect(inVain[0]).toEqual([3, 5])
 })
 
 const compacting: readonly Step[] = [

@@ -11,21 +11,23 @@ import { Coroutine, type Waiting } from './coroutine.ts'
 import { idInRound } from './plan/fault-id.ts'
 import type { LivenessCheck } from './plan/liveness-check.ts'
 import type { FaultEvidence, PlannedFault } from './plan/plan.ts'
-import type {
-  BeginStep,
-  ChooseStep,
-  ClientsStep,
-  CueStep,
-  ElectionStep,
-  FailoverStep,
-  FillStep,
-  FinishStep,
-  HeldStep,
-  Label,
-  PlannedScenario,
-  Scenarios,
-  Step,
-  WritesStep,
+import {
+  type AwaitingStep,
+  type BeginStep,
+  type ChooseStep,
+  type ClientsStep,
+  type CueStep,
+  type ElectionStep,
+  type FailoverStep,
+  type FillStep,
+  type FinishStep,
+  type HeldStep,
+  isAwaiting,
+  type Label,
+  type PlannedScenario,
+  type Scenarios,
+  type Step,
+  type WritesStep,
 } from './plan/scenario.ts'
 
 export interface DirectorOptions {
@@ -52,8 +54,8 @@ export interface DirectorOptions {
 }
 
 export interface DirectedFault {
-  /** `lacks` says why its scenario has missed its aim. */
-  end(lacks?: FaultEvidence['lacks']): void
+  /** The arguments say how its scenario has ended. */
+  end(lacks?: FaultEvidence['lacks'], vainSteps?: FaultEvidence['vainSteps']): void
   /** Whether a fault that works towards a goal, such as a change of members, a hold or a disk error, has reached it. True for other faults. */
   isDone(): boolean
 }
@@ -166,16 +168,20 @@ export class Director {
 
   *#play({ name, steps }: PlannedScenario, id: string): Waiting {
     const play: Play = { id, name, nodes: new Map(), faults: new Map() }
-    for (const step of steps) {
-      if (step.step !== 'failover' && step.step !== 'fill') yield* this.#take(step, play)
-      else if (!(yield* step.step === 'fill' ? this.#fill(step, play) : this.#failover(step, play))) break
+    const vainSteps: number[] = []
+    for (const [at, step] of steps.entries()) {
+      if (!isAwaiting(step)) yield* this.#take(step, play)
+      else if (!(yield* this.#await(step, play))) {
+        vainSteps.push(at)
+        if (step.step === 'failover' || step.step === 'fill') break
+      }
     }
     if (play.aimed && (play.aimed.isEarly || !play.aimed.fault.isDone())) play.lacks ??= 'aim'
-    for (const fault of play.faults.values()) fault.end(play.lacks)
+    for (const fault of play.faults.values()) fault.end(play.lacks, vainSteps)
     play.endSilence?.()
   }
 
-  *#take(step: Exclude<Step, FailoverStep | FillStep>, play: Play): Waiting {
+  *#take(step: Exclude<Step, AwaitingStep>, play: Play): Waiting {
     switch (step.step) {
       case 'choose':
         return void play.nodes.set(step.as, this.#choose(step, play))
@@ -183,23 +189,35 @@ export class Director {
         return void play.faults.set(step.as, this.#begin(step, play))
       case 'end':
         return play.faults.get(step.fault)?.end()
-      case 'finish':
-        yield* this.#untilDone(step, play)
-        return play.faults.get(step.fault)?.end()
+      case 'wait':
+        return void (yield { ms: Math.max(step.failovers * this.#failoverMs, step.atLeastMs ?? 0) })
+      default:
+        return this.#cue(step, play)
+    }
+  }
+
+  /** Returns whether the awaited event came in time. */
+  *#await(step: AwaitingStep, play: Play): Waiting<boolean> {
+    switch (step.step) {
+      case 'finish': {
+        const isDone = yield* this.#untilDone(step, play)
+        play.faults.get(step.fault)?.end()
+        return isDone
+      }
       case 'held':
         return yield* this.#untilDone(step, play)
       case 'ready':
         return yield* this.#poll(() => !play.nodes.get(step.on)?.some((node) => this.#down.has(node)), step.failovers)
       case 'election':
         return yield* this.#poll(() => this.#leads(this.#outside(step.outside, play)), this.#failoversFor(step, play))
-      case 'wait':
-        return void (yield { ms: Math.max(step.failovers * this.#failoverMs, step.atLeastMs ?? 0) })
       case 'writes': {
         const ms = this.#failoversFor(step, play) * this.#failoverMs
-        return void (yield* this.#writes(this.#outside(step.outside, play), step.count, ms))
+        return yield* this.#writes(this.#outside(step.outside, play), step.count, ms)
       }
-      default:
-        return this.#cue(step, play)
+      case 'failover':
+        return yield* this.#failover(step, play)
+      case 'fill':
+        return yield* this.#fill(step, play)
     }
   }
 
@@ -216,13 +234,14 @@ export class Director {
     if (step.step === 'read') for (const node of play.nodes.get(step.on) ?? []) cues.read(node)
   }
 
-  *#untilDone({ failovers, fault }: FinishStep | HeldStep, { faults }: Play): Waiting {
-    yield* this.#poll(() => faults.get(fault)?.isDone() ?? true, failovers)
+  *#untilDone({ failovers, fault }: FinishStep | HeldStep, { faults }: Play): Waiting<boolean> {
+    return yield* this.#poll(() => faults.get(fault)?.isDone() ?? true, failovers)
   }
 
-  *#poll(isOver: () => boolean, failovers: number): Waiting {
+  *#poll(isOver: () => boolean, failovers: number): Waiting<boolean> {
     const untilMs = this.#nowMs + failovers * this.#failoverMs
     while (!isOver() && this.#nowMs < untilMs) yield { ms: pollMs }
+    return isOver()
   }
 
   #choose({ count, draw, outside, role }: ChooseStep, play: Play): readonly NodeId[] {

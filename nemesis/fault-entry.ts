@@ -20,6 +20,7 @@ export interface Entry {
   counted: number
   skipped?: string
   lacks?: FaultEvidence['lacks']
+  vainSteps?: FaultEvidence['vainSteps']
   resolved?: ResolvedTarget
   /** What it has done with the controls of the system. */
   readonly begun: BegunFault[]
@@ -66,6 +67,7 @@ export function evidenceOf(entry: Entry, run: RunSoFar): FaultEvidence {
     ...(resolved === undefined ? {} : { resolved, ...(effectOf(entry, resolved, run) ?? failureOf(entry, run)) }),
     ...(skipped === undefined ? {} : { skipped }),
     ...(entry.lacks && { lacks: entry.lacks }),
+    ...(entry.vainSteps && { vainSteps: entry.vainSteps }),
   }
 }
 

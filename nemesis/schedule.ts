@@ -154,8 +154,9 @@ export class Schedule {
     const entry = this.#injector.entryOf({ ...fault, begin: { atMs }, forMs: untilEndMs })
     this.#entries.push(entry)
     if (entry.state === 'planned') this.#beginOrPostpone(entry)
-    const end: DirectedFault['end'] = (lacks) => {
+    const end: DirectedFault['end'] = (lacks, vainSteps = []) => {
       entry.lacks ??= lacks
+      if (vainSteps.length > 0) entry.vainSteps = vainSteps
       if (entry.state !== 'active') return
       entry.cancel()
       entry.planned = { ...entry.planned, forMs: nowMs() - atMs }

@@ -58,6 +58,15 @@ test.each([
   })
 })
 
+test('a scenario that has missed its aim names the steps that waited in vain', () => {
+  const run = played('late-snapshot', ['hold2'])
+  const at = run.plan.scenarios!.list[0]!.steps.findIndex(({ step }) => step === 'held')
+  const evidence = run.evidence.map((each) => ({ ...each, vainSteps: [at] }))
+  expect(tallyOf({ ...run, evidence }, allScenarios).scenarios['late-snapshot']?.why).toBe(
+    `the message that it waits for was not sent; step ${at + 1} (held) waited in vain for the last chunk of a snapshot`,
+  )
+})
+
 test('a scenario that the plan has cut short does not count', () => {
   const { plan, ...run } = played('sleeper', [])
   const list = plan.scenarios!.list.map((scenario) => ({ ...scenario, isCutShort: true as const }))

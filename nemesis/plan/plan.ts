@@ -236,6 +236,8 @@ export interface FaultEvidence {
    * but the disk fault that waited for a snapshot struck before that step, or never.
    */
   readonly lacks?: 'writes' | 'snapshot' | 'aim'
+  /** The indexes of the steps of its scenario that waited in vain. Absent if there were none. */
+  readonly vainSteps?: readonly number[]
   /** The distinct steps of disk work that `disk-step` has seen, and those at which a node died. */
   readonly diskSteps?: { readonly seen: readonly string[]; readonly hit: readonly string[] }
   /** What shows that the fault did not happen, although its commands succeeded. */

@@ -173,6 +173,13 @@ export interface Scenarios {
   readonly endsMain?: true
 }
 
+/** A step that waits for something that the system may never do. */
+export type AwaitingStep = FinishStep | HeldStep | ReadyStep | ElectionStep | WritesStep | FailoverStep | FillStep
+
+export function isAwaiting(step: Step): step is AwaitingStep {
+  return ['finish', 'held', 'ready', 'election', 'writes', 'failover', 'fill'].includes(step.step)
+}
+
 /** The chosen nodes that a step refers to. */
 export function labelsOf(step: Step): readonly Label[] {
   if (step.step === 'begin') return [step.on, step.from].filter((label) => label !== undefined)

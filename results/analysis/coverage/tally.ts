@@ -12,6 +12,7 @@ import { type Amounts, amountsOf } from '../../store/counts.ts'
 import { faultCounts } from '../../store/fault-counts.ts'
 import { type AuditCoverage, type Outcome, outcomes } from '../../store/outcome.ts'
 import { missedAimText, scenarioAims } from './scenario-aims.ts'
+import { vainWaitsIn } from './vain-waits.ts'
 
 /** The faults that each scenario needs, by its name. */
 export type KnownScenarios = Readonly<Record<string, { readonly needs: readonly string[] }>>
@@ -219,9 +220,11 @@ function scenarioCounts(run: CountedRun, known: KnownScenarios): Named[] {
       return [[scenario.name, { ...oneTry(false, 'its writes led to no snapshot'), lacksSnapshot: true }]]
     const why = whyIneffective({ ...scenario, needs: known[scenario.name]?.needs ?? [] }, faults, run)
     const [aim, isShown] = [scenarioAims.get(scenario.name), run.outcome.audited?.plays?.[play]]
-    if (aim === undefined) return [[scenario.name, oneTry(why === undefined, why)]]
-    if (isShown !== undefined) return [[scenario.name, oneTry(isShown, missedAimText(aim))]]
-    return [[scenario.name, { ...oneTry(why === undefined, why), unconfirmed: Number(why === undefined) }]]
+    const vainWaits = vainWaitsIn(scenario.steps, faults[0]?.vainSteps)
+    const countFor = (miss: string | undefined): Count => oneTry(miss === undefined, [miss, ...vainWaits].join('; '))
+    if (aim === undefined) return [[scenario.name, countFor(why)]]
+    if (isShown !== undefined) return [[scenario.name, countFor(isShown ? undefined : missedAimText(aim))]]
+    return [[scenario.name, { ...countFor(why), unconfirmed: Number(why === undefined) }]]
   })
 }
 
