@@ -20,8 +20,14 @@ export const stores = {
     write: (directory) => writeProject({ store: 'streaming' }, directory),
   },
   pipelined: {
-    files: ['election', 'follower', 'leader', 'replicator', 'log', 'state-machine'].map((name) => `store/${name}.ts`),
+    files: ['election', 'follower', 'leader', 'replicator', 'log', 'segments', 'files', 'state-machine'].map(
+      (name) => `store/${name}.ts`,
+    ),
     write: (directory) => writeProject({ store: 'pipelined' }, directory),
+  },
+  library: {
+    files: ['follower', 'leader', 'storage'].map((name) => `store/${name}.ts`),
+    write: (directory) => writeProject({ store: 'library' }, directory),
   },
 } as const satisfies Record<string, Store>
 

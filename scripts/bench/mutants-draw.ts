@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { definition } from '../../calibration/false-fixes/project.ts'
 import { fileOf, type Mutant, mutantsOf, type SetName, sets, writeMutant } from '../../calibration/mutants/mutants.ts'
-import { mutationsOf } from '../../calibration/mutants/mutate.ts'
+import { type Kind, mutationsOf } from '../../calibration/mutants/mutate.ts'
 import { type StoreName, stores } from '../../calibration/mutants/stores.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { planOf } from '../../controller/planning/planner/planner.ts'
@@ -14,21 +14,31 @@ import { Interrupted, runSimulated } from '../../controller/run/simulate/simulat
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { cpuSeconds } from './cpu-time.ts'
 
-const mutantsInAll = 60
+interface Share {
+  readonly kind: Kind
+  readonly count: number
+  readonly from: readonly StoreName[]
+}
+
+type Candidate = Omit<Mutant, 'name'>
+
+/** The stores `example` and `host` have no unused mutation left. Much of `library` runs only with other definitions. */
+const shares: readonly Share[] = [
+  { kind: 'algorithm', count: 12, from: ['streaming', 'pipelined'] },
+  { kind: 'handler', count: 8, from: ['pipelined', 'library'] },
+  { kind: 'swallowed', count: 6, from: ['streaming', 'pipelined', 'library'] },
+]
 /** A run usually takes a second. One that takes this long is a storm of messages. */
 const stormCpuS = 10
 
 const [seed] = process.argv.slice(2)
 assert(seed !== undefined, 'expected a seed')
 const known = sets.flatMap(mutantsOf)
-const names = Object.keys(stores) as StoreName[]
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-mutants-'))
 try {
   const drawn: Mutant[] = []
-  // The small stores come first. If one runs out of mutations, the larger ones make up for it.
-  for (const [at, store] of names.entries())
-    drawn.push(...(await draw(store, Math.ceil((mutantsInAll - drawn.length) / (names.length - at)))))
+  for (const share of shares) drawn.push(...(await draw(share, [...known, ...drawn])))
   save('tuning', known)
   save('held-out', drawn)
 } finally {
@@ -39,27 +49,35 @@ function save(set: SetName, mutants: readonly Mutant[]): void {
   writeFileSync(fileOf(set), `${JSON.stringify(mutants, null, 2)}\n`)
 }
 
-async function draw(store: StoreName, count: number): Promise<Mutant[]> {
-  const correct = join(root, store)
+async function draw({ kind, count, from }: Share, earlier: readonly Mutant[]): Promise<Mutant[]> {
+  const all: Candidate[] = []
+  for (const store of from) all.push(...(await candidatesOf(store, kind)))
+  const unused = all.filter((candidate) => !earlier.some((each) => isSame(each, candidate)))
+  const candidates = seededRandom(`${seed} ${kind}`).shuffle(unused)
+  const drawn: Mutant[] = []
+  for (const [at, candidate] of candidates.entries()) {
+    const number = [...earlier, ...drawn].filter(({ store }) => store === candidate.store).length + 1
+    const mutant = { name: `${candidate.store}-${number}`, ...candidate }
+    const project = join(root, `${kind}-${at}`)
+    writeMutant(mutant, project)
+    if (await passesWithoutFaults(project)) drawn.push(mutant)
+    if (drawn.length === count) break
+  }
+  console.log(`${kind}: drew ${drawn.length} of ${candidates.length} unused mutations`)
+  return drawn
+}
+
+async function candidatesOf(store: StoreName, kind: Kind): Promise<Candidate[]> {
+  const correct = join(root, `${kind}-${store}`)
   stores[store].write(correct)
   assert(await passesWithoutFaults(correct), `the store ${store} must pass without a mutation`)
   const ofFiles = stores[store].files.map((file) => mutationsOf(file, readFileSync(join(correct, file), 'utf8')))
-  const earlier = known.filter((each) => each.store === store)
-  const unused = (await Promise.all(ofFiles))
-    .flat()
-    .filter(({ file, from, to }) => !earlier.some((each) => each.file === file && each.from === from && each.to === to))
-  const edits = seededRandom(`${seed} ${store}`).shuffle(unused)
-  const drawn: Mutant[] = []
-  for (const [at, edit] of edits.entries()) {
-    const mutant = { name: `${store}-${earlier.length + drawn.length + 1}`, store, ...edit }
-    const project = join(root, `${store}-${at}`)
-    writeMutant(mutant, project)
-    if (await passesWithoutFaults(project)) drawn.push(mutant)
-    if (drawn.length < count) continue
-    console.log(`${store}: ${drawn.length} of the first ${at + 1} of ${edits.length} mutants pass without faults`)
-    break
-  }
-  return drawn
+  const mutations = (await Promise.all(ofFiles)).flat()
+  return mutations.filter((each) => each.kind === kind).map(({ edit }) => ({ store, ...edit }))
+}
+
+function isSame(a: Candidate, b: Candidate): boolean {
+  return a.store === b.store && a.file === b.file && a.from === b.from && a.to === b.to
 }
 
 /** The first seed may draw `append`, which leaves the other operations untried. */
