@@ -2,16 +2,7 @@
  * The stable store, which has the term and the vote, and the snapshot store. Both replace whole files by renaming.
  * A disk error in either makes the process exit.
  */
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  writeFileSync,
-} from 'node:fs'
+import { closeSync, fsyncSync, openSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { open, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Position, Snapshot, State } from './messages.ts'
@@ -32,7 +23,9 @@ export const pathOf = (name: string): string => join(directory, name)
 export function recoverFiles(): void {
   // The previous process may have died between a rename and the sync of the directory.
   syncNow(directory)
-  if (existsSync(pathOf('stable'))) ({ currentTerm, votedFor } = JSON.parse(readFileSync(pathOf('stable'), 'utf8')))
+  // `existsSync` would also return false after a disk error.
+  if (readdirSync(directory).includes('stable'))
+    ({ currentTerm, votedFor } = JSON.parse(readFileSync(pathOf('stable'), 'utf8')))
   const newest = snapshotNames().at(-1)
   if (newest === undefined) return
   const [header = '', data = ''] = readFileSync(pathOf(newest), 'utf8').split('\n')
