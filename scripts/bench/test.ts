@@ -6,6 +6,7 @@ import { Command } from 'commander'
 import { mutantsOf, sets } from '../../calibration/mutants/mutants.ts'
 import { wholeNumber } from './contenders.ts'
 import { falseFixesAfterTest } from './test-false-fixes.ts'
+import { measureHeldOut } from './test-held-out.ts'
 import { mutantRow, rowsHeader, testRow } from './test-rows.ts'
 
 const checkout = resolve(import.meta.dirname, '../..')
@@ -40,6 +41,18 @@ program
     )
     console.log(rowsHeader)
     for (const mutant of named) if (!mutant.harmless) console.log(await mutantRow(mutant, measured))
+  })
+
+program
+  .command('held-out')
+  .description('Runs `test` once on each bug of calibration/held-out.')
+  .argument(
+    '[cases...]',
+    'the stores nodejs and go, names of bugs, or cases such as go/2 and go/none (default: all bugs)',
+  )
+  .option('--release <dir>', 'the checkout whose command line is measured', checkout)
+  .action(async (chosen: string[], { release }: { release: string }) => {
+    await measureHeldOut(chosen, { release: resolve(release), projects: projects() })
   })
 
 program
