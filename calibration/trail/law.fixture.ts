@@ -196,6 +196,10 @@ function isTrueMessage(row: Row & MessageRow, message: Seen, sought: Sought, see
       return !seen.messages.some(
         (each) => each.from === from && each.sentUs < sentUs && appendOf(each)?.term === bodyOf(message).term,
       )
+    case 'of-earlier-process':
+      return seen.run.events.some(
+        (each) => each.type === 'node-started' && each.node === from && sentUs <= each.timeUs && each.timeUs <= timeUs,
+      )
     case 'other-entry':
       return (appendOf(message)?.entries ?? []).some(
         ({ index, term }) => index === remark.entry.index && term === remark.entry.term,

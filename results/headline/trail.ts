@@ -260,6 +260,8 @@ function remarkText(remark: Remark): string {
   switch (remark.type) {
     case 'first-of-term':
       return 'its first as leader of that term'
+    case 'of-earlier-process':
+      return 'from before the restart of its sender'
     case 'other-entry':
       return `has another entry ${positionText(remark.entry)}`
     case 'has-value':

@@ -158,6 +158,7 @@ export interface MessageRow {
 
 export type Remark =
   | { readonly type: 'first-of-term' }
+  | { readonly type: 'of-earlier-process' }
   | { readonly type: 'other-entry'; readonly entry: Position }
   /** `entry` quotes the entry with the value. */
   | { readonly type: 'has-value'; readonly times: number; readonly entry?: string }

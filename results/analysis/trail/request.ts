@@ -1,8 +1,19 @@
 /** The view of an open request: what its node had heard and said when it responded, and whether a newer leader existed. */
-import type { TapedMessage } from '../../../cluster/interfaces/tape.ts'
+import type { Instant, TapedMessage } from '../../../cluster/interfaces/tape.ts'
 import type { RequestSubject } from '../../store/trail.ts'
 import { mentions } from './evidence/finder.ts'
-import { before, isGrant, isKind, isReply, lastOfEach, type RunData, sortOf } from './evidence/messages.ts'
+import {
+  before,
+  compare,
+  isGrant,
+  isKind,
+  isReceived,
+  isReply,
+  isWithin,
+  lastOfEach,
+  type RunData,
+  sortOf,
+} from './evidence/messages.ts'
 import { type Draft, eventRows, leaderRow, type Placed, receivedRow, sentRow } from './evidence/rows.ts'
 import type { Service } from './evidence/service.ts'
 
@@ -45,6 +56,7 @@ export function requestView(service: Service, data: RunData): Draft {
   const clock = data.clocks.findLast((each) => each.node === node && each.fromUs <= to.timeUs && to.timeUs < each.toUs)
   const rows = [
     relay ? sentRow(data, relay.reply) : responseRow(service),
+    ...lateRequestRows(node, { ...process, term: said?.term }, data),
     ...heard.slice(0, 2).map((each) => receivedRow(data, each)),
     leaderRow(data, newer),
     ...otherRepliesOf(inputs.at(-1), service, data).map((each) => receivedRow(data, each)),
@@ -66,6 +78,33 @@ export function requestView(service: Service, data: RunData): Draft {
     ),
   ]
   return { subject, rows }
+}
+
+/**
+ * The last request of an earlier process of the node whose reply has reached this process in its current term, and that
+ * reply. Without ids, the reply is the next one that the peer has sent to the node.
+ */
+function lateRequestRows(
+  node: string,
+  process: { readonly from: Instant; readonly to: Instant; readonly term: number | undefined },
+  data: RunData,
+): (Placed | undefined)[] {
+  const { messages } = data
+  const replies = messages.inputsOf(node, process).filter(isReply)
+  const exchanges = messages
+    .sentBy(node, { to: process.from })
+    .filter(isReceived)
+    .filter((each) => each.raft && !isReply(each) && isWithin(each.received, process))
+    .flatMap((request) => {
+      const reply = replies.find(({ from, raft, requestId, sent }) =>
+        requestId === undefined
+          ? from === request.to && raft?.kind.endsWith('-reply') && compare(sent, request.received) > 0
+          : requestId === request.id,
+      )
+      return reply?.term !== undefined && reply.term === process.term ? { request, reply } : []
+    })
+  const { request, reply } = exchanges.at(-1) ?? {}
+  return [receivedRow(data, request, { remark: { type: 'of-earlier-process' } }), receivedRow(data, reply)]
 }
 
 function isAboutOtherKey(
