@@ -39,6 +39,11 @@ export type { Fault } from './cluster/interfaces/fault.ts'
 export { AttemptFailed, type FaultContext } from './cluster/interfaces/fault-code.ts'
 export type { Decode, DecodeContext, Decoded, MessageFormats } from './cluster/interfaces/message-formats.ts'
 export { type ClusterDefinition, defineCluster } from './cluster/runtimes/already-running/definition.ts'
+export {
+  defineScenario,
+  type ScenarioDefinition,
+  type ScenarioScript,
+} from './controller/planning/planner/scenarios/define-scenario.ts'
 export type { RunOptions, RunResult, TestOptions, TestResult, VerifyOptions, VerifyResult }
 
 /**

@@ -208,8 +208,10 @@ export class Director {
         return yield* this.#untilDone(step, play)
       case 'ready':
         return yield* this.#poll(() => !play.nodes.get(step.on)?.some((node) => this.#down.has(node)), step.failovers)
-      case 'election':
-        return yield* this.#poll(() => this.#leads(this.#outside(step.outside, play)), this.#failoversFor(step, play))
+      case 'election': {
+        const leads = (): boolean => this.#leads(this.#outside(step.outside, play))
+        return (yield* this.#poll(leads, this.#failoversFor(step, play))) || step.mayTimeOut === true
+      }
       case 'writes': {
         const ms = this.#failoversFor(step, play) * this.#failoverMs
         return yield* this.#writes(this.#outside(step.outside, play), step.count, ms)
@@ -244,8 +246,9 @@ export class Director {
     return isOver()
   }
 
-  #choose({ count, draw, outside, role }: ChooseStep, play: Play): readonly NodeId[] {
+  #choose({ count, draw, mayBeEmpty, outside, role }: ChooseStep, play: Play): readonly NodeId[] {
     const among = this.#outside(outside, play)
+    if (mayBeEmpty && this.#leads(outside.flatMap((label) => play.nodes.get(label) ?? []))) return []
     // If the leader is unknown, each node is tried in turn.
     const known = this.#leader(among, draw)
     const leader = known ?? (role === 'leader' ? among[this.#guesses++ % among.length] : undefined)

@@ -32,7 +32,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['simulation of Go', 2050, 'cluster/runtimes/nodejs/go'],
   ['simulation of Node.js', 9070, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
   ['real processes', 10800, 'cluster/{machine,runtimes}'],
-  ['planner', 6170, 'controller/planning'],
+  ['planner', 6510, 'controller/planning'],
   ['worker', 350, 'controller/{campaign/distributed,commands/run/worker}'],
   ['campaigns, test', 6100, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
   [
@@ -42,7 +42,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
     'controller/{commands/store-findings,library/verify}',
   ],
   ['shrink, replay', 2830, 'controller/{,commands/}investigate'],
-  ['faults, workloads, session, judge', 16050, 'nemesis', 'workloads', 'controller/run'],
+  ['faults, workloads, session, judge', 16570, 'nemesis', 'workloads', 'controller/run'],
   ['findings, stored runs', 5610, 'results/{findings,store,catalog}', 'controller/commands/results'],
   ['analysis, reports', 15520, 'results'],
   ['shared code', 5270, 'cluster', 'controller', 'index'],

@@ -1,4 +1,4 @@
-/** `defineWorkload` and `defineFault` wrap the user's functions. They note what they were given, so that an edit is noticed. */
+/** `defineWorkload`, `defineFault` and `defineScenario` note what they were given, so that an edit is noticed. */
 import { fileURLToPath } from 'node:url'
 
 /** A symbol, because the hashes of a definition's fields, which runs store, leave out such keys. */
@@ -11,10 +11,14 @@ export interface UserSource {
 
 /** The file that has called this function. */
 export function callerOf(called: (...args: never[]) => unknown): string {
+  return placeOfCaller(called).file
+}
+
+export function placeOfCaller(called: (...args: never[]) => unknown): { file: string; line: number } {
   const holder = { stack: '' }
   Error.captureStackTrace(holder, called)
-  const [, file = 'an unknown file'] = /^\s+at (?:.*? \()?(.+?):\d+:\d+\)?$/m.exec(holder.stack) ?? []
-  return file.startsWith('file:') ? fileURLToPath(file) : file
+  const [, file = 'an unknown file', line = 0] = /^\s+at (?:.*? \()?(.+?):(\d+):\d+\)?$/m.exec(holder.stack) ?? []
+  return { file: file.startsWith('file:') ? fileURLToPath(file) : file, line: Number(line) }
 }
 
 export function withSource<Part extends object>(part: Part, source: UserSource): Part {

@@ -79,6 +79,12 @@ export type OperationsFor<Client, Specs> = {
 /** A workload whose types `defineSystem` has compared with the operations. The field exists only as a type. */
 type ListedWorkload = WorkloadSpec & { readonly hasTypedOperations: true }
 
+/** The planner has the language of scenarios, and checks them. */
+interface ListedScenario {
+  readonly name: string
+  write(script: never): void
+}
+
 /** A request or command that a running node needs before it serves. It is repeated until it returns without an exception. */
 export interface StartStep<Client> {
   /** Whether only one node performs it, when the cluster is new. Default: each node does, after each of its starts. */
@@ -264,6 +270,8 @@ export interface SystemDefinition<Client = unknown> {
   moveLeader?(client: Client, other: DefinedNode): unknown
   /** Your own faults, made by `defineFault`. `--faults NAME` finds them, and campaigns draw them. */
   readonly faults?: readonly Fault<NoInfer<Client>>[]
+  /** Your own scenarios, made by `defineScenario`, as objects or paths of files. Each is a test of the suite. */
+  readonly scenarios?: readonly (ListedScenario | string)[]
   /** Default settings of its runs: workload, faults, time. */
   readonly defaults?: RunSettings
   /** Values that campaigns try, such as small limits that make rare code run: `{ options: { snapshots: [10, 1000] } }`. */

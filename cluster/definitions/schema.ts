@@ -238,6 +238,7 @@ const clientFields = {
   faults: v.optional(
     v.array(v.looseObject({ name: v.string(), resolve: v.function(aFault) }, aFault), 'a list of faults'),
   ),
+  scenarios: v.optional(v.array(v.unknown(), 'a list of scenarios or paths')),
   retries: v.nullish(v.boolean()),
   clientErrors: v.optional(clientErrors),
   close: described('Closes a client. It must work during a request.', v.nullish(v.function())),

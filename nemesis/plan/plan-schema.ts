@@ -32,6 +32,11 @@ export function planProblem(value: unknown): string | undefined {
   return problemOf(plan, value, 'the plan') ?? (isPlan(value) ? contradictionsOf(value).next().value : undefined)
 }
 
+/** Returns why a step cannot follow the earlier steps of its scenario, or `undefined` if it can. */
+export function stepProblem(next: Step, earlier: readonly Step[]): string | undefined {
+  return problemOf(step, next, 'the step') ?? wrongNameIn(next, earlier, 'the step')
+}
+
 /** The fields that no run reads, which are probably misspelled. */
 export function unknownPlanFields(value: unknown): UnknownField[] {
   return unknownFields(plan, value, 'the plan')
@@ -98,7 +103,14 @@ const fault = object({
 })
 
 const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
-  choose: { as: v.string(), role: oneOf(['leader', 'follower']), count: amount, outside: names, draw: amount },
+  choose: {
+    as: v.string(),
+    role: oneOf(['leader', 'follower']),
+    count: amount,
+    outside: names,
+    mayBeEmpty: v.optional(v.literal(true)),
+    draw: amount,
+  },
   begin: { as: v.string(), fault: v.string(), target, on: v.optional(v.string()), from: v.optional(v.string()) },
   end: { fault: v.string() },
   finish: { fault: v.string(), failovers: amount },
@@ -112,7 +124,7 @@ const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
     needsSnapshot: v.optional(v.literal(true)),
     burst: v.optional(v.pipe(wholeAbove0, within32Bits)),
   },
-  election: { outside: names, failovers: amount },
+  election: { outside: names, failovers: amount, mayTimeOut: v.optional(v.literal(true)) },
   failover: { outside: names, sendsWrites: v.optional(v.literal(true)) },
   held: { fault: v.string(), failovers: amount },
   ready: { on: v.string(), failovers: amount },
@@ -128,7 +140,7 @@ const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
 
 const step = v.lazy((given) => {
   const [, fields] = Object.entries(steps).find(([name]) => isObject(given) && given.step === name) ?? []
-  return object({ step: oneOf(Object.keys(steps)), ...fields })
+  return object({ step: oneOf(Object.keys(steps)), source: v.optional(v.string()), ...fields })
 })
 
 const share = 'a share from 0 to 1'
@@ -213,6 +225,7 @@ const plan = object({
         object({
           id: v.string(),
           name: v.string(),
+          aim: v.optional(v.string()),
           steps: v.array(step),
           keepsCheck: v.optional(v.literal(true)),
           isCutShort: v.optional(v.literal(true)),
@@ -265,22 +278,21 @@ function* repeatedIds(path: string, list: readonly { readonly id: string }[]): G
   }
 }
 
-/** Steps refer to the nodes and faults of earlier steps by name. With a wrong name, a fault would last too long. */
 function* wrongNames({ id, steps }: PlannedScenario): Generator<string> {
-  const chosen = new Set<string>()
-  const begun = new Set<string>()
   for (const [at, step] of steps.entries()) {
-    const place = `scenario ${id}, step ${at + 1}`
-    for (const label of labelsOf(step)) {
-      if (chosen.has(label)) continue
-      yield `${place} names '${label}'; expected nodes that an earlier step has chosen`
-    }
-    if (step.step === 'choose') chosen.add(step.as)
-    if ('fault' in step && step.step !== 'begin' && !begun.has(step.fault)) {
-      yield `${place}: no earlier step has begun a fault as '${step.fault}'`
-    }
-    if (step.step !== 'begin') continue
-    if (begun.has(step.as)) yield `${place}: an earlier step has already begun a fault as '${step.as}'`
-    begun.add(step.as)
+    const problem = wrongNameIn(step, steps.slice(0, at), `scenario ${id}, step ${at + 1}`)
+    if (problem !== undefined) yield problem
   }
+}
+
+/** Steps refer to the nodes and faults of earlier steps by name. With a wrong name, a fault would last too long. */
+function wrongNameIn(step: Step, earlier: readonly Step[], place: string): string | undefined {
+  const isGiven = (by: 'begin' | 'choose', name: string | undefined): boolean =>
+    earlier.some((each) => each.step === by && each.as === name)
+  const unknown = labelsOf(step).find((label) => !isGiven('choose', label))
+  if (unknown !== undefined) return `${place} names '${unknown}'; expected nodes that an earlier step has chosen`
+  if (step.step === 'begin')
+    return isGiven('begin', step.as) ? `${place}: an earlier step has already begun a fault as '${step.as}'` : undefined
+  if (!('fault' in step) || isGiven('begin', step.fault)) return undefined
+  return `${place}: no earlier step has begun a fault as '${step.fault}'`
 }

@@ -10,6 +10,8 @@ export interface PlannedScenario {
   readonly id: string
   /** What it was drawn from, such as `sleeper`. Only reports use it. */
   readonly name: string
+  /** The summary of a user's scenario. Such a scenario has missed its aim if one of its steps waited in vain. */
+  readonly aim?: string
   /** All faults that are still active end after the last step. */
   readonly steps: readonly Step[]
   /** It has only the first steps of what it was drawn from. Only reports use it. */
@@ -29,6 +31,11 @@ export interface BegunScenario {
 /** The name that a step `choose` has given to some nodes, such as `old`. */
 export type Label = string
 
+interface Written {
+  /** The call in a user's scenario that has written the step, such as "`held` at late.ts:12". Only reports use it. */
+  readonly source?: string
+}
+
 export type Step =
   | ChooseStep
   | BeginStep
@@ -44,7 +51,7 @@ export type Step =
   | ClientsStep
   | CueStep
 
-export interface ChooseStep {
+export interface ChooseStep extends Written {
   readonly step: 'choose'
   readonly as: Label
   /** `leader`: the leader, and followers if `count` is above 1. */
@@ -52,10 +59,12 @@ export interface ChooseStep {
   readonly count: number
   /** Nodes that are not chosen. */
   readonly outside: readonly Label[]
+  /** For the leader: no node is chosen if one of `outside` leads. Default: another node is chosen. */
+  readonly mayBeEmpty?: true
   readonly draw: number
 }
 
-export interface BeginStep {
+export interface BeginStep extends Written {
   readonly step: 'begin'
   /** The name by which a step `end` refers to the fault. */
   readonly as: string
@@ -67,26 +76,26 @@ export interface BeginStep {
   readonly from?: Label
 }
 
-export interface EndStep {
+export interface EndStep extends Written {
   readonly step: 'end'
   readonly fault: string
 }
 
 /** Waits until a change of members is complete, but at most `failovers`, and then ends its fault. */
-export interface FinishStep {
+export interface FinishStep extends Written {
   readonly step: 'finish'
   readonly fault: string
   readonly failovers: number
 }
 
-export interface WaitStep {
+export interface WaitStep extends Written {
   readonly step: 'wait'
   readonly failovers: number
   readonly atLeastMs?: number
 }
 
 /** Waits until the nodes have acknowledged `count` writes, but at most `failovers`. */
-export interface WritesStep {
+export interface WritesStep extends Written {
   readonly step: 'writes'
   readonly count: number
   readonly outside: readonly Label[]
@@ -94,7 +103,7 @@ export interface WritesStep {
 }
 
 /** Writes at the leader until the nodes have acknowledged `count` writes. If they stop acknowledging, the scenario ends. */
-export interface FillStep {
+export interface FillStep extends Written {
   readonly step: 'fill'
   readonly count: number
   /** A disk fault. The writes stop as soon as it has struck a call. */
@@ -112,17 +121,19 @@ export interface FillStep {
 }
 
 /** Waits until a node outside says that it leads, but at most `failovers`. */
-export interface ElectionStep {
+export interface ElectionStep extends Written {
   readonly step: 'election'
   readonly outside: readonly Label[]
   readonly failovers: number
+  /** A later step waits for the same, so a timeout is no wait in vain. Default: false. */
+  readonly mayTimeOut?: true
 }
 
 /**
  * Waits until the nodes acknowledge a write without the old leader, and measures how long that takes. If they do not, the scenario ends.
  * This wait and the two above last at most one failover if the nodes are no majority of the current voters.
  */
-export interface FailoverStep {
+export interface FailoverStep extends Written {
   readonly step: 'failover'
   readonly outside: readonly Label[]
   /** Sends writes meanwhile, as the ordinary clients may all be waiting for the old leader. Default: it only waits. */
@@ -130,21 +141,21 @@ export interface FailoverStep {
 }
 
 /** Waits until a hold has caught a message, but at most `failovers`. */
-export interface HeldStep {
+export interface HeldStep extends Written {
   readonly step: 'held'
   readonly fault: string
   readonly failovers: number
 }
 
 /** Waits until those of the nodes that have died are ready again, but at most `failovers`. */
-export interface ReadyStep {
+export interface ReadyStep extends Written {
   readonly step: 'ready'
   readonly on: Label
   readonly failovers: number
 }
 
 /** After `silence`, the ordinary clients begin no operation until `resume`, or until the scenario ends. */
-export interface ClientsStep {
+export interface ClientsStep extends Written {
   readonly step: 'silence' | 'resume'
 }
 
@@ -152,9 +163,19 @@ export interface ClientsStep {
  * Sends `count` writes at once to each node, or a read of the key that was written last. It waits for no response. If the
  * workload has no such operations, the ordinary clients are never silenced.
  */
-export type CueStep =
-  | { readonly step: 'write'; readonly on: Label; readonly count: number; readonly timeoutMs?: number }
-  | { readonly step: 'read'; readonly on: Label }
+export type CueStep = WriteStep | ReadStep
+
+interface WriteStep extends Written {
+  readonly step: 'write'
+  readonly on: Label
+  readonly count: number
+  readonly timeoutMs?: number
+}
+
+interface ReadStep extends Written {
+  readonly step: 'read'
+  readonly on: Label
+}
 
 export interface Scenarios {
   /** The failover time until one has been measured. */

@@ -14,9 +14,9 @@ export function testLine(test: ExposingTest): string {
   return `${named} It followed ${plural(earlierTests, 'other test')} on the same cluster, which may have done the damage.`
 }
 
-/** Empty for a scenario or a fault that the user has written. */
-export function aimOf({ kind, name }: ExposingTest): string {
-  if (kind === 'scenario') return scenarioText(name)
+/** Empty for a fault that the user has written, and for the steps of a handwritten plan. */
+export function aimOf({ aim, kind, name }: ExposingTest): string {
+  if (kind === 'scenario') return aim ?? scenarioText(name)
   if (kind === 'fault') return builtInFaults[nameIn(name)]?.summary ?? ''
   return kind === 'load'
     ? 'the cluster takes thousands of writes'

@@ -183,6 +183,8 @@ export interface ExposingTest {
   readonly kind: 'scenario' | 'fault' | 'workload' | 'load'
   /** As in the suite. A fault has its target: `kill:leader`. */
   readonly name: string
+  /** The summary of a user's scenario. */
+  readonly aim?: string
   /** Absent for a `workload`. */
   readonly scenarioId?: string
   /** The number of other tests that had run on the same cluster. Absent if there were none. */

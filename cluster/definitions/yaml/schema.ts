@@ -315,6 +315,10 @@ const clientFields = {
     v.optional(v.array(v.string(), 'a list of paths')),
   ),
   faults: faultsField,
+  scenarios: described(
+    'The files of your own scenarios, relative to this one. Each is a test of the suite, and --scenario finds it by name.',
+    v.optional(v.array(v.string(), 'a list of paths')),
+  ),
   defaults: described('The default settings of runs. check-system recommends them.', v.optional(defaults)),
   surelyFailed: described(
     'The HTTP or gRPC statuses, exit codes and conditions that prove that an operation had no effect: [409, { error: not_leader }].',

@@ -141,6 +141,7 @@ export function clientFields(
     ...(fields.faults && {
       faults: faultsIn(fields.faults, file, (field, request) => questionOf(field, request, methods)),
     }),
+    ...(fields.scenarios && { scenarios: fields.scenarios }),
     ...(retries && { retries }),
     ...(fields.clientErrors && { clientErrors: fields.clientErrors }),
     ...(protocol && { protocol }),

@@ -110,12 +110,14 @@ export class SuiteRuns implements TestRuns {
       ...[...this.#tests].map(([test, progress]) => ({
         kind: test.kind,
         name: test.name,
+        ...(test.own?.aim && { aim: test.own.aim }),
         mode,
         ...this.#stateOf(test, progress),
       })),
       ...this.#suite.inapplicable.map((test) => ({
         kind: test.kind,
         name: test.name,
+        ...(test.own?.aim && { aim: test.own.aim }),
         mode,
         ...(this.#failureOf(test) ?? { why: test.why, state: 'does not apply' as const }),
       })),

@@ -128,7 +128,7 @@ export function campaignFrom(options: CampaignCommandOptions): CampaignDefinitio
     (name) => whyNot(name) === undefined,
   )
   // A scenario needs several faults together.
-  const needed = scenarios?.flatMap((name) => scenarioNamed(name).needs)
+  const needed = scenarios?.flatMap((name) => scenarioNamed(name, kind.scenarios).needs)
   const single = usualFaults.length > 1 ? usualFaults.map((name) => [name]) : []
   const definition = planCampaign({
     workloads: options.workloads ?? (usual?.workload === undefined ? supported : [usual.workload]),

@@ -88,9 +88,9 @@ function suiteLines(system: string): string[] {
   ]
 }
 
-function summaryOf({ kind, name }: TestRow): string {
+function summaryOf({ aim, kind, name }: TestRow): string {
   if (kind === 'load') return 'one run has thousands of operations'
-  return kind === 'scenario' ? scenarioText(name) : ''
+  return kind === 'scenario' ? (aim ?? scenarioText(name)) : ''
 }
 
 /** The sentences are the rows under "Targets" in the manual. Those of `leader` and its like serve several faults. */

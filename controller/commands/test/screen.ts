@@ -113,10 +113,11 @@ function factsOf(row: FindingRow): ReturnType<View['factsOf']> {
   return { ...historyOf(row), report: dir && join(dir, files.page) }
 }
 
-/** One text for each reason, the most frequent first. */
+/** One text for each reason. The user's scenarios come first, and then the most frequent reasons. */
 function byReason(tests: readonly TestRow[]): string[] {
+  const isOwn = (group: readonly TestRow[]): number => Number(group.some(({ aim }) => aim !== undefined))
   return [...Map.groupBy(tests, ({ why }) => why)]
-    .sort(([, a], [, b]) => b.length - a.length)
+    .sort(([, a], [, b]) => isOwn(b) - isOwn(a) || b.length - a.length)
     .map(([why, group]) => {
       const names =
         group.length > 4

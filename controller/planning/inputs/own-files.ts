@@ -1,5 +1,5 @@
 /**
- * The user's workloads, faults and decoders belong to the definition, although they have their own files. An edit of one
+ * The user's workloads, faults, scenarios and decoders belong to the definition, although they have their own files. An edit of one
  * can make a failure disappear while the store stays as it was.
  */
 import fs from 'node:fs'
@@ -58,7 +58,7 @@ export function ownFilesOf(fields: unknown, file: string): OwnFile[] {
   const directory = dirname(definition)
   const at = (...path: readonly string[]): unknown =>
     path.reduce((value, name) => (isObject(value) ? value[name] : undefined), fields)
-  const sources = ['workloads', 'faults'].flatMap((list) =>
+  const sources = ['workloads', 'faults', 'scenarios'].flatMap((list) =>
     [at(list)]
       .flat()
       .flatMap(sourceOf)
@@ -66,7 +66,12 @@ export function ownFilesOf(fields: unknown, file: string): OwnFile[] {
   )
   const workloads = [at('workloads'), at('workload'), at('defaults', 'workload'), at('vary', 'workloads')].flat()
   const faults = [at('faults'), ...sources.map((source) => source.fields)].flatMap(stringsIn)
-  const named = [...workloads, at('messages', 'decode'), ...faults.flatMap((command) => command.split(/[\s'"]+/))]
+  const named = [
+    ...workloads,
+    ...stringsIn(at('scenarios')),
+    at('messages', 'decode'),
+    ...faults.flatMap((command) => command.split(/[\s'"]+/)),
+  ]
   const paths = [...named, ...sources.map((source) => source.file)]
     .flatMap((name) => (typeof name === 'string' ? realPathOf(resolve(directory, name)) : []))
     .filter((path) => path !== definition && isScript(path))

@@ -30,6 +30,9 @@ import { quoted } from '../../../results/format/shell.ts'
 import { readWorkload } from '../../../workloads/definition/read-workload.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import { usualWorkloadsFor, workloadNamed, workloads } from '../../../workloads/index.ts'
+import { readScenario } from '../planner/scenarios/own-scenarios.ts'
+import type { OwnScenarios } from '../planner/scenarios/scenarios.ts'
+import type { Scenario } from '../planner/scenarios/script.ts'
 import { refuseCodeInRun } from './code-in-runs.ts'
 import { maskSecretsInFields, withMaskedStarts } from './definition-secrets.ts'
 import { type FieldHashes, hashesOf } from './field-hashes.ts'
@@ -46,6 +49,7 @@ export interface Parts {
 export interface SystemPart extends SystemKind {
   /** The workloads that its definition lists. */
   readonly listed?: readonly Workload[]
+  readonly scenarios?: OwnScenarios
   /** Absent unless its definition is a file. */
   readonly fieldHashes?: FieldHashes
   readonly ownFiles?: readonly OwnFile[]
@@ -130,7 +134,7 @@ export function loadSystem(name: string, load: () => SystemPart): SystemPart {
   }
 }
 
-/** The paths of its workloads start in `directory`. */
+/** The paths of its workloads and scenarios start in `directory`. */
 export function systemOfDefinition(definition: ReturnType<typeof loadDefinition>, directory: string): SystemPart {
   if (definition.protocol === 'maelstrom') return withSecrets(maelstromSystem(withMaskedStarts(definition)))
   const listed = (definition.workloads ?? []).map((each, at) =>
@@ -138,9 +142,11 @@ export function systemOfDefinition(definition: ReturnType<typeof loadDefinition>
   )
   const repeated = listed.find(({ name }, at) => listed.findIndex((other) => other.name === name) < at)
   if (repeated) throw new DefinitionError(`two of its workloads have the name '${repeated.name}'`)
-  const kind = withSecrets(
+  const plain = withSecrets(
     isCluster(definition) ? runningCluster(definition) : withSimulation(thirdPartySystem(withMaskedStarts(definition))),
   )
+  const { scenarios } = definition
+  const kind = { ...plain, ...(scenarios && { scenarios: scenariosIn(scenarios, directory, plain) }) }
   // A definition that extends a built-in one inherits its default workload, which must not hide the listed ones.
   const [first] = listed
   const named = kind.defaults?.workload
@@ -152,6 +158,28 @@ export function systemOfDefinition(definition: ReturnType<typeof loadDefinition>
   )
     return { ...kind, listed }
   return { ...kind, listed, defaults: { ...kind.defaults, workload: first.name } }
+}
+
+/** Each entry is a scenario, or the path of a file that exports one. Throws a `UsageError` for a mistake. */
+function scenariosIn(entries: readonly unknown[], directory: string, kind: SystemKind): OwnScenarios {
+  const load = (path: string): unknown => {
+    if (!existsSync(path)) throw new DefinitionError(`there is no file ${path}`)
+    refuseCodeInRun(path)
+    return withUserModules(() => observingReads(() => defaultExportOf(path, 'defineScenario')))
+  }
+  const scenarios: Record<string, Scenario> = {}
+  for (const [at, entry] of entries.entries()) {
+    try {
+      const given = typeof entry === 'string' ? load(resolve(directory, entry)) : entry
+      const [name, scenario] = readScenario(given, faultsFor(kind), scenarios)
+      scenarios[name] = scenario
+    } catch (cause) {
+      if (!(cause instanceof DefinitionError)) throw cause
+      const given = `${typeof entry === 'string' ? `the scenario ${entry}` : `scenarios[${at}]`}: ${cause.message}`
+      throw new UsageError({ given, expected: 'a scenario as described in docs/scenarios.md' }, { cause })
+    }
+  }
+  return scenarios
 }
 
 /** Finds a workload for a system: an object, a file, one that its definition lists, or a built-in one. */

@@ -172,19 +172,21 @@ function whyLeftOut(name: string, field: 'workloads' | 'faults', { isVaried, ran
 function scenarioItems(drawn: Drawn): CoverageItem[] {
   const { scenarios: named } = drawn.ranges.given
   const deck = drawn.profiled ? deckBeside(drawn.ranges) : drawn.ranges.deck
-  return Object.entries(allScenarios).flatMap(([name, scenario]): CoverageItem | [] => {
-    if (named?.includes(name)) return { kind: 'scenario', name, isRequired: true }
-    if (drawn.profiled?.includes(name)) return { kind: 'scenario', name }
-    const isGeneral = deck.includes(name)
-    const isInProfile = drawn.profiled && Object.values(profiles).some(({ scenarios }) => scenarios?.includes(name))
-    // Only `--scenario` plays the others.
-    if (!isGeneral && !isInProfile) return []
-    const undrawn = isGeneral
-      ? undefined
-      : `Not drawn for this system. Use ${commandWith('scenario', drawn.ranges.subject)}.`
-    const leftOut = named ? 'Not in `--scenario`.' : (whyNotPlayed(name, scenario, drawn) ?? undrawn)
-    return { kind: 'scenario', name, ...(leftOut && { leftOut }) }
-  })
+  return Object.entries({ ...allScenarios, ...drawn.ranges.subject.kind.scenarios }).flatMap(
+    ([name, scenario]): CoverageItem | [] => {
+      if (named?.includes(name)) return { kind: 'scenario', name, isRequired: true }
+      if (drawn.profiled?.includes(name)) return { kind: 'scenario', name }
+      const isGeneral = deck.includes(name)
+      const isInProfile = drawn.profiled && Object.values(profiles).some(({ scenarios }) => scenarios?.includes(name))
+      // Only `--scenario` plays the others.
+      if (!isGeneral && !isInProfile) return []
+      const undrawn = isGeneral
+        ? undefined
+        : `Not drawn for this system. Use ${commandWith('scenario', drawn.ranges.subject)}.`
+      const leftOut = named ? 'Not in `--scenario`.' : (whyNotPlayed(name, scenario, drawn) ?? undrawn)
+      return { kind: 'scenario', name, ...(leftOut && { leftOut }) }
+    },
+  )
 }
 
 function whyNotPlayed(name: string, scenario: Scenario, { faults, ranges, system }: Drawn): string | undefined {

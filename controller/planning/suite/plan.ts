@@ -16,7 +16,7 @@ import { withAudit } from '../planner/planner.ts'
 import { drawsPayloads, isSet, rangesOfPayloads } from '../planner/profiles.ts'
 import type { Ranges } from '../planner/ranges/ranges.ts'
 import { single } from '../planner/scenarios/basic-scenarios.ts'
-import { scenarioNamed, whyUnplayable } from '../planner/scenarios/scenarios.ts'
+import { allScenarios, scenarioNamed, whyUnplayable } from '../planner/scenarios/scenarios.ts'
 import { allows, type Scenario, type TestSetup } from '../planner/scenarios/script.ts'
 import { type Suite, type SuiteTest, whyNoFault } from './suite.ts'
 
@@ -63,11 +63,14 @@ export const msPerPlay = 3000
 const generalPlays = ['handover', 'reboot', 'laggard', 'single']
 
 export function declaredBy(test: SuiteTest | undefined): NonNullable<Scenario['test']> {
-  return (test?.scenario !== undefined && scenarioNamed(test.scenario).test) || {}
+  return (test?.scenario !== undefined && (test.own ?? scenarioNamed(test.scenario)).test) || {}
 }
 
-export function needsOf({ kind, name, scenario }: SuiteTest): readonly string[] {
-  return [...(kind === 'fault' ? [name] : []), ...(scenario === undefined ? [] : scenarioNamed(scenario).needs)]
+export function needsOf({ kind, name, own, scenario }: SuiteTest): readonly string[] {
+  return [
+    ...(kind === 'fault' ? [name] : []),
+    ...(scenario === undefined ? [] : (own ?? scenarioNamed(scenario)).needs),
+  ]
 }
 
 /** Whether a fault puts real nodes under `strace`. That slows them down, so only the runs that need it have such faults. */
@@ -162,7 +165,7 @@ function scenariosOf(tests: readonly SuiteTest[], options: ScenarioOptions): Pla
   const { names } = ranges.faults(workloadFor(subject.kind, workload.name, subject.inline))
   const general = names.filter((fault) => !isExtra(fault) && isUsable(fault))
   return playsOf(tests).flatMap(({ fault, name }, at) => {
-    const scenario = scenarioNamed(name)
+    const scenario = scenarioNamed(name, subject.kind.scenarios)
     const further = [...scenario.needs, ...(scenario.uses ?? [])].filter(isUsable)
     const faults = [...new Set([...general, ...further, ...(fault ? [fault] : [])])]
     const hasFault = (each: string): boolean => allows(faults, each)
@@ -184,7 +187,7 @@ function scenariosOf(tests: readonly SuiteTest[], options: ScenarioOptions): Pla
     }
     // A seed can do with a play that waits in vain, but a test would miss its aim.
     const steps = reachableSteps([name, { ...scenario, write, hasNoOverlap: true }], at, stepOptions, 100)
-    return { id: `s${at + 1}`, name, steps }
+    return { id: `s${at + 1}`, name, ...(scenario.aim && { aim: scenario.aim }), steps }
   })
 }
 
@@ -194,5 +197,5 @@ function playsOf(tests: readonly SuiteTest[]): Play[] {
     if (scenario === undefined) return generalPlays.map((each) => ({ name: each }))
     return Array(declaredBy(test).plays ?? 1).fill({ name: scenario, ...(kind === 'fault' && { fault: name }) })
   })
-  return plays.some(({ name }) => scenarioNamed(name).needsFinalRestart) ? [...plays, { name: 'reboot' }] : plays
+  return plays.some(({ name }) => allScenarios[name]?.needsFinalRestart) ? [...plays, { name: 'reboot' }] : plays
 }

@@ -23,6 +23,8 @@ import { allows, type Scenario, type TestSetup } from '../planner/scenarios/scri
 export interface SuiteTest extends TestName {
   /** The scenario that plays it. A workload, a size and the long run have none. */
   readonly scenario?: string
+  /** That scenario, if it is one of the definition. */
+  readonly own?: Scenario
   /** Default: that of its scenario. */
   readonly setup?: TestSetup
   /** The target of a fault, as its evidence names it. Default: any. */
@@ -31,7 +33,7 @@ export interface SuiteTest extends TestName {
   readonly sizes: readonly number[]
 }
 
-export interface InapplicableTest extends TestName {
+export interface InapplicableTest extends TestName, Pick<SuiteTest, 'own'> {
   readonly why: string
 }
 
@@ -99,10 +101,11 @@ function takesCues(workload: Workload): boolean {
 }
 
 function scenarioTests(basis: Basis): Candidate[] {
-  return Object.entries(allScenarios).map(([name, scenario]) => {
+  return Object.entries({ ...basis.ranges.subject.kind.scenarios, ...allScenarios }).map(([name, scenario]) => {
     const why = whyLeftOut(name, basis.ranges)
     const test = { kind: 'scenario', name } as const
-    return why === undefined ? placed({ ...test, scenario: name }, scenario, basis) : { ...test, why }
+    const candidate = why === undefined ? placed({ ...test, scenario: name }, scenario, basis) : { ...test, why }
+    return scenario.aim === undefined ? candidate : { ...candidate, own: scenario }
   })
 }
 
@@ -140,7 +143,12 @@ function workloadTests({ ranges }: Basis): Candidate[] {
   const { given, rareWorkloads, subject, workloads } = ranges
   const drawn = [...new Set([...workloads, ...rareWorkloads])]
   const excluded = Object.keys(subject.kind.vary?.exclude ?? {}).filter(
-    (name) => ![...drawn, longRun.name, ...Object.keys({ ...subject.known, ...scenariosByShownName })].includes(name),
+    (name) =>
+      ![
+        ...drawn,
+        longRun.name,
+        ...Object.keys({ ...subject.known, ...subject.kind.scenarios, ...scenariosByShownName }),
+      ].includes(name),
   )
   const sizes = preferred(usualSizes(ranges), { needs: [] }, ranges)
   return [

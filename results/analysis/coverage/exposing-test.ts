@@ -23,7 +23,8 @@ export function exposingTest(
 }
 
 /** The suite tests most faults with the scenario `single`. */
-function nameOf({ name, steps }: PlannedScenario): ExposingTest {
+function nameOf({ aim, name, steps }: PlannedScenario): ExposingTest {
+  if (aim !== undefined) return { kind: 'scenario', name, aim }
   if (name === longRun.name) return longRun
   const begins = steps.filter((step) => step.step === 'begin')
   const [only] = name === 'single' ? ownSteps([], begins) : []

@@ -43,6 +43,7 @@ const texts: Readonly<Record<string, string>> = {
   'late-vote': "votes arrive during the candidate's next election",
   'late-append': 'an append arrives after later ones',
   'late-snapshot': 'a snapshot arrives after its follower has caught up',
+  'earlier-life': "a leader's requests arrive after it has restarted and leads again, and it is then isolated",
   'late-ack': 'acknowledgements reach a replaced leader right after a read',
   'second-term': 'a re-elected leader gets acknowledgements of its earlier term',
   'figure-8': 'a leader returns with old entries, and is isolated at its first commit',

@@ -21,6 +21,8 @@ export type TestState = (typeof testStates)[number]
 export interface TestRow extends TestName {
   readonly mode: Mode
   readonly state: TestState
+  /** The summary of a user's scenario. */
+  readonly aim?: string
   /** Why it was not reached, or does not apply. A clause. */
   readonly why?: string
   /** The id of the run that has failed. */

@@ -213,6 +213,9 @@ function scenarioCounts(run: CountedRun, known: KnownScenarios): Named[] {
   return [...plays].flatMap(([play, faults]): Named[] => {
     const scenario = scenarioOf(list, play)
     if (scenario === undefined || scenario.isCutShort) return []
+    const vainWaits = vainWaitsIn(scenario.steps, faults[0]?.vainSteps)
+    // The later waits of a user's scenario depend on the first one that failed.
+    if (scenario.aim !== undefined && vainWaits.length > 0) return [[scenario.name, oneTry(false, vainWaits[0])]]
     const lacks = faults[0]?.lacks
     if (lacks === 'writes') return [[scenario.name, oneTry(false, 'the nodes stopped acknowledging its writes')]]
     if (lacks === 'aim') return [[scenario.name, oneTry(false, missedSnapshot)]]
@@ -220,7 +223,6 @@ function scenarioCounts(run: CountedRun, known: KnownScenarios): Named[] {
       return [[scenario.name, { ...oneTry(false, 'its writes led to no snapshot'), lacksSnapshot: true }]]
     const why = whyIneffective({ ...scenario, needs: known[scenario.name]?.needs ?? [] }, faults, run)
     const [aim, isShown] = [scenarioAims.get(scenario.name), run.outcome.audited?.plays?.[play]]
-    const vainWaits = vainWaitsIn(scenario.steps, faults[0]?.vainSteps)
     const countFor = (miss: string | undefined): Count => oneTry(miss === undefined, [miss, ...vainWaits].join('; '))
     if (aim === undefined) return [[scenario.name, countFor(why)]]
     if (isShown !== undefined) return [[scenario.name, countFor(isShown ? undefined : missedAimText(aim))]]
@@ -249,13 +251,15 @@ function whyIneffective(
     return evidence === undefined || tookEffect(evidence) ? [] : { step, evidence }
   })
   const awaited = scenario.steps.flatMap((step) => (step.step === 'held' ? step.fault : []))
-  if (idle.some(({ step }) => awaited.includes(step.as))) return 'the message that it waits for was not sent'
+  // A hold without receivers is not waited for, as when `elect` finds that its node leads.
+  if (idle.some(({ step, evidence }) => awaited.includes(step.as) && evidence.planned.target.from?.length !== 0))
+    return 'the message that it waits for was not sent'
   const own = ownSteps(scenario.needs.map(nameIn), begins)
   const missed = idle.find(
     ({ step, evidence }) => own.includes(step) && !mayBeIdle(step, evidence) && !isNeedless(evidence, run),
   )
   if (missed?.evidence.hasNoData) return noDataText
-  return missed && `its fault ${missed.step.fault} had no effect`
+  return missed && `${missed.step.source ?? `its fault ${missed.step.fault}`} had no effect`
 }
 
 /**

@@ -8,7 +8,8 @@ export function vainWaitsIn(steps: readonly Step[], indexes: readonly number[] =
   const begins = steps.filter((step) => step.step === 'begin')
   return indexes.flatMap((at) => {
     const step = steps[at]
-    return step && isAwaiting(step) ? `step ${at + 1} (${step.step}) waited in vain for ${awaitedBy(step, begins)}` : []
+    if (step === undefined || !isAwaiting(step)) return []
+    return `${step.source ?? `step ${at + 1} (${step.step})`} waited in vain for ${awaitedBy(step, begins)}`
   })
 }
 
@@ -21,7 +22,7 @@ function awaitedBy(step: AwaitingStep, begins: readonly BeginStep[]): string {
     case 'ready':
       return 'the nodes to restart'
     case 'election':
-      return 'a leader'
+      return step.outside.length === 0 ? 'a leader' : 'a chosen node to win an election'
     case 'failover':
       return 'another leader to acknowledge a write'
     case 'writes':

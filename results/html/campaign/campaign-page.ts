@@ -179,7 +179,7 @@ function suitePanels({ runs, tests = [] }: CampaignSummary, links: Links): Part 
           html`<code>${testTitle(test)}</code>`,
           test.state,
           detail,
-          test.kind === 'scenario' ? scenarioText(test.name) : '',
+          test.kind === 'scenario' ? (test.aim ?? scenarioText(test.name)) : '',
         ]
       })
     const heading = `The suite ${mode === 'sim' ? 'in simulation' : 'on real processes'}: ${stateCountsText(own)}`

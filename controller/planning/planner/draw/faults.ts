@@ -65,6 +65,7 @@ export function drawNemesis(ranges: Ranges, { hasChanges, pick, random }: Draw, 
     nodes: plan.system.nodes,
     durationMs: plan.durationMs,
     only: ranges.onlyScenarios,
+    own: ranges.subject.kind.scenarios,
     deck: ranges.deck,
     order: ranges.order,
     opener: ranges.opener,
@@ -149,7 +150,7 @@ function drawAsScenarios(options: NemesisOptions): Pick<Plan, 'faults' | 'scenar
     requestFaults: faults.includes('weather:slow') ? options.requestFaults : [],
     random: random.fork('scenarios'),
   })
-  const needsRestart = scenarios.list.some(({ name }) => scenarioNamed(name).needsFinalRestart)
+  const needsRestart = scenarios.list.some(({ name }) => scenarioNamed(name, options.own).needsFinalRestart)
   return { faults: needsRestart ? [finalRestart(durationMs)] : [], scenarios }
 }
 

@@ -137,7 +137,7 @@ function withDrawnTasks(plan: Plan, { faults, random }: TaskOptions): Plan {
   const calm = random.fork('calm')
   const opening = drawTasks([...(calm.chance(0.3) ? (['idle'] as const) : []), 'leader-away', 'followers-away'], calm)
   const checked = (scenario: PlannedScenario): PlannedScenario => {
-    const { checks } = scenarioNamed(scenario.name)
+    const checks = scenario.aim === undefined ? scenarioNamed(scenario.name).checks : undefined
     if (checks === undefined) return { ...scenario, examination: after(scenario.id) }
     return { ...scenario, examination: [...drawTasks(checks, random.fork(scenario.id)), catchUp], keepsCheck: true }
   }

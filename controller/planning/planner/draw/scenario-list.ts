@@ -6,7 +6,13 @@ import type { Scenarios, Step } from '../../../../nemesis/plan/scenario.ts'
 import { isExtra, isMembership, parseFault } from '../../../../nemesis/registry.ts'
 import type { Pacing } from '../ranges/ranges.ts'
 import { single } from '../scenarios/basic-scenarios.ts'
-import { allScenarios, generalScenarios, scenarioNamed, whyUnplayable } from '../scenarios/scenarios.ts'
+import {
+  allScenarios,
+  generalScenarios,
+  type OwnScenarios,
+  scenarioNamed,
+  whyUnplayable,
+} from '../scenarios/scenarios.ts'
 import { allows, type Scenario, Script, type ScriptOptions } from '../scenarios/script.ts'
 
 export interface DrawScenariosOptions extends ScriptOptions, Pacing {
@@ -20,6 +26,8 @@ export interface DrawScenariosOptions extends ScriptOptions, Pacing {
   readonly deck?: readonly string[]
   /** The names of the only scenarios that are dealt, each equally often. */
   readonly only?: readonly string[] | undefined
+  /** Those of the definition. They are dealt only if `only` or `first` names them. */
+  readonly own?: OwnScenarios | undefined
   /** The scenarios that come first, in this order. The name of a fault stands for a scenario with only that fault. */
   readonly first?: readonly string[] | undefined
   /** Faults that overlap the steps of scenarios, as own faults do. Default: none. */
@@ -45,7 +53,7 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const { deck = generalScenarios, durationMs, faultLengthMs = 2000, faults, nodes, only, random } = options
   const { calmMs, healthyWrites, isDrill, opener, order } = options
   const count = Math.min(mostScenarios, Math.ceil(durationMs / faultLengthMs))
-  const possible = Object.entries(allScenarios).filter(
+  const possible = Object.entries({ ...allScenarios, ...options.own }).filter(
     ([, scenario]) => !whyUnplayable(scenario, { nodes, hasFault: (fault) => allows(faults, fault) }),
   )
   const open = possible.filter(([name]) => deck.includes(name))
@@ -69,6 +77,7 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const written = cards.map((card, at) => ({
     id: `s${at + 1}`,
     name: card[0],
+    ...(card[1].aim && { aim: card[1].aim }),
     steps: reachableSteps(card, at, options),
   }))
   const reachable = written.filter(({ steps }) => !waitsInVain(steps, options))
@@ -128,7 +137,7 @@ function stepsOf(
 
 /** `name` is that of a scenario, or one of the faults. */
 function cardFor(name: string, options: DrawScenariosOptions): Card {
-  if (!options.faults.includes(name)) return [name, scenarioNamed(name)]
+  if (!options.faults.includes(name)) return [name, scenarioNamed(name, options.own)]
   // Unlike a single request, this scenario waits until the change is complete.
   if (name === 'membership' && isMembership(name, options)) return ['turnover', scenarioNamed('turnover')]
   return ['single', { needs: [name], write: (s) => single(s, name) }]

@@ -6,7 +6,7 @@ import type { Workload } from '../../../../workloads/definition/workload.ts'
 import { largestCluster, type Subject, supportOf, type WhyNot } from '../../inputs/subject.ts'
 import { checkedSystem } from '../../inputs/validate.ts'
 import { minNodesOf, scenarioNamed } from '../scenarios/scenarios.ts'
-import { allows } from '../scenarios/script.ts'
+import { allows, type Scenario } from '../scenarios/script.ts'
 import { keepsToDefaults } from './candidates.ts'
 import type { Ranges, WantedFaults } from './ranges.ts'
 
@@ -26,9 +26,9 @@ export function wantedFaults(
   const first = (given.startsWith ?? []).filter((name) => isFault(name, subject))
   const needed = [
     ...first.map((name) => choiceFor(name, wanted.names)),
-    ...namedScenarios(ranges).flatMap((name) => scenarioNamed(name).needs),
+    ...namedScenarios(ranges).flatMap(([, { needs }]) => needs),
   ]
-  const uses = namedScenarios(ranges).flatMap((name) => scenarioNamed(name).uses ?? [])
+  const uses = namedScenarios(ranges).flatMap(([, { uses = [] }]) => uses)
   const kept = [...(wanted.kept ?? []), ...addable(uses, ranges, workload)]
   const names = withFaults(wanted.names, [...needed, ...addable(uses, ranges, workload)])
   if (given.faults === undefined || names.length === given.faults.length) return { ...wanted, names, needed, kept }
@@ -98,7 +98,7 @@ export function highestNamedNode(faults: readonly string[]): number {
 }
 
 export function fewestNodes(ranges: Ranges): number {
-  return Math.max(1, ...namedScenarios(ranges).map((name) => minNodesOf(scenarioNamed(name))))
+  return Math.max(1, ...namedScenarios(ranges).map(([, scenario]) => minNodesOf(scenario)))
 }
 
 /** Whether a cluster of this size allows the scenarios and faults that the user has named. */
@@ -110,7 +110,7 @@ export function fits(ranges: Ranges, nodes: number): boolean {
 }
 
 export function refuseSmallCluster(ranges: Ranges, nodes: number): void {
-  const name = namedScenarios(ranges).find((each) => minNodesOf(scenarioNamed(each)) > nodes)
+  const [name] = namedScenarios(ranges).find(([, scenario]) => minNodesOf(scenario) > nodes) ?? []
   if (name === undefined) return
   const fewest = fewestNodes(ranges)
   throw new UsageError({
@@ -120,6 +120,7 @@ export function refuseSmallCluster(ranges: Ranges, nodes: number): void {
   })
 }
 
-function namedScenarios({ given, subject }: Ranges): string[] {
-  return [...(given.scenarios ?? []), ...(given.startsWith ?? []).filter((name) => !isFault(name, subject))]
+function namedScenarios({ given, subject }: Ranges): [name: string, scenario: Scenario][] {
+  const names = [...(given.scenarios ?? []), ...(given.startsWith ?? []).filter((name) => !isFault(name, subject))]
+  return names.map((name) => [name, scenarioNamed(name, subject.kind.scenarios)])
 }

@@ -119,11 +119,11 @@ export function rangesOf(subject: Subject, given: PlanOptions, isVaried: boolean
 }
 
 /** Throws a `UsageError` for an unknown scenario, or if the run may have none. */
-function scenarioRanges({ known }: Subject, given: PlanOptions): Partial<FaultRanges> {
+function scenarioRanges({ kind, known }: Subject, given: PlanOptions): Partial<FaultRanges> {
   const { hasScenarios, scenarios = [], startsWith = [] } = given
-  for (const name of scenarios) scenarioNamed(name)
+  for (const name of scenarios) scenarioNamed(name, kind.scenarios)
   const first = startsWith.filter((name) => !Object.hasOwn(known, nameIn(name)))
-  for (const name of first) scenarioNamed(name, known)
+  for (const name of first) scenarioNamed(name, kind.scenarios, known)
   const [named] = [...scenarios, ...first]
   if (named === undefined) return {}
   if (hasScenarios === false) {
@@ -294,6 +294,7 @@ function refuseUnknownNames(
   const excludable = {
     ...faults,
     ...scenariosByShownName,
+    ...kind.scenarios,
     [longRun.name]: longRun,
     ...Object.fromEntries([...named, ...all.map(({ name }) => name)].map((name) => [name, name])),
   }

@@ -142,6 +142,42 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
   },
 }
 
+/** Only the suite and `--scenario` play these. */
+export const earlierLifeScenarios: Readonly<Record<string, Scenario>> = {
+  /** Requests of a leader arrive when it has restarted and leads again. Their replies must not count in the new term. */
+  'earlier-life': {
+    needs: [...needs, 'kill'],
+    keepsLinks: true,
+    needsCues: true,
+    test: { rank: 4 },
+    write(s) {
+      s.silence()
+      // Counters that begin at 0 in each process are then ahead of those of the next one.
+      s.fillInBursts(60, [], 1)
+      const leader = s.choose('leader')
+      const confirmation = s.hold('first', 'any', leader)
+      s.read(leader)
+      s.held(confirmation)
+      const append = s.hold('first', 'entries', leader)
+      s.write(leader)
+      s.held(append)
+      s.wait(0.02)
+      s.endSoon(s.hit('kill', leader))
+      s.ready(leader)
+      s.elect(leader)
+      s.fill(1)
+      s.end(confirmation)
+      s.end(append)
+      s.wait(0.1)
+      s.hit('partition', leader)
+      s.write(leader)
+      s.failover([leader])
+      s.read(leader)
+      s.wait(0.2)
+    },
+  },
+}
+
 export function writeAtSuccessor(s: Script, old: Label): void {
   s.election([old])
   s.write(s.choose('leader', 1, [old]), 1)

@@ -25,7 +25,7 @@ import { basicScenarios } from './basic-scenarios.ts'
 import { changeScenarios, smallClusterScenarios } from './change-scenarios.ts'
 import { diskErrorScenarios } from './disk-error-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
-import { lateScenarios } from './late-scenarios.ts'
+import { earlierLifeScenarios, lateScenarios } from './late-scenarios.ts'
 import { lifeScenarios } from './life-scenarios.ts'
 import { loadScenarios } from './load-scenarios.ts'
 import { followerScenarios, leaderScenarios } from './role-scenarios.ts'
@@ -55,6 +55,7 @@ export const allScenarios: Readonly<Record<string, Scenario>> = {
   ...drawnScenarios,
   ...diskErrorScenarios,
   ...loadScenarios,
+  ...earlierLifeScenarios,
 }
 
 /** The scenarios of a run that names none, and has no profile. */
@@ -64,14 +65,16 @@ export const scenariosByShownName = Object.fromEntries(
   Object.entries(allScenarios).map(([name, scenario]) => [shownScenarioName(name), scenario]),
 )
 
+/** The scenarios of a definition, by their names. */
+export type OwnScenarios = Readonly<Record<string, Scenario>>
+
 /** Throws a `UsageError` for an unknown name. With `faults`, the error says that one of those would also do. */
-export function scenarioNamed(name: string, faults?: Readonly<Record<string, unknown>>): Scenario {
+export function scenarioNamed(name: string, own?: OwnScenarios, faults?: Readonly<Record<string, unknown>>): Scenario {
   const shown = shownScenarioName(name)
-  if (faults && !Object.hasOwn(scenariosByShownName, shown))
-    lookUp('scenario or fault', { ...scenariosByShownName, ...faults }, name, (similar) =>
-      setting('start-with', [similar]),
-    )
-  return lookUp('scenario', scenariosByShownName, shown, (similar) => setting('scenario', [similar]))
+  const known = { ...own, ...scenariosByShownName }
+  if (faults && !Object.hasOwn(known, shown))
+    lookUp('scenario or fault', { ...known, ...faults }, name, (similar) => setting('start-with', [similar]))
+  return lookUp('scenario', known, shown, (similar) => setting('scenario', [similar]))
 }
 
 export function minNodesOf({ minNodes = 3 }: Pick<Scenario, 'minNodes'>): number {

@@ -5,7 +5,7 @@ import { drawTarget, type MemberChange } from '../../../../cluster/interfaces/fa
 import type { Place, Target } from '../../../../cluster/interfaces/fault-target.ts'
 import type { HeldMessage, HoldExtent } from '../../../../cluster/interfaces/hold.ts'
 import type { FaultTask } from '../../../../nemesis/plan/liveness-check.ts'
-import type { FillStep, Label, Step } from '../../../../nemesis/plan/scenario.ts'
+import type { ChooseStep, ElectionStep, FillStep, Label, Step } from '../../../../nemesis/plan/scenario.ts'
 import { type FaultNames, nameIn, parseFault } from '../../../../nemesis/registry.ts'
 
 export interface ScriptOptions extends FaultNames {
@@ -33,6 +33,8 @@ export interface TestFacts {
 const writesForSnapshot = { unreported: 2100, reported: 10_500 }
 
 export interface Scenario {
+  /** Only for a user's scenario: its summary. */
+  readonly aim?: string
   /** The faults that it cannot do without. */
   readonly needs: readonly string[]
   /** Further faults that it uses if the run has them. A run of a profile gets them. Default: none. */
@@ -134,15 +136,19 @@ export class Script {
     return this.has('power') ? 'power' : 'kill'
   }
 
-  choose(role: 'leader' | 'follower', count: number, outside: readonly Label[] = []): Label {
-    const as = `${role}${this.steps.filter((step) => step.step === 'choose' && step.role === role).length + 1}`
-    this.steps.push({ step: 'choose', as, role, count, outside, draw: this.random.uint32() })
-    return as
+  /** Names nodes by the role that they have at this step. The nodes of `outside` are not chosen. */
+  choose(role: 'leader' | 'follower', count = 1, outside: readonly Label[] = []): Label {
+    return this.#choose({ role, count, outside })
+  }
+
+  /** Names all nodes but these. */
+  others(...outside: readonly Label[]): Label {
+    return this.choose('follower', this.nodes, outside)
   }
 
   /** Begins a fault on chosen nodes. Returns the name for `end`. */
   hit(fault: string, on: Label, from?: Label, { isLossy = false } = {}): string {
-    const { fixed, name } = parseFault(fault)
+    const { fixed, name } = parseFault(fault, this.#options)
     return this.#begin(
       name,
       { pick: fixed.pick ?? 'these', draw: this.random.uint32(), ...(isLossy && { isLossy }) },
@@ -194,6 +200,7 @@ export class Script {
     if (waits.length > 0) this.steps.splice(this.random.pick(waits), 0, ...this.steps.splice(-1))
   }
 
+  /** Ends a fault. Killed nodes restart, and held messages arrive. */
   end(fault: string): void {
     this.steps.push({ step: 'end', fault })
   }
@@ -214,7 +221,7 @@ export class Script {
   }
 
   /** Waits for a random time between these multiples of the failover time. */
-  wait(min: number, max: number, atLeastMs?: number): void {
+  wait(min: number, max = min, atLeastMs?: number): void {
     this.steps.push({
       step: 'wait',
       failovers: this.random.between(Math.round(min * 100), Math.round(max * 100)) / 100,
@@ -226,8 +233,8 @@ export class Script {
     if (count > 0) this.steps.push({ step: 'writes', count, outside, failovers })
   }
 
-  /** Stops early if the disk fault has struck a call. */
-  fill(count: number, outside: readonly Label[], fault?: string): void {
+  /** Writes at the leader until so many writes are acknowledged. Stops early if the disk fault has struck a call. */
+  fill(count: number, outside: readonly Label[] = [], fault?: string): void {
     this.steps.push({ step: 'fill', count, outside, ...(fault && { fault }) })
   }
 
@@ -241,8 +248,9 @@ export class Script {
     this.steps.push({ step: 'fill', count, snapshotOf: node, ...step })
   }
 
+  /** Waits until another node than these leads, and has acknowledged a write. */
   failover(outside: readonly Label[]): void {
-    this.steps.push({ step: 'failover', outside })
+    this.steps.push({ step: 'failover', outside, ...(this.#isSilent && { sendsWrites: true }) })
   }
 
   /** Begins to hold messages of the senders. Default: those to all other nodes. */
@@ -285,6 +293,7 @@ export class Script {
     )
   }
 
+  /** The ordinary clients begin no operation until `resume`. */
   silence(): void {
     this.steps.push({ step: 'silence' })
   }
@@ -293,7 +302,8 @@ export class Script {
     this.steps.push({ step: 'resume' })
   }
 
-  write(on: Label, count: number, timeoutMs?: number): void {
+  /** Sends writes to each of the nodes, and waits for no response. */
+  write(on: Label, count = 1, timeoutMs?: number): void {
     this.steps.push({ step: 'write', on, count, ...(timeoutMs !== undefined && { timeoutMs }) })
   }
 
@@ -305,7 +315,7 @@ export class Script {
     }
   }
 
-  /** Gives the read just enough time to arrive. */
+  /** Reads the key that was written last at each of the nodes. Gives the read just enough time to arrive. */
   read(on: Label): void {
     this.steps.push({ step: 'read', on })
     this.wait(0.03, 0.1)
@@ -337,6 +347,53 @@ export class Script {
     this.read(node)
     this.resume()
     this.writes(5, [old], 2)
+  }
+
+  /** Makes the node win an election, unless it leads already. */
+  elect(node: Label): void {
+    const wasSilent = this.#isSilent
+    this.silence()
+    this.#tryToElect(node, { failovers: 4, mayTimeOut: true })
+    // The node may have been behind, or its predecessor may have deposed it at once.
+    this.#tryToElect(node, { failovers: 8 })
+    if (!wasSilent) this.resume()
+  }
+
+  /**
+   * The node catches up, and then loses its leader first, while heartbeats keep the voters in their term. Without pre-vote,
+   * its first request wins. With pre-vote, the voters must lose the leader too, and their own requests are held.
+   * If the node leads, `old` is empty, so no message is held.
+   */
+  #tryToElect(node: Label, limit: Pick<ElectionStep, 'failovers' | 'mayTimeOut'>): void {
+    this.wait(0.2, 0.2, 300)
+    this.steps.push({ step: 'election', outside: [], ...limit })
+    const old = this.#choose({ role: 'leader', count: 1, outside: [node], mayBeEmpty: true })
+    const others = this.others(node)
+    const ack = this.hold('onward', 'ack', node, old)
+    this.held(ack, 6)
+    this.end(ack)
+    this.wait(0.1)
+    const holds = [
+      this.hold('each', 'candidacy', others),
+      this.hold('onward', 'any', old, node),
+      // A voter with a longer log would refuse.
+      this.hold('onward', 'entries', old, others),
+    ]
+    this.steps.push({ step: 'election', outside: [others], failovers: 1.5, mayTimeOut: true })
+    holds.push(this.hold('onward', 'any', old, others))
+    this.steps.push({ step: 'election', outside: [others], ...limit })
+    for (const hold of holds) this.end(hold)
+  }
+
+  get #isSilent(): boolean {
+    return this.steps.findLast(({ step }) => step === 'silence' || step === 'resume')?.step === 'silence'
+  }
+
+  #choose(step: Omit<ChooseStep, 'as' | 'draw' | 'step'>): Label {
+    const { role } = step
+    const as = `${role}${this.steps.filter((each) => each.step === 'choose' && each.role === role).length + 1}`
+    this.steps.push({ step: 'choose', as, ...step, draw: this.random.uint32() })
+    return as
   }
 
   #begin(fault: string, target: Target, nodes: { on?: Label; from?: Label } = {}): string {
