@@ -3,8 +3,11 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
+import { runsFor } from '../../controller/planning/suite/runs.ts'
+import { suiteOf } from '../../controller/planning/suite/suite.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { withEnd } from '../../nemesis/plan/plan.ts'
+import { stableLeader } from '../../results/analysis/coverage/suite-rows.ts'
 import { explanationOf } from '../../results/headline/headline.ts'
 
 const restartOfAll = '--nodes 3 --clients 3 --faults kill:all --scenario none --fault-length 1 --calm 20 --time 5'
@@ -49,12 +52,20 @@ test.each(['--audit', '--no-audit'])(
   },
 )
 
-test('a leader without heartbeats gives a hint', { tags: ['long'] }, async () => {
-  const [plan] = plansOf(
-    'kv.yaml --set traits=no-heartbeats --nodes 3 --faults pause:follower --time 5 --seed v6-plain-1',
-  )
-  const { outcome } = await runSimulated({ ...plan!, examination: [{ task: 'idle' }] })
-  expect(explanationOf(outcome)).toContain('a leader that sends no heartbeats')
+test.each([
+  ['no-heartbeats', /^No fault had begun. The cluster was idle .* `promises: { stableLeader: false }`/],
+  ['starves', /^No fault had begun. The cluster was serving requests/],
+  ['rotates', /^No fault had begun. The cluster was idle/],
+  ['hands-over', undefined],
+  ['priority+backoff+reconnect', undefined],
+])('the test stable-leader judges a store with the traits %s', { tags: ['slow'] }, async (traits, failure) => {
+  const system = join(import.meta.dirname, 'kv.yaml')
+  const suite = suiteOf({ system, systemOptions: { traits }, seed: 'v6-1', isSimulated: true })
+  const tests = suite.tests.filter(({ name }) => name === stableLeader.name)
+  const { outcome } = await runSimulated(runsFor(suite, tests, 'v6-1')[0]!.plan)
+  expect(outcome.examinations?.[0]?.busy).toBeDefined()
+  if (failure === undefined) return expect(outcome.outcome, explanationOf(outcome)).toBe('valid')
+  expect(outcome.problems).toMatchObject([{ cause: expect.stringMatching(failure), test: stableLeader }])
 })
 
 function plansOf(options: string) {

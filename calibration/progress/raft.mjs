@@ -8,11 +8,14 @@
 //   lazy-commit    the commit index travels only with the next entry
 //   forward        followers pass requests on to the leader
 //   spares         only n1 to n3 are members, and n1 leads the first term without an election
+//   hands-over     in the first 5 s, the successor of each leader replaces it
+//   rotates        that goes on for good, which needs `promises: { stableLeader: false }`
 // Broken:
 //   commit         a commit needs one node more than a majority
 //   elect          an election needs one vote more than a majority
 //   no-failover    a node that has followed a leader never stands for election, until it restarts
 //   no-heartbeats  an idle leader sends nothing
+//   starves        each entry postpones the heartbeat, and only heartbeats reset the election timer
 //   resets         after a restart, n1 resets the connection of each client
 //   refuses        after a restart, n1 refuses each client
 //
@@ -44,6 +47,7 @@ let votedFor = null
 let role = 'follower'
 let commitIndex = 0
 let electionTimer
+let leaderId
 let leaderAddress
 let hasFollowed = false
 /** The timeouts since the last message of a leader. */
@@ -99,6 +103,7 @@ function startElection() {
   term++
   votedFor = id
   role = 'candidate'
+  leaderId = undefined
   save()
   const request = { term, candidateId: id, lastLogIndex: log.length - 1, lastLogTerm: log.at(-1).term }
   let votes = 1
@@ -136,6 +141,7 @@ function propose(command, respond) {
   const index = log.push({ term, command }) - 1
   save(index)
   if (respond) waiting.set(log[index], respond)
+  if (has('starves')) heartbeats.refresh()
   peers.forEach(replicate)
 }
 
@@ -162,9 +168,10 @@ function appendEntries({ prevLogIndex, prevLogTerm, entries, leaderCommit, ...re
   if (request.term < term) return { term, success: false, commitIndex }
   role = 'follower'
   hasFollowed = true
+  leaderId = request.leaderId
   leaderAddress = request.address
   timeouts = 0
-  resetElectionTimer()
+  if (!has('starves') || entries.length === 0) resetElectionTimer()
   if (log[prevLogIndex]?.term !== prevLogTerm) return { term, success: false, commitIndex }
   const firstNew = entries.findIndex((entry, at) => log[prevLogIndex + 1 + at]?.term !== entry.term)
   if (firstNew !== -1) {
@@ -234,8 +241,13 @@ createServer(async (request, response) => {
   else await serve(body, respond)
 }).listen(Number(port), host)
 const isDue = (peer) => !has('no-heartbeats') || peer.nextIndex < log.length
-setInterval(() => peers.filter(isDue).forEach(replicate), electionMs / 10)
+const heartbeats = setInterval(() => peers.filter(isDue).forEach(replicate), electionMs / 10)
 resetElectionTimer()
+if (has('hands-over') || has('rotates')) {
+  const takeOver = () => leaderId === `n${(Number(id.slice(1)) % (peers.length + 1)) + 1}` && startElection()
+  const takeOvers = setInterval(takeOver, 700)
+  if (has('hands-over')) setTimeout(() => clearInterval(takeOvers), 5000)
+}
 if (has('spares') && id === 'n1' && term === 0) {
   term = 1
   votedFor = id

@@ -181,7 +181,7 @@ export const promises = object({
     v.optional(v.boolean()),
   ),
   stableLeader: described(
-    'A leader stays while it reaches a majority, as with pre-votes. Needs the terms of the leaders.',
+    'A leader stays while it reaches a majority, as with pre-votes. Needs the terms of the leaders. false also allows a simulated cluster without faults to change its leader.',
     v.optional(v.boolean()),
   ),
 })

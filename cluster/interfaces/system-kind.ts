@@ -98,7 +98,7 @@ export type Protocol = 'raft'
 export interface Promises {
   /** The partitions under which a connected majority acknowledges writes. Default: clean ones with `protocol: raft`. */
   readonly progress?: 'clean-partitions' | 'partial-partitions' | false | undefined
-  /** A leader stays while it reaches a majority, as with pre-votes. */
+  /** A leader stays while it reaches a majority, as with pre-votes. Default: only in a simulation without faults, with `protocol: raft`. */
   readonly stableLeader?: boolean | undefined
   /** All members apply every committed entry without any further request. */
   readonly catchesUpIdle?: boolean | undefined

@@ -101,7 +101,9 @@ function recoveryWaitsMs(outcome: Outcome): number[] {
   if (recovery === undefined) return []
   if (outcome.problems.some(({ type }) => type === 'recovery')) return [recovery.boundMs]
   const livenessCheckMs = livenessResults.map((each) =>
-    [...each.absences, each.idle ?? []].flat().reduce((left, part) => left - lengthMs(part), lengthMs(each)),
+    [...each.absences, each.idle ?? [], each.busy ?? []]
+      .flat()
+      .reduce((left, part) => left - lengthMs(part), lengthMs(each)),
   )
   return [recovery.caughtUpMs ?? recovery.servedMs ?? 0, recovery.slowReadsMs ?? 0, ...livenessCheckMs]
 }

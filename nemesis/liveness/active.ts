@@ -52,6 +52,7 @@ export class ActiveLivenessCheck {
   readonly context: Context
   readonly absences: Absence[] = []
   idle: Idleness | undefined
+  busy: LivenessResult['busy']
   /** The node that has lost its disk. */
   wiped: NodeId | undefined
   pace = 1
@@ -85,7 +86,7 @@ export class ActiveLivenessCheck {
 
   /** Ends its faults and requests, and lets the plan and the clients go on. */
   end(): LivenessResult {
-    const { absences, idle, nowUs: toUs, pace } = this
+    const { absences, busy, idle, nowUs: toUs, pace } = this
     for (const fault of this.#faults) fault.end()
     for (const cleanup of this.#cleanups) cleanup()
     return {
@@ -93,6 +94,7 @@ export class ActiveLivenessCheck {
       toUs,
       absences,
       ...(idle && { idle }),
+      ...(busy && { busy }),
       ...(this.isLast && { isLast: true }),
       ...(pace > 1 && { pace }),
     }

@@ -5,8 +5,8 @@ import { polling, type Waiting } from '../coroutine.ts'
 import { type Lag, lagFields } from '../recovery/lag.ts'
 import type { ActiveLivenessCheck, Context } from './active.ts'
 
-/** A cluster is idle for so many failovers. If it elects a leader, it is watched for longer. */
-const idleFailovers = { usual: 2.5, longest: 15 }
+/** A leader is watched for so many failovers. If the cluster elects another one, it is watched for longer. */
+const watchedFailovers = { usual: 2.5, longest: 15 }
 const statusTimeoutMs = 500
 const pollMs = { shortest: 20, longest: 500 }
 
@@ -53,21 +53,39 @@ export function* equalizeLogs(liveness: ActiveLivenessCheck): Waiting<boolean> {
 /** Records what a cluster with one leader does without any request. */
 export function* stayIdle(liveness: ActiveLivenessCheck): Waiting<boolean> {
   const { health, timeLimits, service, system } = liveness.context
-  if (service.needsClients || !(yield* polling(() => system.hasOneLeader?.() ?? true, timeLimits.stallMs))) return true
+  if (service.needsClients || !(yield* awaitOneLeader(liveness.context))) return true
   const [fromUs, changes] = [liveness.nowUs, health.changesOf(system.nodes)]
-  const { longest, usual } = idleFailovers
-  const periods = timeLimits.savesIdleTime ? Array<number>(longest / usual).fill(usual) : [usual, longest - usual]
-  for (const failovers of periods) {
-    const { elections } = health
-    yield { ms: failovers * timeLimits.idleFailoverMs }
-    if (health.elections === elections) break
-  }
+  yield* watchLeader(liveness.context)
   const isCompared = health.catchesUp && timeLimits.expectsIdleCatchUp && !health.hasLaggedIdle
   const limitMs = timeLimits.idleCatchUpMs(awayMs(liveness))
   const behind = isCompared ? yield* stillBehind(liveness, yield* highestApplied(system), limitMs) : []
   health.hasLaggedIdle ||= behind.length > 0
   if (health.changesOf(system.nodes) === changes) liveness.idle = { fromUs, toUs: liveness.nowUs, ...lagFields(behind) }
   return true
+}
+
+/** Records a period in which a cluster with one leader serves its clients. */
+export function* stayBusy(liveness: ActiveLivenessCheck): Waiting<boolean> {
+  const { health, system } = liveness.context
+  if (!(yield* awaitOneLeader(liveness.context))) return true
+  const [fromUs, changes] = [liveness.nowUs, health.changesOf(system.nodes)]
+  yield* liveness.withClients(watchLeader(liveness.context))
+  if (health.changesOf(system.nodes) === changes) liveness.busy = { fromUs, toUs: liveness.nowUs }
+  return true
+}
+
+function awaitOneLeader({ system, timeLimits }: Context): Waiting<boolean> {
+  return polling(() => system.hasOneLeader?.() ?? true, timeLimits.stallMs)
+}
+
+function* watchLeader({ health, timeLimits }: Context): Waiting {
+  const { longest, usual } = watchedFailovers
+  const periods = timeLimits.savesIdleTime ? Array<number>(longest / usual).fill(usual) : [usual, longest - usual]
+  for (const failovers of periods) {
+    const { elections } = health
+    yield { ms: failovers * timeLimits.idleFailoverMs }
+    if (health.elections === elections) break
+  }
 }
 
 /** A node may need as long to reconnect as it may have been away. */

@@ -14,7 +14,7 @@ import {
 import type { RunWait } from '../recovery/run-wait.ts'
 import { needFollowers, prolong, restartMajorities, takeBeside, takeFromCalm } from './absences.ts'
 import { ActiveLivenessCheck, type Context } from './active.ts'
-import { catchUp, stayIdle, unconfirmedFollowers } from './catch-up.ts'
+import { catchUp, stayBusy, stayIdle, unconfirmedFollowers } from './catch-up.ts'
 import { Health } from './health.ts'
 import { wipeMember } from './wipe.ts'
 
@@ -100,6 +100,7 @@ function* performAll(liveness: ActiveLivenessCheck, livenessCheck: LivenessCheck
 /** Returns whether the liveness check can go on. */
 function* perform(liveness: ActiveLivenessCheck, task: Task, { isCalm, faulted }: Occasion): Waiting<boolean> {
   if (task.task === 'idle') return yield* stayIdle(liveness)
+  if (task.task === 'busy') return yield* stayBusy(liveness)
   if (!('fault' in task))
     return (yield* catchUp(liveness)) && (task.using === undefined || (yield* needFollowers(liveness, task.using)))
   const members = membersOf(liveness.context.system, liveness.context.rotation)

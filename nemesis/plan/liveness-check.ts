@@ -12,9 +12,10 @@ export type Task = CalmTask | FaultTask
 /**
  * - `catch-up`: after one write to a new key, every member catches up. Each node is then read.
  * - `idle`: without any request, the leader stays and every member catches up.
+ * - `busy`: while the clients send their requests, the leader stays.
  */
 export interface CalmTask {
-  readonly task: 'catch-up' | 'idle'
+  readonly task: 'catch-up' | 'idle' | 'busy'
   /**
    * If the nodes do not report what they have applied, `catch-up` uses this fault to make each follower that may lag
    * necessary for a majority. Default: such followers are not checked.
@@ -59,6 +60,8 @@ interface Period {
 export interface LivenessResult extends Period {
   readonly absences: readonly Absence[]
   readonly idle?: Idleness
+  /** A period without faults, in which the clients have sent requests. */
+  readonly busy?: Period
   /** The system failed it, or did not recover. The main phase ended with it. */
   readonly isLast?: true
   /** From its end on, each second of the plan lasts this many seconds. Default: as before. */

@@ -77,7 +77,7 @@ const afterEvent = v.object({
   afterMs: v.pipe(v.number(), withinWeek),
 })
 
-const calmTasks = ['catch-up', 'idle']
+const calmTasks = ['catch-up', 'idle', 'busy']
 const faultOfTask = oneOf(['partition', 'kill', 'pause', 'power'])
 const calmTask = object({ task: oneOf(calmTasks), using: v.optional(faultOfTask) })
 const faultTask = object({

@@ -18,6 +18,7 @@ export function testLine(test: ExposingTest): string {
 export function aimOf({ aim, kind, name }: ExposingTest): string {
   if (kind === 'scenario') return aim ?? scenarioText(name)
   if (kind === 'fault') return builtInFaults[nameIn(name)]?.summary ?? ''
+  if (kind === 'leader') return 'a cluster without faults keeps its leader, both idle and under load'
   return kind === 'load'
     ? 'the cluster takes thousands of writes'
     : 'the cluster serves its clients, outside any scenario'

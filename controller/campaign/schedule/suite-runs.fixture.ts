@@ -20,6 +20,7 @@ export function passedRun({ plan, ...planned }: PlannedRun, whyMissed: WhyMissed
     ...emptyTally,
     runs: 1,
     operations: 2500,
+    hasWatchedLeader: true,
     faults: Object.fromEntries(faultsOf(plan).map(({ fault, target }) => [`${fault}:${target.pick}`, countOf(fault)])),
     scenarios: Object.fromEntries(plan.scenarios?.list.map(({ name }) => [name, countOf(name)]) ?? []),
     workloads: { [plan.workload.name]: { tries: 1, effects: 1 } },

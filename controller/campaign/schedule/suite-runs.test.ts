@@ -50,7 +50,7 @@ const statesOf = (suite: SuiteRuns, ...names: string[]) => names.map((name) => r
 
 test('a test that reaches its aim has passed after one run', () => {
   const suite = suiteWith({ faults: ['kill'] })
-  const titles = ['reboot', 'single', 'kill', 'register', 'long-run']
+  const titles = ['reboot', 'single', 'kill', 'register', 'long-run', 'stable-leader']
   expect(statesOf(suite, ...titles, 'pause')).toEqual([...titles.map(() => 'not run'), 'does not apply'])
   expect(play(suite, passedRun)).toHaveLength(1)
   expect(inState(suite.rows(), 'passed').map(({ name }) => name)).toEqual(titles)
@@ -277,10 +277,11 @@ test('a campaign does the runs of its suite before its seeds, and its summary ha
   expect(ids.map((id) => id.replace(/ \S+$/, ''))).toEqual([
     'simulated suite run',
     'simulated suite run',
+    'simulated suite run',
     'seed',
     'seed',
   ])
-  expect(inState(campaign.close().summary.tests ?? [], 'passed')).toHaveLength(5)
+  expect(inState(campaign.close().summary.tests ?? [], 'passed')).toHaveLength(6)
 })
 
 test.each([

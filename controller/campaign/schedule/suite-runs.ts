@@ -5,7 +5,13 @@
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import { countOf } from '../../../results/analysis/coverage/coverage.ts'
-import { longRun, type TestName, type TestRow, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
+import {
+  longRun,
+  stableLeader,
+  type TestName,
+  type TestRow,
+  testTitle,
+} from '../../../results/analysis/coverage/suite-rows.ts'
 import { type Count, emptyTally, type Tally, withTally } from '../../../results/analysis/coverage/tally.ts'
 import { isUnreadable } from '../../../results/analysis/coverage/triggers.ts'
 import { plural } from '../../../results/format/figures.ts'
@@ -190,6 +196,8 @@ function isLong(test: SuiteTest, tally: Tally): boolean {
 function countIn(tally: Tally, { kind, name, pick }: SuiteTest): Count {
   if (kind === longRun.kind && tally.operations < manyOperations)
     return { tries: tally.runs, effects: 0, why: `its run ended after ${plural(tally.operations, 'operation')}` }
+  if (kind === stableLeader.kind && !tally.hasWatchedLeader)
+    return { tries: tally.runs, effects: 0, why: 'the nodes never reported exactly one leader' }
   if (kind !== 'scenario' && kind !== 'fault') return { tries: tally.runs, effects: tally.runs }
   return countOf({ kind, name, ...(pick && { picks: [pick] }) }, tally)
 }

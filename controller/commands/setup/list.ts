@@ -13,6 +13,7 @@ import { systems } from '../../../cluster/systems/index.ts'
 import { builtInFaults } from '../../../nemesis/registry.ts'
 import { scenarioText, shownScenarioName } from '../../../results/analysis/coverage/scenario-texts.ts'
 import { applicable, inState, type TestRow, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
+import { aimOf } from '../../../results/headline/exposing-test.ts'
 import { workloads } from '../../../workloads/index.ts'
 import { suiteRuns } from '../../campaign/schedule/planned-runs.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
@@ -90,6 +91,7 @@ function suiteLines(system: string): string[] {
 
 function summaryOf({ aim, kind, name }: TestRow): string {
   if (kind === 'load') return 'one run has thousands of operations'
+  if (kind === 'leader') return aimOf({ kind, name })
   return kind === 'scenario' ? (aim ?? scenarioText(name)) : ''
 }
 

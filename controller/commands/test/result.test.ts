@@ -58,13 +58,14 @@ test('a correct store passes, and the result has each test, the seed and the fla
     { kind: 'fault', name: 'kill', mode: 'sim', state: 'passed' },
     { kind: 'workload', name: 'register', mode: 'sim', state: 'passed' },
     { kind: 'load', name: 'long-run', mode: 'sim', state: 'passed', operations: expect.any(Number) },
+    { kind: 'leader', name: 'stable-leader', mode: 'sim', state: 'passed' },
   ])
   const pause = { kind: 'fault', name: 'pause', mode: 'sim', state: 'does not apply', why: 'not in --faults' }
   expect(result.tests).toContainEqual(pause)
   expect(result.text).toMatch(
-    /^Passed: 5 of 5 tests reached their aims in 2 runs. \d,\d{3} operations succeeded, with \d,\d{3} in one run. The suite was narrowed by --faults.$/m,
+    /^Passed: 6 of 6 tests reached their aims in 3 runs. \d,\d{3} operations succeeded, with \d,\d{3} in one run. The suite was narrowed by --faults.$/m,
   )
-  expect(readFileSync(result.page ?? '', 'utf8')).toContain('The suite in simulation: 5 passed')
+  expect(readFileSync(result.page ?? '', 'utf8')).toContain('The suite in simulation: 6 passed')
 })
 
 test('a correct store passes without faults', async () => {

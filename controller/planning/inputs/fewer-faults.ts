@@ -2,7 +2,7 @@
 import type { LivenessCheck, Task } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { labelsOf, type PlannedScenario } from '../../../nemesis/plan/scenario.ts'
-import { longRun } from '../../../results/analysis/coverage/suite-rows.ts'
+import { longRun, stableLeader } from '../../../results/analysis/coverage/suite-rows.ts'
 
 /** Removes all faults of one kind, also from the scenarios and liveness checks. `hold:TARGET` removes only those holds. */
 export function withoutKind(whole: Plan, kind: string): Plan {
@@ -57,10 +57,10 @@ export function withTasks(plan: Plan, change: (livenessCheck: LivenessCheck) => 
   }
 }
 
-/** Replaces the scenarios with those of `all` that begin a fault. The long run has none, and stays for its writes. */
+/** Replaces the scenarios with those of `all` that begin a fault. The two tests that need none stay for their writes. */
 export function withOnlyScenarios({ scenarios, ...plan }: Plan, all: readonly PlannedScenario[]): Plan {
   const list = all.filter(({ name, steps }) =>
-    steps.some(({ step }) => step === (name === longRun.name ? 'fill' : 'begin')),
+    steps.some(({ step }) => step === (name === longRun.name || name === stableLeader.name ? 'fill' : 'begin')),
   )
   return scenarios && list.length > 0 ? { ...plan, scenarios: { ...scenarios, list } } : plan
 }

@@ -4,7 +4,7 @@ import { controlsOf } from '../../../cluster/interfaces/fault.ts'
 import { nodeNames, type Plan, withEnd } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import { isExtra, nameIn } from '../../../nemesis/registry.ts'
-import { longRun } from '../../../results/analysis/coverage/suite-rows.ts'
+import { longRun, stableLeader } from '../../../results/analysis/coverage/suite-rows.ts'
 import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import { workloadFor } from '../inputs/parts.ts'
 import { parseSeed } from '../inputs/seed.ts'
@@ -18,6 +18,7 @@ import type { Ranges } from '../planner/ranges/ranges.ts'
 import { single } from '../planner/scenarios/basic-scenarios.ts'
 import { allScenarios, scenarioNamed, whyUnplayable } from '../planner/scenarios/scenarios.ts'
 import { allows, type Scenario, type TestSetup } from '../planner/scenarios/script.ts'
+import { stableLeaderScenario, withFlawlessTiming } from './stable-leader.ts'
 import { type Suite, type SuiteTest, whyNoFault } from './suite.ts'
 
 interface Place {
@@ -46,6 +47,8 @@ const loads: Readonly<Partial<Record<TestSetup, Load>>> = {
   'long-log': { clients: 4, rate: 5, workload: 'register' },
   crowd: { clients: 40, rate: 20, workload: 'append' },
   'long-run': { clients: 8, rate: 50, workload: 'register' },
+  // Writes follow each other faster than the heartbeats of most stores.
+  'stable-leader': { clients: 4, rate: 20, workload: 'register' },
 }
 
 /** With bursts of one write, the reads and the other operations of the ordinary clients come between them. */
@@ -91,8 +94,8 @@ export function planFor(suite: Suite, tests: readonly SuiteTest[], place: Place)
   const mayTrace = tests.flatMap(needsOf).some((fault) => isTraced(fault, suite))
   const isUsable = (fault: string): boolean =>
     whyNoFault(ranges, fault, workload, place.nodes) === undefined && (mayTrace || !isTraced(fault, suite))
-  const isLongRun = tests[0]?.kind === longRun.kind
-  const list = isLongRun ? [longRunScenario] : scenariosOf(tests, { suite, ranges, settings, isUsable })
+  const faultless = [longRunScenario, stableLeaderScenario].find(({ name }) => name === tests[0]?.setup)
+  const list = faultless ? [faultless] : scenariosOf(tests, { suite, ranges, settings, isUsable })
   const plan: Plan = {
     ...drawClients(ranges, settings, pick),
     ...(world && { world }),
@@ -111,6 +114,7 @@ export function planFor(suite: Suite, tests: readonly SuiteTest[], place: Place)
       },
     }),
   }
+  if (tests[0]?.kind === stableLeader.kind) return withAudit(withFlawlessTiming(plan), subject, given.isAudited)
   const checked = withNeededFollowers(withLivenessChecks(plan, ranges, seed), ranges)
   // The calm cluster is the same in each run, so only one checks it in full. The others measure a failover.
   const opening = checked.examination?.filter(({ task }) => task === 'leader-away')

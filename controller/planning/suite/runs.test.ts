@@ -24,7 +24,8 @@ function runsOf(options: Partial<PlanOptions>, seed = '1'): SuiteRun[] {
 function plays(plan: Plan, { kind, name, pick, setup, sizes }: SuiteTest): boolean {
   if (setup === 'payloads') return plan.workload.options.payloads === 'all'
   if (!sizes.includes(plan.system.nodes) && kind !== 'workload') return false
-  if (kind === 'scenario' || kind === 'load') return plan.scenarios?.list.some((each) => each.name === name) ?? false
+  if (['scenario', 'load', 'leader'].includes(kind))
+    return plan.scenarios?.list.some((each) => each.name === name) ?? false
   if (kind === 'fault')
     return faultsOf(plan).some(({ fault, target }) => fault === nameIn(name) && (pick ?? target.pick) === target.pick)
   return name === (kind === 'nodes' ? String(plan.system.nodes) : plan.workload.name)

@@ -4,6 +4,7 @@
  */
 import { seededRandom } from '../../../cluster/base/random.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { stableLeader } from '../../../results/analysis/coverage/suite-rows.ts'
 import { seedAfter } from '../inputs/seed.ts'
 import { declaredBy, isTraced, needsOf, planFor } from './plan.ts'
 import type { Suite, SuiteTest } from './suite.ts'
@@ -15,6 +16,8 @@ export interface SuiteRun {
 
 /** More plays in one run would leave cores idle, and make its failure slow to repeat. */
 const mostPlays = 8
+/** The runs before the test `stable-leader`. */
+const firstRuns = 3
 
 /** The runs that play these tests, with consecutive seeds from `firstSeed`. Those that most often fail come first. */
 export function runsFor(suite: Suite, tests: readonly SuiteTest[], firstSeed: string): SuiteRun[] {
@@ -31,9 +34,12 @@ export function runsFor(suite: Suite, tests: readonly SuiteTest[], firstSeed: st
     const nodes = [sizes[0], ...sizes][at % (sizes.length + 1)] ?? 1
     runs.push({ tests: batch, plan: planFor(suite, batch, { seed: seedAfter(firstSeed, at), nodes, at }) })
   }
-  batches.forEach(add)
-  for (const test of tests.filter(({ scenario }) => scenario === undefined)) {
-    const run = runs.find(
+  // Most bugs show in the first runs. But the later tests would miss their aims under a leader that keeps changing.
+  const stable = tests.filter(({ kind }) => kind === stableLeader.kind)
+  batches.toSpliced(firstRuns, 0, ...stable.map((test) => [test])).forEach(add)
+  const shared = (): typeof runs => runs.filter(({ tests: [first] }) => first?.kind !== stableLeader.kind)
+  for (const test of tests.filter((test) => test.scenario === undefined && !stable.includes(test))) {
+    const run = shared().find(
       ({ plan }) => test.name === String(test.kind === 'nodes' ? plan.system.nodes : plan.workload.name),
     )
     if (run) run.tests.push(test)

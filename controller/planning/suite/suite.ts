@@ -1,12 +1,12 @@
 /**
  * The suite of a definition: a test for each scenario, each kind of fault, each workload and each size of the cluster,
- * and one for a long run.
+ * one for a long run, and one for a stable leader.
  * Scenarios and faults declare what their tests need, so this file names none of them. `runs.ts` deals the tests to runs.
  */
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { changes, isExtra, nameIn, parseFault, restartFaults } from '../../../nemesis/registry.ts'
 import { shownScenarioName } from '../../../results/analysis/coverage/scenario-texts.ts'
-import { longRun, type TestName } from '../../../results/analysis/coverage/suite-rows.ts'
+import { longRun, stableLeader, type TestName } from '../../../results/analysis/coverage/suite-rows.ts'
 import { keyRequestsOf } from '../../../workloads/clients/cues.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import type { PlanOptions } from '../inputs/options.ts'
@@ -19,9 +19,10 @@ import { addable, highestNamedNode, wantedFaults } from '../planner/ranges/needs
 import { type Ranges, rangesOf } from '../planner/ranges/ranges.ts'
 import { allScenarios, generalScenarios, minNodesOf, scenariosByShownName } from '../planner/scenarios/scenarios.ts'
 import { allows, type Scenario, type TestSetup } from '../planner/scenarios/script.ts'
+import { whyNoStableLeader } from './stable-leader.ts'
 
 export interface SuiteTest extends TestName {
-  /** The scenario that plays it. A workload, a size and the long run have none. */
+  /** The scenario that plays it. A workload, a size, the long run and the stable leader have none. */
   readonly scenario?: string
   /** That scenario, if it is one of the definition. */
   readonly own?: Scenario
@@ -61,7 +62,8 @@ export function suiteOf(given: PlanOptions): Suite {
   const basis = { ranges, workloads: mainWorkloads(ranges) }
   const scenarios = scenarioTests(basis)
   const workloads = [...workloadTests(basis), ...payloadTests(basis, scenarios)]
-  const candidates = [...scenarios, ...faultTests(basis), ...workloads, ...sizeTests(basis), longRunTest(basis)]
+  const faultless = [longRunTest(basis), stableLeaderTest(basis)]
+  const candidates = [...scenarios, ...faultTests(basis), ...workloads, ...sizeTests(basis), ...faultless]
   return {
     ...basis,
     tests: candidates.filter((test) => 'sizes' in test),
@@ -147,6 +149,7 @@ function workloadTests({ ranges }: Basis): Candidate[] {
       ![
         ...drawn,
         longRun.name,
+        stableLeader.name,
         ...Object.keys({ ...subject.known, ...subject.kind.scenarios, ...scenariosByShownName }),
       ].includes(name),
   )
@@ -176,6 +179,13 @@ function longRunTest({ ranges }: Basis): Candidate {
   if (ranges.given.scenarios) return { ...longRun, why: notNamed }
   if (ranges.isExcluded(longRun.name)) return { ...longRun, why: 'vary excludes it' }
   return { ...longRun, setup: 'long-run', sizes: preferred(usualSizes(ranges), { needs: [] }, ranges).slice(0, 1) }
+}
+
+function stableLeaderTest({ ranges }: Basis): Candidate {
+  const why = ranges.given.scenarios ? notNamed : whyNoStableLeader(ranges)
+  const sizes = preferred(usualSizes(ranges), { needs: [] }, ranges).filter((size) => size > 1)
+  if (why !== undefined || sizes.length === 0) return { ...stableLeader, why: why ?? 'it needs several nodes' }
+  return { ...stableLeader, setup: 'stable-leader', sizes: sizes.slice(0, 1) }
 }
 
 function usualSizes(ranges: Ranges): number[] {

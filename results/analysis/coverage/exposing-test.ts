@@ -2,7 +2,7 @@
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { BegunScenario, PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import type { ExposingTest, Problem } from '../../store/outcome.ts'
-import { longRun } from './suite-rows.ts'
+import { longRun, stableLeader } from './suite-rows.ts'
 import { ownSteps } from './tally.ts'
 
 /**
@@ -26,6 +26,7 @@ export function exposingTest(
 function nameOf({ aim, name, steps }: PlannedScenario): ExposingTest {
   if (aim !== undefined) return { kind: 'scenario', name, aim }
   if (name === longRun.name) return longRun
+  if (name === stableLeader.name) return stableLeader
   const begins = steps.filter((step) => step.step === 'begin')
   const [only] = name === 'single' ? ownSteps([], begins) : []
   return only ? { kind: 'fault', name: `${only.fault}:${only.target.pick}` } : { kind: 'scenario', name }

@@ -3,8 +3,8 @@ import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { shownScenarioName } from './scenario-texts.ts'
 
 export interface TestName {
-  /** A `finding` reruns the plans with which it has failed. `nodes` is a size of the cluster. `load` is `longRun`. */
-  readonly kind: 'finding' | 'scenario' | 'fault' | 'workload' | 'nodes' | 'load'
+  /** A `finding` reruns the plans with which it has failed. `nodes` is a size of the cluster. `load` is `longRun`, and `leader` is `stableLeader`. */
+  readonly kind: 'finding' | 'scenario' | 'fault' | 'workload' | 'nodes' | 'load' | 'leader'
   /** A fault may have its target: `disk:full`. */
   readonly name: string
 }
@@ -34,6 +34,9 @@ export interface TestRow extends TestName {
 /** The test of each suite whose aim is one run with thousands of operations. */
 export const longRun = { kind: 'load', name: 'long-run' } as const satisfies TestName
 
+/** The test in which a simulated cluster of Raft has no fault, and must keep its leader. */
+export const stableLeader = { kind: 'leader', name: 'stable-leader' } as const satisfies TestName
+
 /** A suite in which a larger share is not reached decides nothing. */
 const mostUnreached = 1 / 5
 
@@ -59,7 +62,7 @@ export function applicable(rows: readonly TestRow[]): TestRow[] {
 
 /** `lagging-majority`, `fault kill`, `workload append`, `nodes 5`. */
 export function testTitle({ kind, name }: TestName): string {
-  if (kind === longRun.kind) return name
+  if (kind === longRun.kind || kind === stableLeader.kind) return name
   return kind === 'scenario' ? shownScenarioName(name) : `${kind} ${name}`
 }
 

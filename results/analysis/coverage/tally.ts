@@ -44,6 +44,8 @@ export interface Tally {
   readonly diskSteps?: FaultEvidence['diskSteps']
   /** A power cut has kept data that may not have been synced. */
   readonly hasSparedFiles?: true
+  /** A liveness check has watched the leader under load. Sums leave it out. */
+  readonly hasWatchedLeader?: true
 }
 
 type Counts = Readonly<Record<string, Count>>
@@ -104,6 +106,7 @@ export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
     ...(audited && { understood: audited.understood, checkedRules: checkedRulesOf(audited) }),
     ...allDiskSteps(run.evidence),
     ...(run.evidence.some(({ loss }) => loss?.hasSparedFiles) && { hasSparedFiles: true }),
+    ...(run.outcome.examinations?.some(({ busy }) => busy) && { hasWatchedLeader: true }),
   }
 }
 

@@ -44,6 +44,7 @@ const verbs: Readonly<Record<string, string>> = {
 }
 
 function taskText(task: Task): string {
+  if (task.task === 'busy') return 'Let the clients send requests for some seconds, and stop them again.'
   if (!('fault' in task))
     return task.task === 'idle'
       ? 'Leave the cluster idle for some seconds.'

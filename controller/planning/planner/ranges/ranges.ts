@@ -7,7 +7,7 @@ import type { RunSettings, Variations } from '../../../../cluster/base/settings.
 import { lookUp, setting, UsageError } from '../../../../cluster/base/usage.ts'
 import type { SearchRanges } from '../../../../cluster/interfaces/runtime.ts'
 import { changes, nameIn } from '../../../../nemesis/registry.ts'
-import { longRun } from '../../../../results/analysis/coverage/suite-rows.ts'
+import { longRun, stableLeader } from '../../../../results/analysis/coverage/suite-rows.ts'
 import type { Workload } from '../../../../workloads/definition/workload.ts'
 import { workloads } from '../../../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../../inputs/options.ts'
@@ -296,6 +296,7 @@ function refuseUnknownNames(
     ...scenariosByShownName,
     ...kind.scenarios,
     [longRun.name]: longRun,
+    [stableLeader.name]: stableLeader,
     ...Object.fromEntries([...named, ...all.map(({ name }) => name)].map((name) => [name, name])),
   }
   for (const name of Object.keys(vary.exclude ?? {})) lookUp('workload, fault or scenario', excludable, name, String)

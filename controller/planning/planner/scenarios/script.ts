@@ -67,7 +67,7 @@ export interface Scenario {
 }
 
 /** The clusters and clients that some tests need. `../../suite/plan.ts` has their settings. */
-export type TestSetup = 'even' | 'payloads' | 'crowd' | 'long-log' | 'long-run'
+export type TestSetup = 'even' | 'payloads' | 'crowd' | 'long-log' | 'long-run' | 'stable-leader'
 
 /** A target of the fault `disk`, and the call that it strikes. */
 export type DiskStrike = Pick<Target, 'pick' | 'call' | 'nth' | 'sparesLog'>

@@ -1,14 +1,10 @@
-/** Judges what a cluster did while it had neither faults nor requests. Without a promise, that gives only hints. */
+/** Judges whether the nodes caught up while they had neither faults nor requests. Without a promise, that gives only hints. */
 import type { Idleness } from '../../../../nemesis/plan/liveness-check.ts'
-import { electionsOf } from '../../../../results/analysis/timeline/reigns.ts'
 import { duration, moment } from '../../../../results/format/figures.ts'
-import { noticeableLagMs, type Problem, type Warning } from '../../../../results/store/outcome.ts'
+import type { Problem, Warning } from '../../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../../results/store/problems.ts'
 import type { Promising } from './exemptions.ts'
 import type { RunPeriods } from './periods.ts'
-
-/** One election may have been under way when the faults ended, and its loser may start another. */
-const manyElections = 3
 
 export function judgeIdleLag({ idle }: RunPeriods, { promises = {} }: Promising): (Problem | Warning)[] {
   const lagging = idle.find(({ wiped }) => wiped) ?? idle.find(({ behind }) => behind.length > 0)
@@ -21,26 +17,6 @@ export function judgeIdleLag({ idle }: RunPeriods, { promises = {} }: Promising)
   const guarantee = `${wiped === undefined ? 'all members catch' : 'an empty member catches'} up without further requests`
   return [
     anomalyProblem({ key: '', class: 'idle lag', sentence, core: [], guarantee, confirmed: false }, [lagging.toUs]),
-  ]
-}
-
-export function judgeIdleElections(
-  { idle, lagMs = 0, reigns }: RunPeriods,
-  { promises = {}, protocol }: Promising,
-): (Problem | Warning)[] {
-  if (!(promises.stableLeader ?? protocol === 'raft')) return []
-  const timesIn = ({ fromUs, toUs }: Idleness): number[] =>
-    electionsOf(reigns).flatMap(({ timeUs }) => (fromUs < timeUs && timeUs < toUs ? timeUs : []))
-  const restless = idle.find((each) => timesIn(each).length >= manyElections)
-  if (restless === undefined) return []
-  const timesUs = timesIn(restless)
-  const sentence = `${idleText(restless)}, and elected a leader ${timesUs.length} times. The usual cause is a leader that sends no heartbeats.`
-  const warning = (exemption: string): Warning[] => [{ kind: 'needless-election', sentence, excuse: exemption }]
-  if (!promises.stableLeader) return warning('the definition has no `promises: { stableLeader: true }`')
-  if (lagMs >= noticeableLagMs) return warning('a busy machine may have delayed the leader')
-  const guarantee = 'a leader stays while it reaches a majority'
-  return [
-    anomalyProblem({ key: '', class: 'needless election', sentence, core: [], guarantee, confirmed: false }, timesUs),
   ]
 }
 

@@ -160,3 +160,33 @@ describe('a follower returns, and another leader is elected', () => {
     expect(judged({ events, changes: writes('ok', 0, 30), kind, ...change })).toContain(expected)
   })
 })
+
+describe('a watched cluster keeps electing leaders', () => {
+  const period = { fromUs: 1e6, toUs: 16e6 }
+  const watched = { ...period, absences: [] }
+  const electedAt = (...times: number[]) => times.map((at, term) => leads(nodes[term % 3]!, term + 1, at))
+  const events = electedAt(-1, 3, 8, 13)
+  const [fails, hint] = ['fails: needless election', 'the definition has no `promises: { stableLeader: true }`']
+
+  test.each<[string, Case, string]>([
+    ['while it is idle', {}, fails],
+    ['under load', { livenessResults: [{ ...watched, busy: period }] }, fails],
+    ['before a fault', { evidence: fault('kill', 20, 21) }, fails],
+    ['only twice', { events: electedAt(-1, 8, 13) }, 'nothing'],
+    ['only at first', { events: electedAt(-1, 2, 3, 4, 9) }, hint],
+    ['on purpose', { kind: { protocol: 'raft', promises: { stableLeader: false } } }, 'nothing'],
+    ['in another system', { kind: {} }, 'nothing'],
+    ['after a fault', { evidence: fault('weather', 0.1, 0.5) }, hint],
+    [
+      'after a crash',
+      { events: [...events, { type: 'node-dead', node: 'n3', timeUs: 1, wanted: true, how: 'killed' }] },
+      hint,
+    ],
+    ['behind slow connections', { plan: { ...plan, world: { connectionDelayUs: 20_000 } } }, hint],
+    ['on real processes', { lagMs: 0 }, hint],
+    ['on real processes, against a promise', { lagMs: 0, kind: { promises: { stableLeader: true } } }, fails],
+  ])('%s', (_name, change, expected) => {
+    const livenessResults = [{ ...watched, idle: { ...period, behind: [] } }]
+    expect(judged({ events, livenessResults, ...change })).toBe(expected)
+  })
+})

@@ -3,10 +3,11 @@ import { moment } from '../../../../results/format/figures.ts'
 import { noticeableLagMs, type Problem, type Warning } from '../../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../../results/store/problems.ts'
 import type { Promising } from './exemptions.ts'
-import { judgeIdleElections, judgeIdleLag } from './idleness.ts'
+import { judgeIdleLag } from './idleness.ts'
 import { type NeedlessElection, needlessElectionsIn } from './needless-elections.ts'
 import { isSharded, type LivenessRun, periodsOfRun, type RunPeriods } from './periods.ts'
 import { judgeProgress, undecidedProgress } from './progress.ts'
+import { judgeStableLeader } from './stable-leader.ts'
 
 export interface Liveness {
   readonly problems: readonly Problem[]
@@ -19,7 +20,7 @@ export function livenessOf(run: LivenessRun, kind: Promising): Liveness {
   const periods = periodsOfRun(run)
   if (isSharded(periods.reigns)) return { problems: [], undecided: [], warnings: [] }
   // A run has one result about elections, and a failure comes before a warning.
-  const elections = [...judgeIdleElections(periods, kind), ...judgeElections(periods, kind)]
+  const elections = [...judgeStableLeader(periods, kind), ...judgeElections(periods, kind)]
   const election = elections.find((each) => 'type' in each) ?? elections[0] ?? []
   const found = [judgeProgress(periods, kind), judgeIdleLag(periods, kind), election].flat()
   return {

@@ -12,7 +12,7 @@ import { type Period, timelineOf } from '../../../../results/analysis/timeline/t
 import { type SettledVoters, settledVotersOf } from './settled-voters.ts'
 
 export interface LivenessRun {
-  readonly plan: Pick<Plan, 'system' | 'recoveryMs' | 'scenarios'>
+  readonly plan: Pick<Plan, 'system' | 'recoveryMs' | 'scenarios' | 'world'>
   readonly events: readonly SystemEvent[]
   readonly evidence: readonly FaultEvidence[]
   readonly livenessResults?: readonly LivenessResult[] | undefined
@@ -35,6 +35,7 @@ export interface RunPeriods extends LivenessRun {
   readonly reigns: readonly Reign[]
   readonly absences: readonly Absence[]
   readonly idle: readonly Idleness[]
+  readonly busy: readonly Period[]
   /** The changes that succeeded, from request to response. Those of liveness checks count too. */
   readonly writes: readonly Period[]
   readonly majority: number
@@ -74,6 +75,7 @@ export function periodsOfRun(run: LivenessRun): RunPeriods {
     disturbances,
     absences,
     idle: livenessResults.flatMap(({ idle = [] }) => idle),
+    busy: livenessResults.flatMap(({ busy = [] }) => busy),
     failoverUs: Math.max(
       (plan.scenarios?.failoverMs ?? 1000) * 1000,
       firstElectionUs(events, facts.reigns),
