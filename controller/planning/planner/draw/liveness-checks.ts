@@ -122,7 +122,7 @@ function withoutCalm(plan: Plan): Plan {
 
 function withDrawnTasks(plan: Plan, { faults, random }: TaskOptions): Plan {
   const { scenarios, system } = plan
-  const drawTasks = (kinds: readonly Task['task'][], stream: Random): Task[] =>
+  const drawTasks = (kinds: readonly (Kind | 'idle' | 'catch-up')[], stream: Random): Task[] =>
     kinds.flatMap((kind): Task | [] => {
       if (kind === 'idle' || kind === 'catch-up') return { task: kind }
       return kind === 'restart' || system.nodes >= 3 ? (drawTask(kind, faults, stream) ?? []) : []
