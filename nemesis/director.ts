@@ -205,7 +205,7 @@ export class Director {
         return isDone
       }
       case 'held':
-        return yield* this.#untilDone(step, play)
+        return (yield* this.#untilDone(step, play)) || step.mayTimeOut === true
       case 'ready':
         return yield* this.#poll(() => !play.nodes.get(step.on)?.some((node) => this.#down.has(node)), step.failovers)
       case 'election': {

@@ -59,14 +59,35 @@ test.each([
   ['hands-over', undefined],
   ['priority+backoff+reconnect', undefined],
 ])('the test stable-leader judges a store with the traits %s', { tags: ['slow'] }, async (traits, failure) => {
-  const system = join(import.meta.dirname, 'kv.yaml')
-  const suite = suiteOf({ system, systemOptions: { traits }, seed: 'v6-1', isSimulated: true })
-  const tests = suite.tests.filter(({ name }) => name === stableLeader.name)
-  const { outcome } = await runSimulated(runsFor(suite, tests, 'v6-1')[0]!.plan)
+  const outcome = await outcomeOfTest(stableLeader.name, { traits })
   expect(outcome.examinations?.[0]?.busy).toBeDefined()
   if (failure === undefined) return expect(outcome.outcome, explanationOf(outcome)).toBe('valid')
   expect(outcome.problems).toMatchObject([{ cause: expect.stringMatching(failure), test: stableLeader }])
 })
+
+// The calls of this store time out after 500 ms. Its elections begin after half of `electionMs` at the earliest.
+test.each([
+  ['late-vote', 300, true],
+  ['late-vote', 1000, false],
+  ['second-term', 300, true],
+  ['second-term', 1000, false],
+])('%s with electionMs=%i gets its late response: %s', { tags: ['slow'] }, async (name, electionMs, isShown) => {
+  const { audited } = await outcomeOfTest(name, { electionMs })
+  expect(audited?.plays).toEqual({ s1: isShown })
+  const timedOut = { s1: { timeoutMs: expect.closeTo(500, -1), neededMs: expect.any(Number), isHopeless: true } }
+  expect(audited?.timedOut).toEqual(isShown ? undefined : timedOut)
+})
+
+async function outcomeOfTest(name: string, systemOptions: Record<string, unknown>) {
+  const suite = suiteOf({
+    system: join(import.meta.dirname, 'kv.yaml'),
+    systemOptions,
+    seed: 'v6-1',
+    isSimulated: true,
+  })
+  const tests = suite.tests.filter((each) => each.name === name)
+  return (await runSimulated(runsFor(suite, tests, 'v6-1')[0]!.plan)).outcome
+}
 
 function plansOf(options: string) {
   const [system = '', ...words] = options.split(' ')

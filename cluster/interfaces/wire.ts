@@ -119,5 +119,7 @@ export interface WireListener {
   /** A packet filter may drop the traffic of this link from now on, or has certainly stopped to. It is reported at once. */
   filtered?(link: Pick<Gap, 'from' | 'to'>, timeUs: number, isFiltered: boolean): void
   rejected?(rejection: Rejection): void
+  /** The caller has closed its connection while this request or response was on its way. */
+  abandoned?(message: WireMessage, timeUs: number): void
   gap(gap: Gap): void
 }

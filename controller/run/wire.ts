@@ -130,6 +130,7 @@ function both(recorder: MessageRecorder, other: WireListener): WireListener {
     filtered: (...change) => recorder.filtered(...change),
     lost: (...loss) => recorder.lost(...loss),
     rejected: (rejection) => recorder.rejected(rejection),
+    abandoned: (message, timeUs) => other.abandoned?.(message, timeUs),
     gap(gap) {
       recorder.gap(gap)
       other.gap(gap)

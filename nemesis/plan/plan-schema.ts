@@ -126,7 +126,7 @@ const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
   },
   election: { outside: names, failovers: amount, mayTimeOut: v.optional(v.literal(true)) },
   failover: { outside: names, sendsWrites: v.optional(v.literal(true)) },
-  held: { fault: v.string(), failovers: amount },
+  held: { fault: v.string(), failovers: amount, mayTimeOut: v.optional(v.literal(true)) },
   ready: { on: v.string(), failovers: amount },
   silence: {},
   resume: {},

@@ -145,6 +145,8 @@ export interface HeldStep extends Written {
   readonly step: 'held'
   readonly fault: string
   readonly failovers: number
+  /** See `ElectionStep`. */
+  readonly mayTimeOut?: true
 }
 
 /** Waits until those of the nodes that have died are ready again, but at most `failovers`. */

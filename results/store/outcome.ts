@@ -91,6 +91,14 @@ export interface Traffic extends MessageCounts {
   readonly perOp: number
 }
 
+export interface TimedOutCall {
+  /** The caller closed its connection after `timeoutMs`, and the hold ended after `neededMs`. */
+  readonly timeoutMs: number
+  readonly neededMs: number
+  /** Another seed cannot bring the response in time either. */
+  readonly isHopeless: boolean
+}
+
 /** How much the audit of messages has checked. */
 export interface AuditCoverage {
   readonly messages: number
@@ -110,6 +118,8 @@ export interface AuditCoverage {
   readonly reached?: ReachedCounts
   /** By the id of a play: whether the messages showed the situation at which its scenario aims. Absent like `reached`. */
   readonly plays?: Readonly<Record<string, boolean>>
+  /** By the id of a play that has missed its aim: the timeout of the call whose response it held. Absent if there is none. */
+  readonly timedOut?: Readonly<Record<string, TimedOutCall>>
 }
 
 export interface AuditLimit {

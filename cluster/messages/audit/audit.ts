@@ -12,6 +12,7 @@ import {
 import type { BrokenInvariant, NodeId, QuotedLine, Reading } from '../../interfaces/system.ts'
 import type { SystemEvent } from '../../interfaces/system-event.ts'
 import { datedUs, type Gap, type WireListener, type WireMessage } from '../../interfaces/wire.ts'
+import { CallTimeouts, type SeenTimeouts } from '../../messages/raft/call-timeouts.ts'
 import { typeOfEntry } from '../../messages/raft/facts.ts'
 import { Participants } from '../../messages/raft/participants.ts'
 import { none, termOf } from '../../messages/raft/positions.ts'
@@ -55,6 +56,8 @@ export interface MessageAuditResult {
   readonly reached?: ReachedCounts
   /** Absent like `reached`, and if messages are missing. */
   readonly situations?: readonly SeenSituation[]
+  /** Absent like `situations`. */
+  readonly timeouts?: SeenTimeouts
   /** For how long the nodes granted or refused votes. Present only if it is certain that they sent nothing else. */
   readonly leaderlessVotingMs?: number
 }
@@ -83,6 +86,7 @@ export class MessageAudit implements WireListener {
   readonly #understanding: Understanding
   readonly #events: Events
   readonly #situations = new Situations()
+  readonly #timeouts = new CallTimeouts()
   readonly #samples = new Samples()
   /** Why the first messages that are missing were not decoded, as a clause. */
   #explainedGap: Gap | undefined
@@ -107,6 +111,7 @@ export class MessageAudit implements WireListener {
   observe(event: SystemEvent): void {
     this.#events.observe(event)
     this.#situations.observe(event)
+    this.#timeouts.observe(event)
     if (event.type === 'trace' && event.event.type === 'role') this.#understanding.inGroup('event', event.event.group)
   }
 
@@ -133,6 +138,7 @@ export class MessageAudit implements WireListener {
     const { kind, fields } = message
     this.participants.sent(wire)
     this.#situations.sent(message)
+    this.#timeouts.sent(message)
     if (!wire.library) this.#samples.sent(message)
     // A message from before a wipe does not bind the new node. Its delivery still exempts its receiver.
     if (cluster.node(wire.from).isFromBeforeWipe(message)) return
@@ -158,6 +164,12 @@ export class MessageAudit implements WireListener {
     }
     if (kind === 'append' || kind === 'snapshot') leaderSent(cluster, message, term)
     if (kind === 'append') this.#contents.sent(message)
+  }
+
+  abandoned(wire: WireMessage, timeUs: number): void {
+    const message = this.reader.read(wire)
+    this.#situations.abandoned(message)
+    this.#timeouts.abandoned(message, timeUs)
   }
 
   delivered(wire: WireMessage, timeUs: number): void {
@@ -249,7 +261,8 @@ export class MessageAudit implements WireListener {
       unseenRoles,
       ...(voting && { leaderlessVotingMs: (voting.toUs - voting.fromUs) / 1000 }),
       ...(isCounted && { reached: { ...this.#reached.counts } }),
-      ...(isCounted && isComplete && { situations: this.#situations.seen(startUs) }),
+      ...(isCounted &&
+        isComplete && { situations: this.#situations.seen(startUs), timeouts: this.#timeouts.seen(startUs) }),
     }
   }
 

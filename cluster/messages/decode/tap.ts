@@ -72,6 +72,7 @@ function openConnection(connection: Connection, { from, to }: Pick<WireMessage, 
     ended(sender, timeUs) {
       const [own, other] = sender === from ? [forward, backward] : [backward, forward]
       own.end(timeUs)
+      if (sender === from && !other.isHalfClosed) for (const stream of [own, other]) stream.abandon(timeUs)
       other.isHalfClosed = true
       connection.rejections.ended(timeUs, { isByOpener: sender === from })
     },
@@ -182,6 +183,13 @@ class Stream {
   end(timeUs: number): void {
     this.#connection.run.nowUs = timeUs
     this.#framing.close()
+  }
+
+  /** Reports the opener's requests, or the responses to them, that are on their way when it ends its stream. */
+  abandon(timeUs: number): void {
+    const { listener } = this.#connection.run
+    for (const { message } of this.#inFlight)
+      if (this.#side.isFromOpener ? !message.request : message.request) listener.abandoned?.(message, timeUs)
   }
 
   release(): void {

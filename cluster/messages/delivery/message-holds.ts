@@ -62,6 +62,7 @@ export class MessageHolds implements HoldControl {
       },
       delivered: (message, timeUs) => next?.delivered(message, timeUs),
       read: next?.read,
+      abandoned: (message, timeUs) => next?.abandoned?.(message, timeUs),
       gap: (gap) => next?.gap(gap),
     }
   }

@@ -58,6 +58,7 @@ export class Situations {
   readonly #timesUs = new Map<Situation, number[]>()
   readonly #nodes = new Map<NodeId, NodeState>()
   readonly #reigns = new Map<number, Reign>()
+  readonly #abandoned = new WeakSet<RaftMessage>()
   #newestTerm = none
 
   /** `startUs` becomes time 0. */
@@ -81,9 +82,14 @@ export class Situations {
     if (kind === 'append') this.#appendSent(message, term)
   }
 
+  /** A proxy still passes such a response on, but its caller no longer reads it. A request has its effect all the same. */
+  abandoned(message: RaftMessage): void {
+    if (message.wire.request) this.#abandoned.add(message)
+  }
+
   delivered(message: RaftMessage, timeUs: number): void {
     const term = termOf(message)
-    if (term === undefined) return
+    if (term === undefined || this.#abandoned.has(message)) return
     for (const name of this.#onArrival(message, term, timeUs)) this.#note(name, timeUs)
     if (message.kind === 'append') this.#node(message.wire.to).append = message
   }

@@ -291,3 +291,20 @@ test.each([
 ])('a campaign with %j has no suite', (open) => {
   expect(openingSuite({ open: { firstSeed: '1', common, ...open } })).toBeUndefined()
 })
+
+test('a test whose response comes after its call has timed out does not apply, unless a stalled disk helps', () => {
+  const why = 'the caller closed its connection'
+  const stallsOfPlays = (name: string, isRemedied: boolean) => {
+    const suite = suiteWith({ scenarios: [name], nodes: 5 })
+    const stalls = ({ plan }: PlannedRun) => JSON.stringify(plan.scenarios).includes('"stall"')
+    const rounds = play(suite, (planned) => {
+      const run = passedRun(planned)
+      const scenarios = { [name]: { tries: 1, effects: 0, why, isTooLate: true as const } }
+      return isRemedied && stalls(planned) ? run : { ...run, tally: { ...run.tally!, scenarios } }
+    })
+    return [rounds.flat().map(stalls), rowOf(suite, name)]
+  }
+  expect(stallsOfPlays('second-term', true)).toMatchObject([[false], { state: 'does not apply', why }])
+  expect(stallsOfPlays('late-vote', false)).toMatchObject([[false, true], { state: 'does not apply', why }])
+  expect(stallsOfPlays('late-vote', true)).toMatchObject([[false, true], { state: 'passed' }])
+})

@@ -31,6 +31,8 @@ interface Progress {
   count: Count
   /** Its runs in which another test has failed. They say nothing about this one. */
   spoiled: number
+  /** The first attempt that has shown that the store's calls time out too soon for it. */
+  tooLate?: { readonly attempt: number; readonly why: string }
 }
 
 type State = Pick<TestRow, 'operations' | 'run' | 'state' | 'why'>
@@ -101,6 +103,7 @@ export class SuiteRuns implements TestRuns {
       const isMissed = outcome === 'vacuous' && finished.outcome?.isOfIdleFault && count.effects === 0
       if (outcome === 'valid' || isMissed) progress.count = this.#snapshots.counted(test, count, finished.run)
       else progress.count = { tries: 0, effects: 0, why: `its run was ${outcome}: ${cause}` }
+      if (progress.count.isTooLate) progress.tooLate ??= { attempt: progress.attempts, why: count.why ?? '' }
     }
     if (this.#open.size === 0) this.#beginRound()
   }
@@ -142,7 +145,7 @@ export class SuiteRuns implements TestRuns {
     return run === undefined ? undefined : { state: 'failed', run }
   }
 
-  #stateOf(test: SuiteTest, { attempts, count }: Progress): State {
+  #stateOf(test: SuiteTest, { attempts, count, tooLate }: Progress): State {
     const failure = this.#failureOf(test)
     if (failure) return failure
     if (test.kind === longRun.kind && this.#longest >= manyOperations)
@@ -151,6 +154,8 @@ export class SuiteRuns implements TestRuns {
       return { state: 'does not apply', why: 'no message between the nodes could be read as Raft' }
     if (count.effects > 0) return { state: 'passed' }
     if (count.isNeedless) return { state: 'does not apply', why: 'the nodes send each other no messages' }
+    const hasRemedy = declaredBy(test).forShortCalls && attempts === tooLate?.attempt && attempts < mostAttempts
+    if (tooLate && !hasRemedy) return { state: 'does not apply', why: tooLate.why }
     const end = this.#snapshots.endOf(test, count)
     if (end) return end
     return attempts < mostAttempts
@@ -166,7 +171,8 @@ export class SuiteRuns implements TestRuns {
     )
     const waiting = this.#planned === 0 ? afterFirstRound(open) : this.#snapshots.waiting(open)
     const tests = waiting.length < open.length ? open.filter((test) => !waiting.includes(test)) : open
-    const suite = { ...this.#suite, ...this.#snapshots.settings }
+    const tooLate = open.filter((test) => this.#tests.get(test)?.tooLate).map(({ name }) => name)
+    const suite = { ...this.#suite, ...this.#snapshots.settings, tooLate }
     this.#waiting = runsFor(suite, tests, seedAfter(this.#firstSeed, this.#planned)).map((run) => {
       const id = `${this.#mode === 'sim' ? 'simulated' : 'real'} suite run ${++this.#planned}`
       this.#open.set(id, run)

@@ -170,7 +170,9 @@ function scenariosOf(tests: readonly SuiteTest[], options: ScenarioOptions): Pla
   const general = names.filter((fault) => !isExtra(fault) && isUsable(fault))
   return playsOf(tests).flatMap(({ fault, name }, at) => {
     const scenario = scenarioNamed(name, subject.kind.scenarios)
-    const further = [...scenario.needs, ...(scenario.uses ?? [])].filter(isUsable)
+    const hasShortCalls = suite.tooLate?.includes(name) === true
+    const remedy = (hasShortCalls && scenario.test?.forShortCalls) || []
+    const further = [scenario.needs, scenario.uses ?? [], remedy].flat().filter(isUsable)
     const faults = [...new Set([...general, ...further, ...(fault ? [fault] : [])])]
     const hasFault = (each: string): boolean => allows(faults, each)
     if (faults.length === 0 || whyUnplayable(scenario, { nodes: system.nodes, hasFault })) return []
@@ -187,6 +189,7 @@ function scenariosOf(tests: readonly SuiteTest[], options: ScenarioOptions): Pla
         needsSentSnapshot: scenario.test?.needsSnapshots === 'sent',
         reportsSnapshots: subject.kind.reports.includes('snapshot-taken'),
         hasLateSnapshots: suite.hasLateSnapshots === true,
+        hasShortCalls,
       },
     }
     // A seed can do with a play that waits in vain, but a test would miss its aim.

@@ -48,6 +48,8 @@ export interface Suite {
   readonly lacksSnapshots?: boolean
   /** See `TestFacts`. */
   readonly hasLateSnapshots?: boolean
+  /** The scenarios whose late response came after the store's call had timed out. Default: none. */
+  readonly tooLate?: readonly string[]
 }
 
 type Basis = Pick<Suite, 'ranges' | 'workloads'>

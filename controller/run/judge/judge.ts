@@ -5,6 +5,7 @@ import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type Plan, tookEffect } from '../../../nemesis/plan/plan.ts'
 import { exposingTest } from '../../../results/analysis/coverage/exposing-test.ts'
 import { aimNotes, shownPlays } from '../../../results/analysis/coverage/scenario-aims.ts'
+import { timedOutPlays } from '../../../results/analysis/coverage/timed-out-plays.ts'
 import { originOf } from '../../../results/analysis/origin/origin.ts'
 import { moment, plural } from '../../../results/format/figures.ts'
 import { warningText } from '../../../results/headline/headline.ts'
@@ -64,6 +65,7 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
       : []
   const isFailoverTested = failover && (failover.isSeen || failover.missed || failover.outages.length > 0)
   const plays = rules?.messages?.situations && shownPlays(plan, evidence, rules.messages.situations)
+  const timedOut = plays && rules?.messages?.timeouts && timedOutPlays(evidence, plays, rules.messages.timeouts)
   const missedAims = outcome === 'valid' && rules?.messages ? aimNotes(plan, evidence, plays) : []
   // The audit has recognized no append because there was none, so its advice on fields would mislead.
   const isLeaderless = result.startError !== undefined && rules?.messages?.leaderlessVotingMs !== undefined
@@ -95,7 +97,12 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
     ...(isFailoverTested && { hasFailedOver: failover.isSeen }),
     ...(result.traffic && { messages: result.traffic }),
     ...(rules?.messages && {
-      audited: { ...coverageOf(rules.messages), ...(plays && { plays }), ...(isLeaderless && { blindSpots: [] }) },
+      audited: {
+        ...coverageOf(rules.messages),
+        ...(plays && { plays }),
+        ...(timedOut && { timedOut }),
+        ...(isLeaderless && { blindSpots: [] }),
+      },
     }),
     ...(repetitions && { repeatedWrites: repetitions.writes.length }),
     ...(durations.length > 0 && { durations }),

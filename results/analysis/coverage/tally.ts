@@ -12,6 +12,7 @@ import { type Amounts, amountsOf } from '../../store/counts.ts'
 import { faultCounts } from '../../store/fault-counts.ts'
 import { type AuditCoverage, type Outcome, outcomes } from '../../store/outcome.ts'
 import { missedAimText, scenarioAims } from './scenario-aims.ts'
+import { timedOutText } from './timed-out-plays.ts'
 import { vainWaitsIn } from './vain-waits.ts'
 
 /** The faults that each scenario needs, by its name. */
@@ -62,6 +63,8 @@ export interface Count {
   readonly hasNoData?: true
   /** A scenario has written all that it may, and has met no snapshot. */
   readonly lacksSnapshot?: true
+  /** The callers of the store give up before the late response at which a scenario aims can arrive. */
+  readonly isTooLate?: true
   /** The effects of a scenario whose situation could not be looked for in the messages. Absent if there were none. */
   readonly unconfirmed?: number
 }
@@ -158,6 +161,7 @@ export function sumOf(counts: readonly Count[]): Count {
     ...(counts.some(({ isNeedless }) => isNeedless) && { isNeedless: true }),
     ...(counts.some(({ hasNoData }) => hasNoData) && { hasNoData: true }),
     ...(counts.some(({ lacksSnapshot }) => lacksSnapshot) && { lacksSnapshot: true }),
+    ...(counts.some(({ isTooLate }) => isTooLate) && { isTooLate: true }),
     ...(unconfirmed > 0 && { unconfirmed }),
   }
 }
@@ -228,6 +232,8 @@ function scenarioCounts(run: CountedRun, known: KnownScenarios): Named[] {
     const [aim, isShown] = [scenarioAims.get(scenario.name), run.outcome.audited?.plays?.[play]]
     const countFor = (miss: string | undefined): Count => oneTry(miss === undefined, [miss, ...vainWaits].join('; '))
     if (aim === undefined) return [[scenario.name, countFor(why)]]
+    const call = run.outcome.audited?.timedOut?.[play]
+    if (call) return [[scenario.name, { ...countFor(timedOutText(call)), ...(call.isHopeless && { isTooLate: true }) }]]
     if (isShown !== undefined) return [[scenario.name, countFor(isShown ? undefined : missedAimText(aim))]]
     return [[scenario.name, { ...countFor(why), unconfirmed: Number(why === undefined) }]]
   })

@@ -19,7 +19,7 @@ export interface ScriptOptions extends FaultNames {
   readonly test?: TestFacts | undefined
 }
 
-/** What the suite knows about the snapshots of the store. */
+/** What the suite knows about the store. */
 export interface TestFacts {
   /** The aim of this test is a snapshot that a follower gets. */
   readonly needsSentSnapshot: boolean
@@ -27,6 +27,8 @@ export interface TestFacts {
   readonly reportsSnapshots: boolean
   /** The usual few hundred writes may not suffice for a follower to need a snapshot. */
   readonly hasLateSnapshots: boolean
+  /** An earlier play of this test has shown that the calls between the nodes time out too soon for it. */
+  readonly hasShortCalls: boolean
 }
 
 /** Many stores compact their logs at 1,000 to 2,048 entries, and some at 10,000. Only a reported snapshot is worth that many. */
@@ -60,6 +62,8 @@ export interface Scenario {
     /** From 1 to 9. Those that most often find a bug come first, and those that wait for long come last. Default: 5. */
     readonly rank?: number
     readonly setup?: TestSetup
+    /** If the store's calls time out before its late response, it is played once more, with this fault. */
+    readonly forShortCalls?: string
     /** It does not apply to a store that sends no snapshots, or takes none. Only the test itself shows the latter. */
     readonly needsSnapshots?: 'sent' | 'taken'
   }
@@ -103,6 +107,10 @@ export class Script {
 
   get isTest(): boolean {
     return this.#options.test !== undefined
+  }
+
+  get hasShortCalls(): boolean {
+    return this.#options.test?.hasShortCalls === true
   }
 
   has(fault: string): boolean {
@@ -273,9 +281,9 @@ export class Script {
   }
 
   /** Waits for a message, and lets it arrive. */
-  pass(message: HeldMessage, senders: Label, receivers?: Label): void {
+  pass(message: HeldMessage, senders: Label, receivers?: Label, failovers?: number): void {
     const hold = this.hold('onward', message, senders, receivers)
-    this.held(hold)
+    this.held(hold, failovers)
     this.end(hold)
   }
 

@@ -1,6 +1,6 @@
 /** Scenarios that decide who may stand for election, and which votes reach a candidate. */
-import { askAfterRestart, chooseRoles, freeze, nominate, settle } from './elections.ts'
-import type { Scenario } from './script.ts'
+import { askAfterRestart, chooseRoles, freeze, nominate, type Roles, settle } from './elections.ts'
+import type { Scenario, Script } from './script.ts'
 
 const needs = ['hold', 'partition', 'kill']
 
@@ -41,14 +41,15 @@ export const voteScenarios: Readonly<Record<string, Scenario>> = {
   'late-vote': {
     needs,
     keepsLinks: true,
+    test: { forShortCalls: 'disk:stall' },
     write(s) {
       const roles = chooseRoles(s)
-      const { leader, candidate, voters, rivals } = roles
+      const { candidate, voters, rivals } = roles
       const votes = s.hold('each', 'voted', voters, candidate)
-      const next = s.hold('each', 'next-term', candidate, voters)
-      const { request } = nominate(s, roles)
-      s.hit('partition', leader)
-      s.end(request)
+      // `each` resets the candidate's connection, on which the votes may be waiting.
+      const next = s.hold(s.isTest ? 'onward' : 'each', 'next-term', candidate, voters)
+      const ask = s.hasShortCalls && s.has('disk:stall') ? askLate : askForVotes
+      ask(s, roles, votes)
       s.held(votes, 4)
       s.held(next, 4)
       s.end(votes)
@@ -137,4 +138,33 @@ export const voteScenarios: Readonly<Record<string, Scenario>> = {
         return death
       }),
   },
+}
+
+function askForVotes(s: Script, roles: Roles): void {
+  const { request } = nominate(s, roles)
+  s.hit('partition', roles.leader)
+  s.end(request)
+}
+
+/**
+ * The calls of many stores time out before their next election begins. But the election timer usually runs while the
+ * candidate stores its term. If that sync stalls, its requests leave just before the next election.
+ */
+function askLate(s: Script, roles: Roles, votes: string): void {
+  const stall = (): string => s.strike({ pick: 'stall', call: 'sync' }, roles.candidate)
+  // Without pre-vote, the candidate stores its term as soon as it has lost the leader.
+  const first = stall()
+  s.hold('onward', 'any', roles.leader, roles.candidate)
+  const request = s.hold('onward', 'candidacy', roles.candidate, roles.voters)
+  // A voter with a longer log would refuse.
+  s.hold('onward', 'entries', roles.leader, roles.voters)
+  s.wait(3)
+  s.end(first)
+  s.held(request, 4)
+  // With pre-vote, it does so only when the voters have lost the leader too.
+  const second = stall()
+  s.hit('partition', roles.leader)
+  s.end(request)
+  s.steps.push({ step: 'held', fault: votes, failovers: 5, mayTimeOut: true })
+  s.end(second)
 }
