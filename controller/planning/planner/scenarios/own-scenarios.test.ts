@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest'
 import { defineFault } from '../../../../cluster/definitions/define-fault.ts'
+import { defineSystem } from '../../../../cluster/definitions/definition.ts'
 import { builtInFaults } from '../../../../nemesis/registry.ts'
+import { named } from '../../inputs/inline.ts'
+import { runsFor } from '../../suite/runs.ts'
+import { suiteOf } from '../../suite/suite.ts'
 import { defineScenario, type ScenarioScript } from './define-scenario.ts'
 import { readScenario } from './own-scenarios.ts'
 
@@ -56,7 +60,7 @@ test.each<[string, Write]>([
   expect(messageOf(() => read(write)).replace(/ts:\d+/, 'ts:N')).toContain(message)
 })
 
-test.each(['sleeper', 'laggard', 'lagging-majority', 'long-run', 'kill', 'compact', 'all', 'other'])(
+test.each(['sleeper', 'laggard', 'lagging-majority', 'long-run', 'stable-leader', 'kill', 'compact', 'all', 'other'])(
   'the name %s is taken',
   (name) => expect(() => read(killLeader, { name })).toThrow(`another scenario, test or fault has the name '${name}'`),
 )
@@ -67,6 +71,21 @@ test.each([
   [{ needs: ['kill'] }, "it has no field 'needs'"],
 ])('the fields %j are refused', (fields, message) => {
   expect(() => read(killLeader, fields)).toThrow(message)
+})
+
+test('a definition in TypeScript lists the object, and its test gets enough nodes', () => {
+  const mine = defineScenario({ name: 'mine', summary: 'a test', write: (s) => s.hit('kill', s.choose('follower', 4)) })
+  const system = defineSystem({
+    ports: { api: 'clients' },
+    start: () => ['true'],
+    connect: () => ({}),
+    operations: { read: () => null, write: () => {} },
+    vary: { nodes: [3, 5] },
+    scenarios: [mine],
+  })
+  const suite = suiteOf({ ...named({ system }), seed: '1', scenarios: ['mine'] })
+  const { plan } = runsFor(suite, suite.tests, '1')[0]!
+  expect([plan.system.nodes, plan.scenarios?.list]).toMatchObject([5, [{ name: 'mine', aim: 'a test' }]])
 })
 
 function messageOf(call: () => unknown): string {

@@ -11,7 +11,7 @@ import { described } from '../../../../cluster/interfaces/user-code.ts'
 import { stepProblem } from '../../../../nemesis/plan/plan-schema.ts'
 import type { BeginStep, Label, Step } from '../../../../nemesis/plan/scenario.ts'
 import { nameIn } from '../../../../nemesis/registry.ts'
-import { longRun } from '../../../../results/analysis/coverage/suite-rows.ts'
+import { longRun, stableLeader } from '../../../../results/analysis/coverage/suite-rows.ts'
 import { publicSteps, type ScenarioDefinition, type ScenarioScript } from './define-scenario.ts'
 import { allScenarios, scenariosByShownName } from './scenarios.ts'
 import { type Scenario, Script } from './script.ts'
@@ -35,7 +35,7 @@ export function readScenario(given: unknown, known: Faults, earlier: object): [n
   const definition = given as ScenarioDefinition
   const { name, summary } = definition
   const taken = Object.keys({ ...allScenarios, ...scenariosByShownName, ...known, ...earlier })
-  if ([...taken, longRun.name, 'all', 'none'].includes(name))
+  if ([...taken, longRun.name, stableLeader.name, 'all', 'none'].includes(name))
     throw new DefinitionError(`another scenario, test or fault has the name '${name}'`)
 
   const write = (script: Script): void => writeChecked(definition, script, known)
