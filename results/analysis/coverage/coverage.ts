@@ -179,10 +179,14 @@ function withLivenessChecks(row: CoverageRow, { examinationFaults: checkFaultKin
   return { ...row, isInExaminations: true, advice: `${advice} The faults of liveness checks do not count.` }
 }
 
-function adviceFor({ isRequired, kind, leftOut, name }: CoverageItem, { isNeedless, tries, why }: Count): string {
+function adviceFor(
+  { isRequired, kind, leftOut, name }: CoverageItem,
+  { isNeedless, isTooLate, tries, why }: Count,
+): string {
   if (isNeedless) return 'The nodes sent each other no messages.'
   if (tries === 0) return leftOut ?? 'No run got to it. Use more runs or a longer `--time`.'
   const tried = `No effect in ${plural(tries, kind === 'workload' ? 'run' : 'attempt')}${why ? `: ${why}` : ''}.`
+  if (isTooLate) return `${tried} Raise the timeout of the calls between the nodes.`
   if (kind === 'workload') return `${tried} Try \`run --workload ${name} --faults none\`.`
   if (kind === 'fault') return `${tried} The report of \`run --faults ${name}\` lists each attempt.`
   const next = isRequired
