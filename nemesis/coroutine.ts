@@ -47,6 +47,16 @@ export class Coroutine {
   }
 }
 
+/** Runs the code until `isOver` holds when the coroutine is woken. Returns `undefined` in that case. */
+export function* unless<Result>(isOver: () => boolean, code: Waiting<Result>): Waiting<Result | undefined> {
+  for (let next = code.next(); ; next = code.next()) {
+    if (next.done) return next.value
+    const { ms, until } = next.value
+    yield { ms, until: () => isOver() || until?.() === true }
+    if (isOver()) return undefined
+  }
+}
+
 /**
  * Polls until `isOver` holds, and returns whether it did within the limit. A step whose timer runs late counts only with
  * its planned length: if the tester has to wait for a core, so do the nodes on the same machine.

@@ -7,7 +7,8 @@ import type { Clock } from '../cluster/base/clock.ts'
 import { seededRandom } from '../cluster/base/random.ts'
 import { membersOf, type NodeId, type System, votersOf } from '../cluster/interfaces/system.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
-import { Coroutine, type Waiting } from './coroutine.ts'
+import { Coroutine, unless, type Waiting } from './coroutine.ts'
+import type { FailpointFault } from './failpoints/failpoints.ts'
 import { idInRound } from './plan/fault-id.ts'
 import type { LivenessCheck } from './plan/liveness-check.ts'
 import type { FaultEvidence, PlannedFault } from './plan/plan.ts'
@@ -27,6 +28,7 @@ import {
   type PlannedScenario,
   type Scenarios,
   type Step,
+  type StruckStep,
   type WritesStep,
 } from './plan/scenario.ts'
 
@@ -43,8 +45,8 @@ export interface DirectorOptions {
   begin(fault: Omit<PlannedFault, 'begin' | 'forMs'>): DirectedFault
   /** Whether the last list of members contradicts an earlier one. */
   hasOddList(): boolean
-  /** Called before the first step of each scenario, with its id in the plan. */
-  onScenario?(id: string): void
+  /** Called before the first step of each scenario, with its id in the plan, and after the last one with `undefined`. */
+  onScenario?(id: string | undefined): void
   /** Called after each scenario. Begins its liveness check, if any, during which `clock` stands still. */
   checkLiveness?(livenessCheck: LivenessCheck | undefined): void
   /** Called after the last scenario and its liveness check, if the main phase ends with them. */
@@ -58,6 +60,9 @@ export interface DirectedFault {
   end(lacks?: FaultEvidence['lacks'], vainSteps?: FaultEvidence['vainSteps']): void
   /** Whether a fault that works towards a goal, such as a change of members, a hold or a disk error, has reached it. True for other faults. */
   isDone(): boolean
+  /** Only a fault that waits for a failpoint has these two. */
+  readonly struckNode?: FailpointFault['struckNode'] | undefined
+  readonly moveToSimilar?: FailpointFault['moveToSimilar'] | undefined
 }
 
 /** One performance of a scenario. */
@@ -66,6 +71,8 @@ interface Play {
   readonly name: string
   readonly nodes: Map<Label, readonly NodeId[]>
   readonly faults: Map<string, DirectedFault>
+  /** The number of its faults so far. */
+  begun: number
   /** Exists while the clients are silent. */
   endSilence?: (() => void) | undefined
   lacks?: FaultEvidence['lacks']
@@ -133,6 +140,11 @@ export class Director {
     this.#hasAwaitedFailover = true
   }
 
+  /** Must be called after each strike at a failpoint. */
+  wake(): void {
+    this.#coroutine.wake()
+  }
+
   /** Takes no further step. The schedule ends the faults that are active. */
   stop(): void {
     this.#coroutine.stop()
@@ -156,6 +168,7 @@ export class Director {
         if (!scenarios.endsMain && this.#nowMs > Math.max(durationMs / 2, durationMs - quietEndMs)) return
         this.#options.onScenario?.(scenario.id)
         yield* this.#play(scenario, round === 1 ? scenario.id : idInRound(scenario.id, round))
+        this.#options.onScenario?.(undefined)
         checkLiveness?.(scenario.examination)
         if (scenarios.calmMs !== undefined) yield { ms: scenarios.calmMs }
       }
@@ -167,18 +180,38 @@ export class Director {
   }
 
   *#play({ name, steps }: PlannedScenario, id: string): Waiting {
-    const play: Play = { id, name, nodes: new Map(), faults: new Map() }
+    const play: Play = { id, name, nodes: new Map(), faults: new Map(), begun: 0 }
     const vainSteps: number[] = []
-    for (const [at, step] of steps.entries()) {
-      if (!isAwaiting(step)) yield* this.#take(step, play)
-      else if (!(yield* this.#await(step, play))) {
-        vainSteps.push(at)
-        if (step.step === 'failover' || step.step === 'fill') break
+    const marks = steps.flatMap((step, at) => (step.step === 'struck' ? { at, fault: step.fault } : []))
+    const isSkipped = (at: number): boolean =>
+      marks.some((mark) => mark.at > at && play.faults.get(mark.fault)?.struckNode?.() !== undefined)
+    for (let at = 0, step = steps[0]; step !== undefined; step = steps[++at]) {
+      if (isSkipped(at)) continue
+      if (step.step === 'struck' && play.faults.get(step.fault)?.moveToSimilar?.()) {
+        at = yield* this.#rewind(steps, step, play)
+        continue
       }
+      const code = isAwaiting(step) ? this.#await(step, play) : this.#take(step, play)
+      if ((yield* unless<unknown>(() => isSkipped(at), code)) !== false) continue
+      vainSteps.push(at)
+      if (step.step === 'failover' || step.step === 'fill' || step.step === 'struck') break
     }
     if (play.aimed && (play.aimed.isEarly || !play.aimed.fault.isDone())) play.lacks ??= 'aim'
     for (const fault of play.faults.values()) fault.end(play.lacks, vainSteps)
     play.endSilence?.()
+  }
+
+  /** Ends the faults on the way to a failpoint, so that this way can be played again. Returns the position of its `begin`. */
+  *#rewind(steps: readonly Step[], { fault }: StruckStep, { faults }: Play): Waiting<number> {
+    const position = steps.findIndex((step) => step.step === 'begin' && step.as === fault)
+    for (const step of steps.slice(position + 1)) {
+      if (step.step !== 'begin') continue
+      faults.get(step.as)?.end()
+      faults.delete(step.as)
+    }
+    yield { ms: settleMs }
+    yield* this.#poll(() => this.#down.size === 0 && this.#leads(this.#options.system.nodes), timeLimits)
+    return position
   }
 
   *#take(step: Exclude<Step, AwaitingStep>, play: Play): Waiting {
@@ -206,6 +239,11 @@ export class Director {
       }
       case 'held':
         return (yield* this.#untilDone(step, play)) || step.mayTimeOut === true
+      case 'struck': {
+        const node = play.faults.get(step.fault)?.struckNode?.()
+        play.nodes.set(step.as, node === undefined ? [] : [node])
+        return node !== undefined
+      }
       case 'ready':
         return yield* this.#poll(() => !play.nodes.get(step.on)?.some((node) => this.#down.has(node)), step.failovers)
       case 'election': {
@@ -264,10 +302,11 @@ export class Director {
     return [this.#options.system.leader?.(draw), writer].find((node) => node !== undefined && among.includes(node))
   }
 
-  #begin({ fault, from, on, target }: BeginStep, { faults, id, name, nodes }: Play): DirectedFault {
+  #begin({ fault, from, on, target }: BeginStep, play: Play): DirectedFault {
+    const { id, name, nodes } = play
     this.#compacted.clear()
     return this.#options.begin({
-      id: `${id}.${faults.size + 1}`,
+      id: `${id}.${++play.begun}`,
       composite: name,
       fault,
       target: {

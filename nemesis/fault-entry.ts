@@ -4,6 +4,7 @@ import type { Fault } from '../cluster/interfaces/fault.ts'
 import type { System } from '../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../cluster/interfaces/system-event.ts'
 import type { StepFault } from './disk-steps/step-deaths.ts'
+import type { FailpointFault } from './failpoints/failpoints.ts'
 import { eventsOfFault } from './fault-events.ts'
 import { powerLossOf } from './faults/node-faults.ts'
 import type { Occurrence } from './faults/own-fault.ts'
@@ -30,6 +31,8 @@ export interface Entry {
   change?: Change | Transfer | undefined
   /** Exists if the fault kills nodes at their disk steps. */
   steps?: StepFault
+  /** Exists if the fault waits for a failpoint. */
+  failpoint?: FailpointFault
   /** When the schedule called the controls to begin and to end the fault. */
   beganUs?: number
   endedUs?: number
@@ -71,19 +74,11 @@ export function evidenceOf(entry: Entry, run: RunSoFar): FaultEvidence {
   }
 }
 
-function effectOf(
-  entry: Entry,
-  resolved: ResolvedTarget,
-  run: RunSoFar,
-):
-  | Pick<
-      FaultEvidence,
-      'effect' | 'refuted' | 'unconfirmed' | 'mistake' | 'isUnsimulated' | 'loss' | 'hasNoData' | 'diskSteps'
-    >
-  | undefined {
+function effectOf(entry: Entry, resolved: ResolvedTarget, run: RunSoFar): Omit<FaultEvidence, 'planned'> | undefined {
   const { clock, system } = run
   const { fault, planned } = entry
   if ('code' in fault) return entry.occurrence?.evidence
+  if (entry.failpoint) return entry.failpoint.evidence()
   if (entry.steps) return entry.steps.evidence()
   if (entry.change) return entry.change.evidence
   const action = fault.action(planned.target)

@@ -5,6 +5,7 @@ import type { Action, ClusterView, Fault, OwnFault } from '../cluster/interfaces
 import { membersOf, type NodeId, type System } from '../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../cluster/interfaces/system-event.ts'
 import { StepDeaths } from './disk-steps/step-deaths.ts'
+import { Failpoints } from './failpoints/failpoints.ts'
 import { type Entry, skip } from './fault-entry.ts'
 import { Occurrence } from './faults/own-fault.ts'
 import { SharedControls } from './faults/shared-controls.ts'
@@ -27,6 +28,7 @@ export interface InjectorOptions {
 }
 
 export class Injector {
+  readonly failpoints: Failpoints
   readonly #options: InjectorOptions
   readonly #planClock: PlanClock
   readonly #shared: SharedControls
@@ -36,12 +38,13 @@ export class Injector {
   #membership: Membership | undefined
   #isStopped = false
 
-  constructor(options: InjectorOptions, planClock: PlanClock) {
+  constructor(options: InjectorOptions, planClock: PlanClock, onStrike: () => void) {
     const { clock, system } = options
     this.#options = options
     this.#planClock = planClock
     this.#shared = new SharedControls(system.controls)
     this.#stepDeaths = new StepDeaths({ system, clock, shared: this.#shared })
+    this.failpoints = new Failpoints({ system, clock, shared: this.#shared, onStrike })
   }
 
   /** Exists if the plan may change the members. */
@@ -74,6 +77,8 @@ export class Injector {
     }
     const action = fault.action(planned.target)
     if (!this.#shared.supports(action)) skip(entry, `the system has no control '${action.control}'`)
+    if (planned.target.failpoint && !this.#options.system.controls.failpoints)
+      skip(entry, 'only the simulation of programs sees failpoints')
     return entry
   }
 
@@ -91,6 +96,11 @@ export class Injector {
     const { fault, planned } = entry
     if ('code' in fault) return this.#beginCode(entry, fault, resolved, onCodeEnded)
     const action = fault.action(planned.target)
+    const { failpoint } = planned.target
+    if (failpoint) {
+      entry.failpoint = this.failpoints.begin(resolved.nodes, action, { ...planned.target, failpoint })
+      return
+    }
     entry.change = this.#beginChange(entry, action)
     if (action.control === 'diskSteps')
       entry.steps = this.#stepDeaths.begin(resolved.nodes, action.death, planned.target)
@@ -102,12 +112,14 @@ export class Injector {
   end(entry: Entry): void {
     entry.change?.end()
     entry.steps?.end()
+    entry.failpoint?.end()
     for (const begun of entry.begun) this.#shared.end(begun)
     this.#awaitCommands(entry, 'repairedUs')
   }
 
   /** Whether a fault has made its change, or met the message or the call that it waits for. */
-  isDone({ begun, change }: Entry): boolean {
+  isDone({ begun, change, failpoint }: Entry): boolean {
+    if (failpoint) return failpoint.struckNode() !== undefined
     return change?.isDone ?? !begun.some((each) => this.#shared.isWaiting(each))
   }
 
@@ -118,12 +130,14 @@ export class Injector {
   /** Must be called for every acknowledged write. */
   acknowledged(): void {
     this.#stepDeaths.acknowledged()
+    this.failpoints.acknowledged()
   }
 
   /** Must be called with each event of the system. */
   observe(event: SystemEvent): void {
     this.#shared.observe(event)
     this.#stepDeaths.observe(event)
+    this.failpoints.observe(event)
     if (event.type !== 'node-dead' || event.cause !== 'disk') return
     // Not at once, because other listeners have not seen the death yet.
     this.#options.clock.after(0, () => {
@@ -135,6 +149,7 @@ export class Injector {
     this.#isStopped = true
     this.#membership?.stop()
     this.#stepDeaths.stop()
+    this.failpoints.stop()
   }
 
   #view(planned: PlannedFault): ClusterView {

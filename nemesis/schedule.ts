@@ -9,6 +9,7 @@ import type { SystemEvent } from '../cluster/interfaces/system-event.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
 import { type DirectedFault, Director } from './director.ts'
 import { type Aftermath, DueLivenessChecks } from './due-liveness-checks.ts'
+import type { Sighting } from './failpoints/failpoints.ts'
 import { type Entry, evidenceOf, skip } from './fault-entry.ts'
 import { wipe } from './faults/change-faults.ts'
 import { Injector, type InjectorOptions } from './injector.ts'
@@ -63,7 +64,7 @@ export class Schedule {
     const { clock, checkLiveness, faults, opening, scenarios, system } = options
     this.#options = options
     this.#planClock = new PlanClock(clock)
-    this.#injector = new Injector(options, this.#planClock)
+    this.#injector = new Injector(options, this.#planClock, () => this.#director?.wake())
     this.#entries = faults.map((planned) => this.#injector.entryOf(planned))
     this.#livenessChecks = new DueLivenessChecks({
       system,
@@ -95,7 +96,7 @@ export class Schedule {
         cues: options.cues,
         begin: (fault) => this.beginNow(fault),
         opening: opening?.livenessCheck,
-        onScenario: (id) => this.begunScenarios.push({ id, timeUs: clock.monotonicUs() - options.startUs }),
+        onScenario: (id) => this.#playing(id),
         onPlayed: () => options.onPlayed?.(),
         checkLiveness: (livenessCheck) =>
           (livenessCheck || this.#livenessChecks.hasWipe) && this.#livenessChecks.checkLiveness(livenessCheck ?? []),
@@ -162,7 +163,8 @@ export class Schedule {
       entry.planned = { ...entry.planned, forMs: nowMs() - atMs }
       this.#end(entry)
     }
-    return { end, isDone: () => this.#injector.isDone(entry) }
+    const { moveToSimilar, struckNode } = entry.failpoint ?? {}
+    return { end, isDone: () => this.#injector.isDone(entry), moveToSimilar, struckNode }
   }
 
   /** Ends all faults and begins no more. May be called twice. */
@@ -215,6 +217,17 @@ export class Schedule {
   evidence(): FaultEvidence[] {
     const run = { ...this.#options, faults: this.#entries, events: this.#events }
     return this.#entries.map((entry) => evidenceOf(entry, run))
+  }
+
+  /** The failpoints that the nodes have met in each scenario. */
+  sightings(): Sighting[] {
+    return this.#injector.failpoints.sightings()
+  }
+
+  #playing(id: string | undefined): void {
+    const { clock, startUs } = this.#options
+    if (id !== undefined) this.begunScenarios.push({ id, timeUs: clock.monotonicUs() - startUs })
+    this.#injector.failpoints.playing(id)
   }
 
   #see(event: SystemEvent): void {

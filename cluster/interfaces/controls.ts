@@ -2,6 +2,7 @@
 
 import type { DiskControl } from './disk.ts'
 import type { DiskStepsControl } from './disk-steps.ts'
+import type { FailpointControl } from './failpoints.ts'
 import type { Hold } from './hold.ts'
 import type { ChangeReply, MembersControl, Via } from './members.ts'
 import type { NodeId } from './operation.ts'
@@ -17,6 +18,8 @@ export interface Controls {
   readonly disk: DiskControl
   /** Only the nodes of a definition have it. */
   readonly diskSteps?: DiskStepsControl
+  /** Only simulated programs have it. */
+  readonly failpoints?: FailpointControl
   readonly clock: ClockControl
   readonly members: MembersControl
   readonly leadership: LeadershipControl

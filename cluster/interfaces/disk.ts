@@ -32,7 +32,8 @@ export const aimedCalls = ['write', 'sync', 'rename'] as const
 
 /** The one call that a fault strikes. */
 export interface DiskAim {
-  readonly call: (typeof aimedCalls)[number]
+  /** Only a failpoint aims at other calls than `aimedCalls`. */
+  readonly call: NonNullable<DiskHit['call']>
   /** Counts the calls of this kind since the fault began, from 1. */
   readonly nth: number
   /** Calls on the log do not count, so the fault waits for a snapshot, a compaction or a vote. The log has the most syncs. */

@@ -1,7 +1,8 @@
 /** The symbolic target of a fault, as plans and scenarios store it. */
 
 import type { Link } from './controls.ts'
-import type { DiskAim } from './disk.ts'
+import type { aimedCalls } from './disk.ts'
+import type { Failpoint } from './failpoints.ts'
 import type { HoldExtent } from './hold.ts'
 import type { NodeId } from './system.ts'
 
@@ -39,11 +40,15 @@ export interface Target {
   readonly extent?: HoldExtent
   /**
    * Counted from 1. For `disk-step`: the only step with a death, by default each distinct step. For `disk`: the call that
-   * it strikes, by default the first.
+   * it strikes, by default the first. With a `failpoint`, only the calls of one node at that place count.
    */
   readonly nth?: number
   /** The kind of call that stalls (default: `sync`), or the only one that fails in `disk:error` (default: all calls fail). */
-  readonly call?: DiskAim['call']
+  readonly call?: (typeof aimedCalls)[number]
+  /** Only for `disk` and `disk-step` in the simulation of programs: the fault strikes the first of its nodes that gets there. */
+  readonly failpoint?: Failpoint
+  /** Only for `disk-step` with a `failpoint`: the node dies when the call has taken effect. Default: before it does. */
+  readonly isAfterCall?: true
   /** Only for a fault of `disk` that strikes one call: it waits for a call on another file than the log. */
   readonly sparesLog?: true
   /** Only for `disk:slow` in the simulation of Node.js programs: it slows only syncs. Default: all operations. */

@@ -76,11 +76,10 @@ export class SharedControls {
     return damagesFiles(action) ? this.#controls.disk?.whyNoDamage?.(nodes) : undefined
   }
 
-  begin(action: Action, { nodes, links }: ResolvedTarget): BegunFault {
+  /** Holds a fault whose damage the runtime does itself. `end` undoes it. */
+  adopt(action: Action, { nodes, links }: ResolvedTarget): BegunFault {
     const state = states[action.control]
     const things = state === 'cut' || state === 'weather' ? links.map(nameOf) : nodes
-    const intactNodes = nodes.filter((node) => !this.#is(state, node))
-    const intactLinks = links.filter((link) => !this.#is(state, nameOf(link)))
     const fault = {
       id: ++this.#begun,
       action,
@@ -89,6 +88,15 @@ export class SharedControls {
       broken: new Set(things.map((thing) => `${state} ${thing}`)),
     }
     this.#active = [...this.#active, fault]
+    return fault
+  }
+
+  begin(action: Action, resolved: ResolvedTarget): BegunFault {
+    const { nodes, links } = resolved
+    const state = states[action.control]
+    const intactNodes = nodes.filter((node) => !this.#is(state, node))
+    const intactLinks = links.filter((link) => !this.#is(state, nameOf(link)))
+    const fault = this.adopt(action, resolved)
     const { crash, power, pause, links: cuts, clock } = this.#controls
     switch (action.control) {
       case 'crash':

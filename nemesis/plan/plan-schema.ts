@@ -13,10 +13,12 @@ import {
 } from '../../cluster/base/schema.ts'
 import { payloadLimit } from '../../cluster/definitions/schema.ts'
 import { aimedCalls } from '../../cluster/interfaces/disk.ts'
+import { failpointCalls, failpointRoles } from '../../cluster/interfaces/failpoints.ts'
 import { directions, places } from '../../cluster/interfaces/fault-target.ts'
 import { holdExtents } from '../../cluster/interfaces/hold.ts'
 import { payloadKinds } from '../../cluster/interfaces/payloads.ts'
-import { openSettings, type Plan, planVersion, type TriggerEvent } from './plan.ts'
+import { failpointFaults } from '../failpoints/names.ts'
+import { faultsOf, openSettings, type Plan, planVersion, type TriggerEvent } from './plan.ts'
 import { labelsOf, type PlannedScenario, type Step } from './scenario.ts'
 
 /** Upper bound on all times in a plan. Without it, a simulated run could take forever. */
@@ -62,6 +64,10 @@ const target = object({
   extent: v.optional(oneOf(holdExtents)),
   nth: v.optional(wholeAbove0),
   call: v.optional(oneOf(aimedCalls)),
+  failpoint: v.optional(
+    object({ call: oneOf(failpointCalls), file: v.string(), functions: names, role: oneOf(failpointRoles) }),
+  ),
+  isAfterCall: v.optional(v.literal(true)),
   sparesLog: v.optional(v.literal(true)),
   isOfSyncs: v.optional(v.literal(true)),
   fewestVoters: v.optional(v.picklist([1, 2], '1 or 2')),
@@ -127,6 +133,7 @@ const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
   election: { outside: names, failovers: amount, mayTimeOut: v.optional(v.literal(true)) },
   failover: { outside: names, sendsWrites: v.optional(v.literal(true)) },
   held: { fault: v.string(), failovers: amount, mayTimeOut: v.optional(v.literal(true)) },
+  struck: { fault: v.string(), as: v.string() },
   ready: { on: v.string(), failovers: amount },
   silence: {},
   resume: {},
@@ -255,7 +262,8 @@ const plan = object({
 })
 
 /** The mistakes that involve several fields. */
-function* contradictionsOf({ durationMs, faults, scenarios }: Plan): Generator<string, undefined> {
+function* contradictionsOf(plan: Plan): Generator<string, undefined> {
+  const { durationMs, faults, scenarios } = plan
   // Two faults with the same id would end each other.
   yield* repeatedIds('faults', faults)
   for (const [at, { begin }] of faults.entries()) {
@@ -268,6 +276,11 @@ function* contradictionsOf({ durationMs, faults, scenarios }: Plan): Generator<s
   const list = scenarios?.list ?? []
   yield* repeatedIds('scenarios.list', list)
   for (const scenario of list) yield* wrongNames(scenario)
+  for (const { fault, target } of faultsOf(plan)) {
+    const choice = `${fault}:${target.pick}`
+    if (target.failpoint && !failpointFaults.some((each) => each === choice))
+      yield `the fault ${choice} has a failpoint; expected that only for ${failpointFaults.join(', ')}`
+  }
 }
 
 function* repeatedIds(path: string, list: readonly { readonly id: string }[]): Generator<string> {
@@ -287,9 +300,9 @@ function* wrongNames({ id, steps }: PlannedScenario): Generator<string> {
 
 /** Steps refer to the nodes and faults of earlier steps by name. With a wrong name, a fault would last too long. */
 function wrongNameIn(step: Step, earlier: readonly Step[], place: string): string | undefined {
-  const isGiven = (by: 'begin' | 'choose', name: string | undefined): boolean =>
+  const isGiven = (by: 'begin' | 'choose' | 'struck', name: string | undefined): boolean =>
     earlier.some((each) => each.step === by && each.as === name)
-  const unknown = labelsOf(step).find((label) => !isGiven('choose', label))
+  const unknown = labelsOf(step).find((label) => !isGiven('choose', label) && !isGiven('struck', label))
   if (unknown !== undefined) return `${place} names '${unknown}'; expected nodes that an earlier step has chosen`
   if (step.step === 'begin')
     return isGiven('begin', step.as) ? `${place}: an earlier step has already begun a fault as '${step.as}'` : undefined

@@ -240,6 +240,10 @@ export interface FaultEvidence {
   readonly vainSteps?: readonly number[]
   /** The distinct steps of disk work that `disk-step` has seen, and those at which a node died. */
   readonly diskSteps?: { readonly seen: readonly string[]; readonly hit: readonly string[] }
+  /** The node exited after the fault had failed or stalled the call at its failpoint. */
+  readonly hasExited?: true
+  /** No node reached the failpoint of the plan, so the fault has struck the similar one that `resolved` names. */
+  readonly hasMoved?: true
   /** What shows that the fault did not happen, although its commands succeeded. */
   readonly refuted?: string
   /** Why it is not known whether the fault happened: its commands showed no effect, or an attempt of its code failed. */

@@ -47,6 +47,7 @@ export type Step =
   | ElectionStep
   | FailoverStep
   | HeldStep
+  | StruckStep
   | ReadyStep
   | ClientsStep
   | CueStep
@@ -149,6 +150,17 @@ export interface HeldStep extends Written {
   readonly mayTimeOut?: true
 }
 
+/**
+ * Names the node at which a fault has struck its failpoint. The steps since the begin of that fault only lead there, so the
+ * strike skips those that are left. Without a strike, they are played once more for the most similar call that a node has
+ * made, as an edit may have moved it. If that fails too, the scenario ends here.
+ */
+export interface StruckStep extends Written {
+  readonly step: 'struck'
+  readonly fault: string
+  readonly as: Label
+}
+
 /** Waits until those of the nodes that have died are ready again, but at most `failovers`. */
 export interface ReadyStep extends Written {
   readonly step: 'ready'
@@ -197,10 +209,11 @@ export interface Scenarios {
 }
 
 /** A step that waits for something that the system may never do. */
-export type AwaitingStep = FinishStep | HeldStep | ReadyStep | ElectionStep | WritesStep | FailoverStep | FillStep
+export type AwaitingStep =
+  FinishStep | HeldStep | StruckStep | ReadyStep | ElectionStep | WritesStep | FailoverStep | FillStep
 
 export function isAwaiting(step: Step): step is AwaitingStep {
-  return ['finish', 'held', 'ready', 'election', 'writes', 'failover', 'fill'].includes(step.step)
+  return ['finish', 'held', 'struck', 'ready', 'election', 'writes', 'failover', 'fill'].includes(step.step)
 }
 
 /** The chosen nodes that a step refers to. */

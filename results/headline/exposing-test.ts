@@ -17,6 +17,7 @@ export function testLine(test: ExposingTest): string {
 /** Empty for a fault that the user has written, and for the steps of a handwritten plan. */
 export function aimOf({ aim, kind, name }: ExposingTest): string {
   if (kind === 'scenario') return aim ?? scenarioText(name)
+  if (kind === 'failpoint') return 'that node is then needed for a majority, and restarts'
   if (kind === 'fault') return builtInFaults[nameIn(name)]?.summary ?? ''
   if (kind === 'leader') return 'a cluster without faults keeps its leader, both idle and under load'
   return kind === 'load'

@@ -190,7 +190,7 @@ export interface Problem extends Reason {
 
 /** The test that was in progress when a problem first showed. It is a `workload` if no scenario had begun. */
 export interface ExposingTest {
-  readonly kind: 'scenario' | 'fault' | 'workload' | 'load' | 'leader'
+  readonly kind: 'scenario' | 'fault' | 'workload' | 'load' | 'leader' | 'failpoint'
   /** As in the suite. A fault has its target: `kill:leader`. */
   readonly name: string
   /** The summary of a user's scenario. */

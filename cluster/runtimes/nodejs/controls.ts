@@ -4,6 +4,7 @@ import type { Controls } from '../../interfaces/controls.ts'
 import type { EventWithoutTime } from '../../interfaces/events.ts'
 import type { NodeId } from '../../interfaces/system.ts'
 import type { MessageHolds } from '../../messages/delivery/message-holds.ts'
+import { UserFrames } from './guest/user-frames.ts'
 import type { Network } from './machine/network.ts'
 import type { SimulatedNode } from './node.ts'
 
@@ -12,12 +13,15 @@ export interface ControlsOptions {
   readonly clock: Clock
   readonly network: Pick<Network, 'cut' | 'heal' | 'setWeather'>
   readonly holds: MessageHolds | undefined
+  readonly nodes: readonly NodeId[]
   readonly node: (id: NodeId) => SimulatedNode
   readonly mayStart: (id: NodeId) => boolean
   readonly emit: (event: EventWithoutTime) => void
 }
 
-export function simulatedControls({ clock, emit, holds, mayStart, network, node }: ControlsOptions): Partial<Controls> {
+export function simulatedControls(options: ControlsOptions): Partial<Controls> {
+  const { clock, emit, holds, mayStart, network, node, nodes } = options
+  const frames = new UserFrames()
   return deferred(clock, {
     crash: {
       kill: (id) => node(id).kill(),
@@ -28,6 +32,11 @@ export function simulatedControls({ clock, emit, holds, mayStart, network, node 
     pause: { pause: (id) => node(id).setPaused(true), resume: (id) => node(id).setPaused(false) },
     power: { cut: (id, undoesNames) => node(id).cutPower(undoesNames) },
     diskSteps: { watch: (id, observer) => node(id).watchSteps(observer) },
+    failpoints: {
+      watch(observer) {
+        for (const id of nodes) node(id).watchCalls(observer, frames)
+      },
+    },
     links: { cut: (links) => network.cut(links), heal: (links, isLossy) => network.heal(links, isLossy) },
     ...(holds && { holds: { begin: holds.begin.bind(holds), end: holds.end.bind(holds) } }),
     weather: {

@@ -20,9 +20,10 @@ import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { seedAfter } from '../../planning/inputs/seed.ts'
 import { declaredBy, needsOf } from '../../planning/suite/plan.ts'
 import { runsFor, type SuiteRun } from '../../planning/suite/runs.ts'
-import { type Suite, type SuiteTest, suiteOf } from '../../planning/suite/suite.ts'
+import { isTour, type Suite, type SuiteTest, suiteOf } from '../../planning/suite/suite.ts'
 import { asWord, type PlannedRun } from '../../run/parallel/planned-run.ts'
 import type { RunResult, TestRuns } from '../../run/parallel/test-runs.ts'
+import { FailpointRuns } from './failpoint-runs.ts'
 import { SnapshotTests } from './snapshot-tests.ts'
 
 interface Progress {
@@ -62,6 +63,11 @@ export class SuiteRuns implements TestRuns {
   #longest = 0
   /** The rounds before this one have shown that no message can be read. */
   #lacksMessages = false
+  /** Exists if the test `failpoints` applies. Its runs take turns with the others. */
+  readonly #failpoints: FailpointRuns | undefined
+  #isFailpointTurn = false
+  /** The valid runs whose failpoints have not been handed over, by their ids. */
+  readonly #unmet = new Map<string, RunResult>()
 
   /** The seed of the options is the first one. Throws a `UsageError` for invalid options. */
   constructor(options: PlanOptions) {
@@ -72,18 +78,32 @@ export class SuiteRuns implements TestRuns {
     this.#tests = new Map(
       this.#suite.tests.map((test) => [test, { attempts: 0, spoiled: 0, count: { tries: 0, effects: 0 } }]),
     )
+    const tour = this.#suite.tests.find(isTour)
+    this.#failpoints = tour && new FailpointRuns(this.#suite, tour, options.seed)
     this.#beginRound()
   }
 
   next(): PlannedRun | undefined {
-    return this.#waiting.shift()
+    this.#isFailpointTurn = !this.#isFailpointTurn
+    const struck = this.#isFailpointTurn ? undefined : this.#failpoints?.next()
+    return struck ?? this.#waiting.shift() ?? this.#failpoints?.next()
   }
 
   learn(finished: RunResult, outcome: OutcomeName): void {
+    this.#failpoints?.learn(finished, outcome)
+    this.#learnOwn(finished, outcome)
+    if (this.#open.size > 0 || !this.#failpoints?.isIdle || this.#unmet.size === 0) return
+    const ids = [...this.#unmet.keys()].sort()
+    this.#failpoints.meet(ids.flatMap((id) => this.#unmet.get(id) ?? []))
+    this.#unmet.clear()
+  }
+
+  #learnOwn(finished: RunResult, outcome: OutcomeName): void {
     const { id, tally = emptyTally } = finished.run
     const { cause } = finished.outcome ?? finished.run
     const { tests = [] } = this.#open.get(id) ?? {}
     if (!this.#open.delete(id)) return
+    if (outcome === 'valid' && this.#failpoints) this.#unmet.set(id, finished)
     if (outcome === 'valid') this.#tally = withTally(this.#tally, tally)
     if (outcome === 'valid' && tests.some((test) => isLong(test, tally)))
       this.#longest = Math.max(this.#longest, tally.operations)
@@ -109,6 +129,7 @@ export class SuiteRuns implements TestRuns {
   }
 
   blame(run: string, test: ExposingTest): void {
+    this.#failpoints?.blame(run, test)
     const named = this.#testNamed(test)
     if (named && this.#failed.has(run)) this.#failed.set(run, named)
   }
@@ -123,10 +144,12 @@ export class SuiteRuns implements TestRuns {
         mode,
         ...this.#stateOf(test, progress),
       })),
+      ...(this.#failpoints?.rows() ?? []),
       ...this.#suite.inapplicable.map((test) => ({
         kind: test.kind,
         name: test.name,
         ...(test.own?.aim && { aim: test.own.aim }),
+        ...(test.isReplaced && { isReplaced: test.isReplaced }),
         mode,
         ...(this.#failureOf(test) ?? { why: test.why, state: 'does not apply' as const }),
       })),
@@ -148,6 +171,7 @@ export class SuiteRuns implements TestRuns {
   #stateOf(test: SuiteTest, { attempts, count, tooLate }: Progress): State {
     const failure = this.#failureOf(test)
     if (failure) return failure
+    if (isTour(test) && this.#failpoints) return this.#failpoints.tourState()
     if (test.kind === longRun.kind && this.#longest >= manyOperations)
       return { state: 'passed', operations: this.#longest }
     if (this.#lacksMessages && needsOf(test).includes('hold'))
@@ -167,7 +191,7 @@ export class SuiteRuns implements TestRuns {
     this.#lacksMessages = isUnreadable(this.#tally)
     this.#snapshots.beginRound()
     const open = [...this.#tests].flatMap(([test, progress]) =>
-      this.#stateOf(test, progress).state === 'not run' && progress.spoiled < mostSpoiled ? test : [],
+      !isTour(test) && this.#stateOf(test, progress).state === 'not run' && progress.spoiled < mostSpoiled ? test : [],
     )
     const waiting = this.#planned === 0 ? afterFirstRound(open) : this.#snapshots.waiting(open)
     const tests = waiting.length < open.length ? open.filter((test) => !waiting.includes(test)) : open

@@ -1,7 +1,7 @@
 /** Runs `faultline test` once, from its options to its result. */
 
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
-import { applicable } from '../../../results/analysis/coverage/suite-rows.ts'
+import { applicable, withoutStrikes } from '../../../results/analysis/coverage/suite-rows.ts'
 import { Campaign } from '../../campaign/campaign.ts'
 import { inCampaign } from '../../campaign/campaign-directory.ts'
 import { EarlierFindings } from '../../campaign/earlier-findings.ts'
@@ -62,7 +62,7 @@ async function test(options: TestOptions, refusal?: string): Promise<TestResult>
     if (closing.crash !== undefined) throw closing.crash
 
     const checked = closing.summary.passed ? await unlessInterrupted(() => checkBeforePass(options, setup)) : setup
-    const droppedTests = plannedTests - applicable(plans.suite.rows()).length
+    const droppedTests = plannedTests - applicable(withoutStrikes(plans.suite.rows())).length
     return resultOf(options, checked ?? setup, { closing, earlier, droppedTests })
   })
 }

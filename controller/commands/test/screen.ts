@@ -3,7 +3,15 @@ import { join } from 'node:path'
 import pc from 'picocolors'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
-import { applicable, inState, type TestRow, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
+import {
+  applicable,
+  type FailpointCounts,
+  failpointCounts,
+  inState,
+  type TestRow,
+  testTitle,
+  withoutStrikes,
+} from '../../../results/analysis/coverage/suite-rows.ts'
 import { type FindingRow, issueText, seenText, shownDir } from '../../../results/findings/rows.ts'
 import { count, plural, shortened } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
@@ -44,7 +52,9 @@ export function startLine(tests: number, mode: Mode, firstSeed: string): string 
 
 export function passLines({ closing, droppedTests, earlier }: Tested, { covered, narrowedBy }: Pass): string[] {
   const { dir, summary } = closing
-  const { findings = [], hints = [], lacksFailover, runs, tests = [] } = summary
+  const { findings = [], hints = [], lacksFailover, runs } = summary
+  const tests = withoutStrikes(summary.tests ?? [])
+  const failpoints = failpointCounts(summary.tests ?? [])
   const searched = runs.filter((run) => run.repeat !== undefined).length
   const search = searched === 0 ? '' : ` ${plural(searched, 'random run')} found nothing either.`
   const longest = tests.find(({ operations }) => operations !== undefined)?.operations
@@ -64,7 +74,10 @@ export function passLines({ closing, droppedTests, earlier }: Tested, { covered,
       ? []
       : [labelled('not audited', `${plural(uncheckedRules.length, 'rule')} of Raft: ${uncheckedRules.join(', ')}`)],
     byReason(inState(tests, 'not reached')).map((text) => labelled('not reached', text)),
-    byReason(inState(tests, 'does not apply')).map((text) => labelled('left out', text)),
+    failpoints.missed.map(({ name, why }) => labelled('not struck', `${name}: ${why}`)),
+    byReason(inState(tests, 'does not apply').filter(({ isReplaced }) => !isReplaced)).map((text) =>
+      labelled('left out', text),
+    ),
     [...(lacksFailover ? [noFailoverText] : []), ...covered.gaps.map(({ text }) => text)].map((text) =>
       labelled('not covered', text),
     ),
@@ -75,7 +88,7 @@ export function passLines({ closing, droppedTests, earlier }: Tested, { covered,
   return [
     pc.green(
       oneLine(
-        `Passed: ${reached} reached their aims in ${plural(summary.finished - searched, 'run')}.${work}${dropped}${search}${narrowed}`,
+        `Passed: ${reached} reached their aims in ${plural(summary.finished - searched, 'run')}.${struckText(failpoints)}${work}${dropped}${search}${narrowed}`,
         2,
       ),
     ),
@@ -84,9 +97,13 @@ export function passLines({ closing, droppedTests, earlier }: Tested, { covered,
   ]
 }
 
+function struckText({ met, strikes, struck }: FailpointCounts): string {
+  return met === 0 ? '' : ` ${count(struck)} of ${plural(met, 'failpoint')} got ${plural(strikes, 'strike')}.`
+}
+
 /** The tests that keep a suite from passing, and the line of the definition that excludes them. */
 export function unreachedLines(tests: readonly TestRow[]): string[] {
-  const unreached = inState(tests, 'not reached')
+  const unreached = inState(withoutStrikes(tests), 'not reached')
   const names = unreached.flatMap((test) =>
     test.kind === 'scenario' ? testTitle(test) : ['finding', 'nodes'].includes(test.kind) ? [] : nameIn(test.name),
   )

@@ -1,7 +1,7 @@
 /** Removes faults from a plan. */
 import type { LivenessCheck, Task } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
-import { labelsOf, type PlannedScenario } from '../../../nemesis/plan/scenario.ts'
+import { labelsOf, type PlannedScenario, type Step } from '../../../nemesis/plan/scenario.ts'
 import { longRun, stableLeader } from '../../../results/analysis/coverage/suite-rows.ts'
 
 /** Removes all faults of one kind, also from the scenarios and liveness checks. `hold:TARGET` removes only those holds. */
@@ -67,9 +67,14 @@ export function withOnlyScenarios({ scenarios, ...plan }: Plan, all: readonly Pl
 
 /** Removes the faults that a scenario begins under these names, and the choices of nodes that no step needs any more. */
 export function withoutSteps(scenario: PlannedScenario, names: readonly string[]): PlannedScenario {
-  const left = scenario.steps.filter((step) =>
-    step.step === 'begin' ? !names.includes(step.as) : !('fault' in step && names.includes(step.fault)),
-  )
+  const left = scenario.steps.flatMap((step): Step | [] => {
+    if (step.step === 'begin') return names.includes(step.as) ? [] : step
+    if (!('fault' in step && names.includes(step.fault))) return step
+    // Without its strike, the later steps take any node.
+    return step.step === 'struck'
+      ? { step: 'choose', as: step.as, role: 'follower', count: 1, outside: [], draw: 0 }
+      : []
+  })
   const used = new Set<string>()
   const needed = left.toReversed().filter((step) => {
     if (step.step === 'choose' && !used.has(step.as)) return false

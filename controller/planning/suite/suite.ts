@@ -11,7 +11,7 @@ import { keyRequestsOf } from '../../../workloads/clients/cues.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { workloadFor } from '../inputs/parts.ts'
-import { subjectOf, supportOf } from '../inputs/subject.ts'
+import { simulatesPrograms, subjectOf, supportOf } from '../inputs/subject.ts'
 import { checkedSystem } from '../inputs/validate.ts'
 import { drawsPayloads } from '../planner/profiles.ts'
 import { keepsToDefaults } from '../planner/ranges/candidates.ts'
@@ -36,6 +36,7 @@ export interface SuiteTest extends TestName {
 
 export interface InapplicableTest extends TestName, Pick<SuiteTest, 'own'> {
   readonly why: string
+  readonly isReplaced?: true
 }
 
 export interface Suite {
@@ -65,12 +66,24 @@ export function suiteOf(given: PlanOptions): Suite {
   const scenarios = scenarioTests(basis)
   const workloads = [...workloadTests(basis), ...payloadTests(basis, scenarios)]
   const faultless = [longRunTest(basis), stableLeaderTest(basis)]
-  const candidates = [...scenarios, ...faultTests(basis), ...workloads, ...sizeTests(basis), ...faultless]
+  const all = [...scenarios, ...faultTests(basis), ...workloads, ...sizeTests(basis), ...faultless]
+  const hasFailpoints = given.scenarios === undefined && scenarios.some((test) => 'sizes' in test && isTour(test))
+  const candidates = hasFailpoints ? all.map(unlessReplaced) : all
   return {
     ...basis,
     tests: candidates.filter((test) => 'sizes' in test),
     inapplicable: candidates.filter((test) => 'why' in test),
   }
+}
+
+/** Whether this is the test that finds the failpoints. The tests that strike them follow from its result. */
+export function isTour({ kind, name }: TestName): boolean {
+  return kind === 'scenario' && name === 'failpoints'
+}
+
+function unlessReplaced(test: Candidate): Candidate {
+  const isReplaced = 'sizes' in test && allScenarios[test.scenario ?? '']?.test?.isReplacedByFailpoints
+  return isReplaced ? { kind: test.kind, name: test.name, why: 'the failpoints replace it', isReplaced } : test
 }
 
 /** Why a run of this workload and size cannot have a fault; `undefined` if it can. */
@@ -113,7 +126,9 @@ function scenarioTests(basis: Basis): Candidate[] {
   })
 }
 
-function whyLeftOut(scenario: string, { given, isExcluded }: Ranges): string | undefined {
+function whyLeftOut(scenario: string, { given, isExcluded, subject }: Ranges): string | undefined {
+  if (scenario === 'failpoints' && !simulatesPrograms(subject))
+    return 'only the simulation of programs sees their stacks'
   if (given.scenarios || given.hasScenarios === false) return given.scenarios?.includes(scenario) ? undefined : notNamed
   if (isExcluded(shownScenarioName(scenario))) return 'vary excludes it'
   const distorts = given.availability !== undefined && !generalScenarios.includes(scenario)

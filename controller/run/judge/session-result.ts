@@ -4,6 +4,7 @@ import type { HistoryAlarm, LogAlarm } from 'porcupine-ts/monitor'
 import type { Death } from '../../../cluster/interfaces/crashes.ts'
 import type { NodeId, NodeStatus, WriteError } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { Sighting } from '../../../nemesis/failpoints/failpoints.ts'
 import { historyTimeUs, type LivenessResult } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Plan, Recovery } from '../../../nemesis/plan/plan.ts'
 import type { BegunScenario } from '../../../nemesis/plan/scenario.ts'
@@ -22,6 +23,8 @@ export interface SessionResult {
   readonly responses?: Responses
   /** Absent like `responses`. */
   readonly begunScenarios?: readonly BegunScenario[]
+  /** The failpoints that simulated programs have met. */
+  readonly sightings?: readonly Sighting[]
   /** How a third-party system behaved before the first fault. */
   readonly baseline?: Baseline
   readonly recovery: Recovery | undefined

@@ -1,7 +1,9 @@
 /** The result of one run of a campaign: plain data, so that it can be sent between threads and machines. */
 
+import type { Sighting } from '../../../nemesis/failpoints/failpoints.ts'
+import { parseFaultId } from '../../../nemesis/plan/fault-id.ts'
 import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
-import { effectiveKinds, type FaultEvidence, type Plan } from '../../../nemesis/plan/plan.ts'
+import { effectiveKinds, type FaultEvidence, type Plan, tookEffect } from '../../../nemesis/plan/plan.ts'
 import { coveragePointsOf } from '../../../results/analysis/coverage/of-run.ts'
 import { tallyOf } from '../../../results/analysis/coverage/tally.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
@@ -33,6 +35,10 @@ export interface FinishedRun {
   readonly refusedPayloads?: string
   /** Only a failed run has it, to guide a search. */
   readonly evidence?: readonly FaultEvidence[]
+  /** The failpoints that simulated programs have met. */
+  readonly sightings?: readonly Sighting[]
+  /** By the id of a scenario, if its last strike has taken place. */
+  readonly strikes?: Readonly<Record<string, { readonly hasExited: boolean }>>
   /** The length of the main phase, if it ended early. */
   readonly mainMs?: number
   /** The main phase has ended with its last scenario, as planned. */
@@ -77,8 +83,21 @@ function finishedSimulation(planned: PlannedRun, run: SimulatedRun): FinishedRun
     ...withFaults(finished, run),
     ...(unrepeatedFailure && { unrepeatedFailure }),
     ...(functions && { functions }),
+    ...(run.sightings && planned.tests && { sightings: run.sightings, strikes: strikesIn(run.evidence) }),
     ...(run.logs && isFailure(outcome.outcome) && { simulated: run }),
   }
+}
+
+/** The fault of the last strike of a scenario begins first. */
+function strikesIn(evidence: readonly FaultEvidence[]): NonNullable<FinishedRun['strikes']> {
+  const firsts = [...Map.groupBy(evidence, ({ planned }) => parseFaultId(planned.id).play)]
+  return Object.fromEntries(
+    firsts.flatMap(([play, [first]]) =>
+      first?.planned.target.failpoint && tookEffect(first) && !first.hasMoved
+        ? [[play, { hasExited: first.hasExited === true }]]
+        : [],
+    ),
+  )
 }
 
 /** Returns the run with the plan that repeats it exactly. So an early end becomes a field of the plan, if it has taken place. */

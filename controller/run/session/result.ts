@@ -39,7 +39,7 @@ export function resultOf(
     ...(history && { responses: history.responses }),
     events,
     evidence: parts?.schedule.evidence() ?? [],
-    ...(parts && { begunScenarios: parts.schedule.begunScenarios }),
+    ...(parts && { begunScenarios: parts.schedule.begunScenarios, sightings: parts.schedule.sightings() }),
     ...(parts?.baseline && { baseline: parts.baseline }),
     recovery: noted.recovery,
     ...(checked.length > 0 && { livenessResults: checked }),

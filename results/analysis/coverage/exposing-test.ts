@@ -1,4 +1,5 @@
 /** Names the test that was in progress when a problem first showed. */
+import { strikeName } from '../../../nemesis/failpoints/names.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { BegunScenario, PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import type { ExposingTest, Problem } from '../../store/outcome.ts'
@@ -28,6 +29,8 @@ function nameOf({ aim, name, steps }: PlannedScenario): ExposingTest {
   if (name === longRun.name) return longRun
   if (name === stableLeader.name) return stableLeader
   const begins = steps.filter((step) => step.step === 'begin')
+  const [{ failpoint, ...target } = { pick: '', draw: 0 }] = begins.map(({ target }) => target)
+  if (failpoint) return { kind: 'failpoint', name: strikeName({ ...target, failpoint }) }
   const [only] = name === 'single' ? ownSteps([], begins) : []
   return only ? { kind: 'fault', name: `${only.fault}:${only.target.pick}` } : { kind: 'scenario', name }
 }

@@ -27,6 +27,7 @@ const texts: Readonly<Record<string, string>> = {
   'failed-catch-up': 'the disk of a follower fails while it catches up',
   'failed-install': 'the disk of a follower fails while it installs a snapshot',
   'failed-compaction': 'the disk of a node fails while it takes a snapshot, and the node restarts',
+  failpoints: 'the nodes take writes, restart, elect a leader and take snapshots, which shows their disk calls',
   rollover: 'a node dies at its disk steps while its log grows into new files',
   dropout: 'followers fail again while they catch up',
   unheard: "a follower's links fail in one direction",

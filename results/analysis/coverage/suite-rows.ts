@@ -3,8 +3,11 @@ import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { shownScenarioName } from './scenario-texts.ts'
 
 export interface TestName {
-  /** A `finding` reruns the plans with which it has failed. `nodes` is a size of the cluster. `load` is `longRun`, and `leader` is `stableLeader`. */
-  readonly kind: 'finding' | 'scenario' | 'fault' | 'workload' | 'nodes' | 'load' | 'leader'
+  /**
+   * A `finding` reruns the plans with which it has failed. `nodes` is a size of the cluster. `load` is `longRun`, and `leader`
+   * is `stableLeader`. A `failpoint` is one strike there.
+   */
+  readonly kind: 'finding' | 'scenario' | 'fault' | 'workload' | 'nodes' | 'load' | 'leader' | 'failpoint'
   /** A fault may have its target: `disk:full`. */
   readonly name: string
 }
@@ -27,6 +30,10 @@ export interface TestRow extends TestName {
   readonly why?: string
   /** The id of the run that has failed. */
   readonly run?: string
+  /** For the kind `failpoint`: its place, which its other strikes share. */
+  readonly failpoint?: string
+  /** It does not apply, because the strikes at failpoints do its work. */
+  readonly isReplaced?: true
   /** For `longRun`: the successful operations of the run with which it has passed. */
   readonly operations?: number
 }
@@ -46,10 +53,39 @@ export function hasTooFewResults(rows: readonly TestRow[]): boolean {
 
 /** Says why a suite without a failure is no pass. `undefined` if it is one. */
 export function whyTooFewResults(rows: readonly TestRow[]): string | undefined {
-  const [unreached, all] = [inState(rows, 'not reached'), applicable(rows)]
+  // A pass lists the strikes that it has missed. No definition can exclude one.
+  const listed = withoutStrikes(rows)
+  const [unreached, all] = [inState(listed, 'not reached'), applicable(listed)]
   if (unreached.length > mostUnreached * all.length)
     return `${unreached.length} of ${all.length} tests were not reached, which is more than a fifth`
   return unreached.some(({ kind }) => kind === longRun.kind) ? 'no run had thousands of operations' : undefined
+}
+
+/** The tests that are known before the first run. */
+export function withoutStrikes(rows: readonly TestRow[]): TestRow[] {
+  return rows.filter(({ kind }) => kind !== 'failpoint')
+}
+
+export interface FailpointCounts {
+  readonly met: number
+  /** Those with at least one strike. */
+  readonly struck: number
+  readonly strikes: number
+  /** The strikes that were not reached. Those at failpoints without any other strike come first. */
+  readonly missed: readonly TestRow[]
+}
+
+export function failpointCounts(rows: readonly TestRow[]): FailpointCounts {
+  const all = rows.filter(({ kind }) => kind === 'failpoint')
+  const strikes = inState(all, 'passed', 'failed')
+  const struck = new Set(strikes.map(({ failpoint }) => failpoint))
+  const rank = ({ failpoint }: TestRow): number => Number(struck.has(failpoint))
+  return {
+    met: new Set(all.map(({ failpoint }) => failpoint)).size,
+    struck: struck.size,
+    strikes: strikes.length,
+    missed: inState(all, 'not reached').sort((a, b) => rank(a) - rank(b)),
+  }
 }
 
 export function inState(rows: readonly TestRow[], ...states: readonly TestState[]): TestRow[] {
@@ -62,7 +98,7 @@ export function applicable(rows: readonly TestRow[]): TestRow[] {
 
 /** `lagging-majority`, `fault kill`, `workload append`, `nodes 5`. */
 export function testTitle({ kind, name }: TestName): string {
-  if (kind === longRun.kind || kind === stableLeader.kind) return name
+  if (kind === longRun.kind || kind === stableLeader.kind || kind === 'failpoint') return name
   return kind === 'scenario' ? shownScenarioName(name) : `${kind} ${name}`
 }
 

@@ -223,6 +223,10 @@ function scenarioCounts(run: CountedRun, known: KnownScenarios): Named[] {
     const vainWaits = vainWaitsIn(scenario.steps, faults[0]?.vainSteps)
     // The later waits of a user's scenario depend on the first one that failed.
     if (scenario.aim !== undefined && vainWaits.length > 0) return [[scenario.name, oneTry(false, vainWaits[0])]]
+    // The strike at a failpoint begins first, and skips other faults on purpose.
+    const [strike] = faults
+    if (strike?.planned.target.failpoint)
+      return [[scenario.name, oneTry(tookEffect(strike), 'no node reached its failpoint, or a similar call')]]
     const lacks = faults[0]?.lacks
     if (lacks === 'writes') return [[scenario.name, oneTry(false, 'the nodes stopped acknowledging its writes')]]
     if (lacks === 'aim') return [[scenario.name, oneTry(false, missedSnapshot)]]

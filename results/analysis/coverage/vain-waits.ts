@@ -17,6 +17,8 @@ function awaitedBy(step: AwaitingStep, begins: readonly BeginStep[]): string {
   switch (step.step) {
     case 'held':
       return caughtBy(begins.find(({ as }) => as === step.fault))
+    case 'struck':
+      return 'a node to reach its failpoint'
     case 'finish':
       return 'the change of members'
     case 'ready':

@@ -7,7 +7,7 @@ import { linkFaults, nameIn, traitsOf } from '../../../nemesis/registry.ts'
 import { type CoveragePointName, isOfRaft } from '../../analysis/coverage/count.ts'
 import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
 import { faultTitle, faultTotalsOf } from '../../analysis/coverage/fault-kinds.ts'
-import { inState } from '../../analysis/coverage/suite-rows.ts'
+import { failpointCounts, inState } from '../../analysis/coverage/suite-rows.ts'
 import { count, plural } from '../../format/figures.ts'
 import { quoted } from '../../format/shell.ts'
 import { fatalText } from '../../headline/payloads.ts'
@@ -210,8 +210,10 @@ function sparedFiles({ coverage }: CampaignSummary): Gap | undefined {
   }
 }
 
-function unsyncedLoad({ coverage, system = '' }: CampaignSummary): Gap | undefined {
-  if (!coverage?.hasPowerCuts || !isDefinitionFile(system)) return undefined
+/** A node that is killed at a failpoint restarts, and then loses power. */
+function unsyncedLoad({ coverage, system = '', tests = [] }: CampaignSummary): Gap | undefined {
+  const isAimed = failpointCounts(tests).strikes > 0 && coverage?.diskSteps !== undefined
+  if (!coverage?.hasPowerCuts || isAimed || !isDefinitionFile(system)) return undefined
   return { text: unsyncedLoadText, fix: 'Check that a node syncs its files after a restart, before it serves' }
 }
 

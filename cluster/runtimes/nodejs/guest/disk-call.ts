@@ -2,6 +2,7 @@
 import { getSystemErrorMap, inspect } from 'node:util'
 import type { Disk, DiskCall } from '../machine/disk.ts'
 import { File, FileError } from '../machine/files.ts'
+import { during, meetingOf, unharmed } from './failpoints.ts'
 import * as calls from './file-calls.ts'
 import { type Path, pathOf } from './file-names.ts'
 import { errno } from './internals.ts'
@@ -53,17 +54,26 @@ export function beginCall(self: Process, call: FileCall, { given, isBlocking }: 
   const isSpared = failed !== undefined && isBlocking && self.budget?.spares(self, failed)
   const retryUs = (failed && !isSpared && self.budget?.failureUs(self, failed)) || 0
   const taped = isOnDisk ? StackTaker.active?.disk.begin(self, { path, entry: open?.entry }, call) : undefined
+  // A call on a file that does not exist fails anyway, unless it creates that file.
+  const isMissing = open === undefined && call.kind !== 'write' && isOnDisk && files.find(path) === undefined
+  const mayChange = call.kind !== 'name' || /^(open|unlink|rm)/.test(call.syscall ?? '')
+  const meeting = isOnDisk && mayChange ? meetingOf(self, isBlocking && !self.options.program?.go) : undefined
+  const passage = call.kind === 'name' || isMissing ? unharmed : (meeting?.(call.kind, file) ?? unharmed)
+  const takeEffect = (): unknown => {
+    if (synced) disk.checkSync(synced, file, self)
+    // A write is checked when its file is open, and its length is known.
+    else if (call.kind !== 'name' && call.kind !== 'write') disk.check({ call: call.kind, file })
+    const result = during(self, meeting, () => call.run(self, ...(given as never[])))
+    endSync?.()
+    if (call.kind === 'sync') taped?.synced()
+    return result
+  }
   const complete = (): unknown => {
     try {
       if (call.kind !== 'read' && call.kind !== 'name') pass(`before-${call.kind === 'truncate' ? 'write' : call.kind}`)
       if (target === '' && call.syscall !== 'mkdtemp') throw new FileError('ENOENT')
       disk.isSpared = isSpared || !isOnDisk
-      if (synced) disk.checkSync(synced, file, self)
-      // A write is checked when its file is open, and its length is known.
-      else if (call.kind !== 'name' && call.kind !== 'write') disk.check({ call: call.kind, file })
-      const result = call.run(self, ...(given as never[]))
-      endSync?.()
-      if (call.kind === 'sync') taped?.synced()
+      const result = passage(takeEffect)
       if (call.kind === 'sync') pass('after-sync')
       return result
     } catch (error) {

@@ -3,6 +3,7 @@
 import { constants } from 'node:fs'
 import { resolve } from 'node:path'
 import { Directory, type Entry, File, FileError, SocketFile } from '../machine/files.ts'
+import { atFailpoint } from './failpoints.ts'
 import { create, type Path, pathOf, touched } from './file-names.ts'
 import { passStep } from './file-steps.ts'
 import type { Process } from './process.ts'
@@ -67,7 +68,7 @@ function entryToOpen(self: Process, path: string, { flags, mode }: Opening): Ent
   const { files } = self.machine
   if (/^\/dev\/(?!shm\/)/.test(path)) refuse(self, `opens ${path}`)
   if (flags & O_CREAT && (flags & O_EXCL || files.find(path) === undefined)) {
-    const created = create(self, path, new File(), mode)
+    const created = atFailpoint(self, 'open', path, () => create(self, path, new File(), mode))
     passStep(self, 'open', path)
     return created
   }
@@ -81,7 +82,7 @@ function entryToOpen(self: Process, path: string, { flags, mode }: Opening): Ent
   files.adopt(entry)
   if (wasReal) StackTaker.active?.disk.adopted(self, path)
   if (flags & O_TRUNC) {
-    resize(self, { path, entry }, 0)
+    atFailpoint(self, 'open', path, () => resize(self, { path, entry }, 0))
     passStep(self, 'open', path)
   }
   return entry

@@ -2,6 +2,7 @@
 
 import { dirname, resolve } from 'node:path'
 import { Directory, type Entry, File, FileError } from '../machine/files.ts'
+import { atFailpoint } from './failpoints.ts'
 import { changeNames, passStep } from './file-steps.ts'
 import type { Process } from './process.ts'
 import { StackTaker } from './stack-taker.ts'
@@ -69,11 +70,15 @@ export function remove(self: Process, given: Path, kind?: 'file' | 'directory'):
   if (kind === 'directory' && files.list(path).length > 0) throw new FileError('ENOTEMPTY')
   if (find(self, path)) checkName(self, path)
   passStep(self, 'remove', path)
-  const entry = StackTaker.active && files.find(path)
-  changeNames(self, 'removal', [path], () => files.remove(path))
-  StackTaker.active?.disk.named(self, { path, entry }, { type: 'remove' })
-  files.shared.remove(id, path)
-  touchParent(self, path)
+  const entry = files.find(path)
+  const effect = (): void => {
+    changeNames(self, 'removal', [path], () => files.remove(path))
+    StackTaker.active?.disk.named(self, { path, entry }, { type: 'remove' })
+    files.shared.remove(id, path)
+    touchParent(self, path)
+  }
+  if (entry) atFailpoint(self, 'remove', path, effect)
+  else effect()
 }
 
 export function touched<Touched extends Entry>(self: Process, entry: Touched): Touched {

@@ -14,7 +14,7 @@ function patternOf(path: string): string {
 }
 
 export const ownCode = new RegExp(
-  `${patternOf(root)}/(dist/|cluster/(base/|messages/|machine/processes/|runtimes/(nodejs/|sim/|node-clock)))`,
+  `${patternOf(root)}/(dist/|cluster/(base/|messages/|machine/(disk|processes)/|runtimes/(nodejs/|sim/|node-clock)))`,
 )
 
 export function isInPackage(file: string): boolean {

@@ -2,7 +2,10 @@
 import type { Clock } from '../../../base/clock.ts'
 import type { HostTable } from '../../../definitions/host-names.ts'
 import type { CrashPoint, Endpoint } from '../../../interfaces/controls.ts'
+import type { DiskImpairment } from '../../../interfaces/disk.ts'
 import type { FileCall } from '../../../interfaces/disk-steps.ts'
+import type { OfferedStrike, StoreCall } from '../../../interfaces/failpoints.ts'
+import type { Stack } from '../../../interfaces/stacks.ts'
 import type { Change } from '../../../machine/confinement/write-rule.ts'
 import type { Disk } from './disk.ts'
 import type { FileTree } from './files.ts'
@@ -17,6 +20,16 @@ export interface DiskWatch {
   pass(call: FileCall): void
 }
 
+/** Connects the calls of a node with the observer of failpoints. */
+export interface FailpointWatch {
+  /** That of the code which runs now. */
+  stack(): Stack | undefined
+  /** `file` is an absolute path. */
+  meet(call: Omit<StoreCall, 'node'>): OfferedStrike | undefined
+  impair(impairment: DiskImpairment): void
+  die(crashPoint: string): void
+}
+
 export interface Machine {
   readonly id: Endpoint
   /** Exists if the definition names the machine. */
@@ -28,6 +41,7 @@ export interface Machine {
   readonly files: FileTree
   readonly network: Network
   readonly watch?: DiskWatch | undefined
+  readonly failpoints?: FailpointWatch | undefined
   /** Throws a `FileError` if the machine may not make this change. The tester may make any. */
   readonly checkChange?: ((change: Change, isNewFolder?: boolean) => void) | undefined
   /** Kills the processes of the machine if this crash point is armed. */

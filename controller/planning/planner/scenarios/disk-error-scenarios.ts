@@ -24,7 +24,7 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
     ...common,
     needs: ['disk:full', 'kill'],
     minNodes: 1,
-    test: { rank: 4 },
+    test: { rank: 4, isReplacedByFailpoints: true },
     write(s) {
       for (const role of rolesOf(s)) testDurability(s, { role, strike: { pick: 'full' }, goesOn: true })
     },
@@ -35,7 +35,7 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
     ...common,
     needs: ['disk:sync', 'kill', 'power'],
     minNodes: 1,
-    test: { rank: 4 },
+    test: { rank: 4, isReplacedByFailpoints: true },
     write(s) {
       for (const role of rolesOf(s)) testDurability(s, { role, strike: { pick: 'sync' }, goesOn: true })
     },
@@ -47,7 +47,7 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
     needs: ['disk:error', 'kill'],
     uses: ['power', 'disk:full', 'disk:sync'],
     minNodes: 1,
-    test: { rank: 4 },
+    test: { rank: 4, isReplacedByFailpoints: true },
     write(s) {
       const roles = rolesOf(s)
       if (s.has('disk:full'))
@@ -107,6 +107,7 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
     ...common,
     needs: [...errors, 'kill', 'partition'],
     checks,
+    test: { isReplacedByFailpoints: true },
     write(s) {
       const strikes: DiskStrike[] = [{ pick: 'full' }, { pick: 'sync' }, { pick: 'error' }]
       failCatchUp(s, (node) => s.fill(4, [node]), s.random.shuffle(strikes).slice(1))
@@ -118,7 +119,7 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
     ...common,
     needs: [...errors, 'kill', 'partition'],
     checks,
-    test: { needsSnapshots: 'sent' },
+    test: { needsSnapshots: 'sent', isReplacedByFailpoints: true },
     write(s) {
       const later = { ...s.random.pick(replacement), nth: 2 }
       failCatchUp(s, (node) => s.manyWrites([node]), [...s.random.shuffle(replacement), later])
@@ -159,6 +160,7 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
     needs: ['disk-step:kill', 'kill'],
     keepsLinks: true,
     minNodes: 1,
+    test: { isReplacedByFailpoints: true },
     write(s) {
       s.silence()
       const node = s.choose(s.nodes === 1 ? 'leader' : 'follower', 1)

@@ -10,6 +10,7 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
     needs: deaths,
     minNodes: 1,
     keepsLinks: true,
+    test: { isReplacedByFailpoints: true },
     write(s) {
       s.drawn(stepFault(s))
       s.wait(2, 3)
@@ -23,6 +24,7 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
   setback: {
     needs: [...deaths, 'partition'],
     keepsLinks: true,
+    test: { isReplacedByFailpoints: true },
     write(s) {
       const role = s.random.pick(['leader', 'follower'] as const)
       const behind = s.choose(role, 1)
@@ -62,7 +64,7 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
     keepsLinks: true,
     hasNoOverlap: true,
     needsFinalRestart: true,
-    test: { plays: 2 },
+    test: { plays: 2, isReplacedByFailpoints: true },
     write(s) {
       const node = s.choose(s.random.pick(['leader', 'follower']), 1)
       // Further writes would soon bring a compaction, which repairs the files.

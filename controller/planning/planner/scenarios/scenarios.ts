@@ -8,6 +8,7 @@
  * - role: when a leader must give way, and followers that fail under one leader
  * - disk: deaths at the steps of disk work, and disk errors
  * - disk-error: a chosen call of a disk fails or stalls
+ * - failpoint: the routes to each disk call of a simulated store, and the steps after a strike there
  * - aftermath: a fault right after a snapshot, a truncation or a recovery
  * - late: messages that arrive after the cluster has moved on
  * - vote: who stands for election, and which votes arrive
@@ -25,6 +26,7 @@ import { basicScenarios } from './basic-scenarios.ts'
 import { changeScenarios, smallClusterScenarios } from './change-scenarios.ts'
 import { diskErrorScenarios } from './disk-error-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
+import { failpointScenarios } from './failpoint-scenarios.ts'
 import { earlierLifeScenarios, lateScenarios } from './late-scenarios.ts'
 import { lifeScenarios } from './life-scenarios.ts'
 import { loadScenarios } from './load-scenarios.ts'
@@ -56,6 +58,7 @@ export const allScenarios: Readonly<Record<string, Scenario>> = {
   ...diskErrorScenarios,
   ...loadScenarios,
   ...earlierLifeScenarios,
+  ...failpointScenarios,
 }
 
 /** The scenarios of a run that names none, and has no profile. */

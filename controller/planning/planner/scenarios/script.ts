@@ -64,6 +64,8 @@ export interface Scenario {
     readonly setup?: TestSetup
     /** If the store's calls time out before its late response, it is played once more, with this fault. */
     readonly forShortCalls?: string
+    /** A suite with failpoints leaves it out, because those strike the same calls, and all others too. */
+    readonly isReplacedByFailpoints?: true
     /** It does not apply to a store that sends no snapshots, or takes none. Only the test itself shows the latter. */
     readonly needsSnapshots?: 'sent' | 'taken'
   }
