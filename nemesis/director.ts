@@ -271,7 +271,7 @@ export class Director {
       play.endSilence = undefined
     }
     if (step.step === 'write') for (const node of play.nodes.get(step.on) ?? []) cues.write(node, step)
-    if (step.step === 'read') for (const node of play.nodes.get(step.on) ?? []) cues.read(node)
+    if (step.step === 'read') for (const node of play.nodes.get(step.on) ?? []) cues.read(node, step)
   }
 
   *#untilDone({ failovers, fault }: FinishStep | HeldStep, { faults }: Play): Waiting<boolean> {

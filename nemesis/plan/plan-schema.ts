@@ -141,8 +141,9 @@ const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
     on: v.string(),
     count: v.pipe(wholeAbove0, within32Bits),
     timeoutMs: v.optional(v.pipe(above0, withinWeek)),
+    isBulk: v.optional(v.literal(true)),
   },
-  read: { on: v.string() },
+  read: { on: v.string(), keys: v.optional(wholeAbove0) },
 }
 
 const step = v.lazy((given) => {

@@ -184,10 +184,14 @@ interface WriteStep extends Written {
   readonly on: Label
   readonly count: number
   readonly timeoutMs?: number
+  /** Each write has another key, so that it hides no loss of the one before it. Default: they share few keys. */
+  readonly isBulk?: true
 }
 
 interface ReadStep extends Written {
   readonly step: 'read'
+  /** It reads so many of the keys that were written last. Default: 1. */
+  readonly keys?: number
   readonly on: Label
 }
 

@@ -100,9 +100,10 @@ export class FailpointPlanner {
   }
 
   #scriptFor(base: Plan, seed: string): Script {
-    const { known } = this.#suite.ranges.subject
+    const { kind, known } = this.#suite.ranges.subject
     const faults = this.#faultsOf(base)
-    return new Script({ faults, known, without: [], nodes: base.system.nodes, random: seededRandom(seed) })
+    const hidesLeader = !kind.reports.includes('leader-elected')
+    return new Script({ faults, known, hidesLeader, without: [], nodes: base.system.nodes, random: seededRandom(seed) })
   }
 
   #faultsOf({ system, workload }: Plan): string[] {

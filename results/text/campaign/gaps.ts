@@ -212,7 +212,8 @@ function sparedFiles({ coverage }: CampaignSummary): Gap | undefined {
 
 /** A node that is killed at a failpoint restarts, and then loses power. */
 function unsyncedLoad({ coverage, system = '', tests = [] }: CampaignSummary): Gap | undefined {
-  const isAimed = failpointCounts(tests).strikes > 0 && coverage?.diskSteps !== undefined
+  const hasKills = coverage?.rows.some(({ name, times }) => nameIn(name) === 'disk-step' && times > 0)
+  const isAimed = failpointCounts(tests).strikes > 0 && hasKills
   if (!coverage?.hasPowerCuts || isAimed || !isDefinitionFile(system)) return undefined
   return { text: unsyncedLoadText, fix: 'Check that a node syncs its files after a restart, before it serves' }
 }

@@ -102,8 +102,8 @@ function changeLeader(
   for (const { as } of ofRoute) s.end(as)
   if (!isLeader) s.endSoon(away)
   s.ready(old)
-  s.election([node])
-  s.write(s.choose('leader', 1, [node]), 1)
+  s.untilServed([node])
+  writeAt(s, s.choose('leader', 1, [node]), 1)
   s.writes(1, [node], 0.3)
   s.end(away)
   s.wait(0.3, 0.3, 250)
@@ -111,7 +111,7 @@ function changeLeader(
 
 /** The node has the longest log of the nodes that stay, so it leads next. Returns the group with the other minority down. */
 function serveAndLead(s: Script, { absent, endAbsence, node }: Group): Group {
-  s.election([absent])
+  s.untilServed([absent])
   s.fill(2, [absent])
   const others = s.choose('leader', minorityOf(s), [node, absent])
   const endOutage = takeDown(s, 'kill', others)
@@ -125,10 +125,10 @@ function serveAndLead(s: Script, { absent, endAbsence, node }: Group): Group {
 
 /** A correct node does not acknowledge this write. One that has lost count of its stored entries does. */
 function stallNextWrite(s: Script, { absent, node }: Group): string {
-  s.election([absent])
+  s.untilServed([absent])
   const stall = s.strike({ pick: 'stall', call: 'write' }, node)
   s.wait(0, 0, 5)
-  s.write(s.choose('leader', 1, [absent]), 1)
+  writeAt(s, s.choose('leader', 1, [absent]), 1)
   s.writes(1, [absent], 0.3)
   return stall
 }
@@ -150,11 +150,16 @@ function showDurability(s: Script, { absent, endAbsence, node }: Group, faults: 
 
 /** The write replaces what the absent nodes have in the place of lost entries, so the final reads also show a loss. */
 function readAndWrite(s: Script, absent: Label): void {
-  s.election([absent])
+  s.untilServed([absent])
   const leader = s.choose('leader', 1, [absent])
-  s.read(leader)
-  s.write(leader, 1)
+  s.steps.push({ step: 'read', on: leader, keys: 8 })
+  s.wait(0.03, 0.1)
+  writeAt(s, leader, 1)
   s.writes(1, [absent], 1)
+}
+
+function writeAt(s: Script, on: Label, count: number): void {
+  s.steps.push({ step: 'write', on, count, isBulk: true })
 }
 
 /** Returns the function that ends the fault. One or two nodes have no minority, and a fault on no node makes a run vacuous. */
@@ -183,10 +188,10 @@ function takeWrites(s: Script): void {
   const endAbsence = takeDown(s, 'kill', absent)
   const cut = s.nodes > 1 && s.has('partition') ? s.hit('partition', leader) : undefined
   s.wait(0, 0, 5)
-  s.write(leader, 8)
+  writeAt(s, leader, 5)
   s.wait(0, 0, 25)
   if (cut) s.end(cut)
-  s.writes(8, [absent], 1)
+  s.writes(5, [absent], 1)
   s.wait(0, 0, 150)
   endAbsence()
 }

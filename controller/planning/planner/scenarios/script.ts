@@ -15,6 +15,8 @@ export interface ScriptOptions extends FaultNames {
   readonly without: readonly string[]
   readonly nodes: number
   readonly random: Random
+  /** The nodes do not say which of them leads. Default: they may. */
+  readonly hidesLeader?: boolean
   /** Present if the suite plays the scenario as a test. It then goes on writing until its aim exists. */
   readonly test?: TestFacts | undefined
 }
@@ -199,6 +201,12 @@ export class Script {
   /** Waits until a node outside says that it leads. It may not have committed anything yet. */
   election(outside: readonly Label[], failovers = 4): void {
     this.steps.push({ step: 'election', outside, failovers })
+  }
+
+  /** Waits for a leader outside. Without reports, the ordinary clients are never silent, and one of their writes shows it. */
+  untilServed(outside: readonly Label[]): void {
+    if (this.#options.hidesLeader) this.writes(1, outside)
+    else this.election(outside)
   }
 
   /** Begins one more fault at a random point of the steps so far at which they wait. It lasts until the scenario ends. */
