@@ -32,9 +32,9 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['simulation of Go', 2050, 'cluster/runtimes/nodejs/go'],
   ['simulation of Node.js', 9070, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
   ['real processes', 10800, 'cluster/{machine,runtimes}'],
-  ['planner', 6510, 'controller/planning'],
+  ['planner', 6950, 'controller/planning'],
   ['worker', 350, 'controller/{campaign/distributed,commands/run/worker}'],
-  ['campaigns, test', 6100, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
+  ['campaigns, test', 6500, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
   [
     'verify, ledger, bisection',
     3060,

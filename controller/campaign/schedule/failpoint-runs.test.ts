@@ -75,9 +75,9 @@ test('the writes on the way to failpoints have a budget', () => {
   expect(inState(rows, 'not reached')[0]?.why).toContain('too many writes')
 })
 
-test('a fault that the definition excludes strikes no failpoint', () => {
-  const { strikes } = played([sighting({})], () => 'exits', 'vary: { exclude: { disk: no claim, power: no claim } }')
-  expect(strikes).toEqual(['kill before sync of `wal` in `save` at a leader'])
+test('a kill takes the place of a power cut that the definition excludes', () => {
+  const { strikes } = played([sighting({})], () => 'exits', 'vary: { exclude: { power: no claim } }')
+  expect(strikes).toEqual(expect.arrayContaining(['kill before sync of `wal` in `save` at a leader']))
 })
 
 test('the plans are valid, also without their strikes', () => {

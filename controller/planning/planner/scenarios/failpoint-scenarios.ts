@@ -38,8 +38,8 @@ export const routes: readonly Scenario['write'][] = [
 export const failpointScenarios = {
   /** The suite plays the routes one by one, and then again for each strike: see `../../suite/failpoints.ts`. */
   failpoints: {
-    needs: ['kill'],
-    uses: ['partition', 'pause', 'power', 'disk:error', 'disk:sync', 'disk:full', 'disk:stall', 'disk-step:kill'],
+    needs: ['disk:error', 'kill'],
+    uses: ['partition', 'pause', 'power', 'disk:sync', 'disk:full', 'disk:stall', 'disk-step:kill'],
     minNodes: 1,
     keepsLinks: true,
     hasNoOverlap: true,
