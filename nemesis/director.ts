@@ -179,7 +179,10 @@ export class Director {
     this.#options.onPlayed?.()
   }
 
-  *#play({ name, steps }: PlannedScenario, id: string): Waiting {
+  *#play(scenario: PlannedScenario, id: string): Waiting {
+    const { name, steps } = scenario
+    // A reproducer ends with its test. The other tests of a suite would only strike some call twice.
+    const mayMove = scenario === this.#options.scenarios.list.at(-1)
     const play: Play = { id, name, nodes: new Map(), faults: new Map(), begun: 0 }
     const vainSteps: number[] = []
     const marks = steps.flatMap((step, at) => (step.step === 'struck' ? { at, fault: step.fault } : []))
@@ -187,7 +190,7 @@ export class Director {
       marks.some((mark) => mark.at > at && play.faults.get(mark.fault)?.struckNode?.() !== undefined)
     for (let at = 0, step = steps[0]; step !== undefined; step = steps[++at]) {
       if (isSkipped(at)) continue
-      if (step.step === 'struck' && play.faults.get(step.fault)?.moveToSimilar?.()) {
+      if (mayMove && step.step === 'struck' && play.faults.get(step.fault)?.moveToSimilar?.()) {
         at = yield* this.#rewind(steps, step, play)
         continue
       }

@@ -152,8 +152,8 @@ export interface HeldStep extends Written {
 
 /**
  * Names the node at which a fault has struck its failpoint. The steps since the begin of that fault only lead there, so the
- * strike skips those that are left. Without a strike, they are played once more for the most similar call that a node has
- * made, as an edit may have moved it. If that fails too, the scenario ends here.
+ * strike skips those that are left. Without a strike, the scenario ends here. The last one of a plan first plays them
+ * once more for the most similar call that a node has made, as an edit may have moved it.
  */
 export interface StruckStep extends Written {
   readonly step: 'struck'

@@ -61,9 +61,9 @@ test('a file that no node reads, syncs or renames has no failpoints', () => {
   expect(failpointCounts(rows)).toMatchObject({ met: 1, struck: 1 })
 })
 
-test('a strike that misses three times is listed, and leaves the suite decided', () => {
+test('a strike that misses twice is listed, and leaves the suite decided', () => {
   const { rows, strikes } = played([sighting({})], () => 'misses')
-  expect(strikes).toHaveLength(3)
+  expect(strikes).toHaveLength(2)
   expect(failpointCounts(rows)).toMatchObject({ met: 1, struck: 0, missed: [{ why: 'no node got there again' }] })
   expect(whyTooFewResults(rows)).toBeUndefined()
 })

@@ -51,9 +51,8 @@ interface StrikeRun {
 /** A strike is much shorter than a scenario, so more of them share the start and the final reads of a run. */
 const strikesPerRun = 32
 const notRun: End = { state: 'not run' }
-const mostAttempts = 3
-/** A frequent bug ends most runs early, so the other strikes of such a run get only one more. */
-const mostSpoiled = 2
+/** A third try would mostly go to calls that only a race reaches. A try also counts if another strike has ended its run. */
+const mostAttempts = 2
 const mostRoutes = 12
 /** The writes of all routes together. A store that compacts its log after 2,000 writes would need them for each strike there. */
 const writeBudget = 30_000
@@ -158,10 +157,9 @@ export class FailpointRuns implements TestRuns {
     // A short route may have met a snapshot by chance. A long one meets several.
     if (outcome === 'valid' && test.route && test.route === point.routes[0])
       point.routes = [...point.routes.slice(1).sort((a, b) => promiseOf(b) - promiseOf(a)), test.route]
-    const hasFailed = outcomes[outcome].exitCode === 1
-    if (++test.attempts < (hasFailed ? mostSpoiled : mostAttempts)) return
+    if (++test.attempts < mostAttempts) return
     const why = outcome === 'valid' ? 'no node got there again' : `its run was ${outcome}: ${finished.run.cause}`
-    test.end = hasFailed ? notRun : { state: 'not reached', why }
+    test.end = outcomes[outcome].exitCode === 1 ? notRun : { state: 'not reached', why }
   }
 
   /** An exit at an error is a death before that call. Without an error path, the other ways would differ only in that death. */
