@@ -23,6 +23,11 @@ export interface Way {
   readonly sequel: Sequel
   /** A node that exits at the error of the first way would only do that again. */
   readonly needsSurvivor?: true
+  /**
+   * It strikes the second of several calls. The first one of a burst often has a single entry, and the second one all others,
+   * so no later sync covers it. The first one of a loop often reads or removes a file that no longer matters.
+   */
+  readonly prefersSecond?: true
 }
 
 /** Steps that have led a node to a failpoint, in a run with the settings of `base`. */
@@ -39,12 +44,15 @@ export interface Route {
 const deaths: Readonly<Record<Failpoint['call'], Way | undefined>> = {
   read: undefined,
   open: { fault: 'disk-step:kill', isAfterCall: true, sequel: 'goes on' },
-  write: { fault: 'disk-step:kill', isAfterCall: true, sequel: 'catches up' },
+  write: { fault: 'disk-step:kill', isAfterCall: true, sequel: 'catches up', prefersSecond: true },
   truncate: { fault: 'disk-step:kill', isAfterCall: true, sequel: 'goes on' },
   sync: { fault: 'disk-step:power', sequel: 'nothing' },
   rename: { fault: 'disk-step:power', isAfterCall: true, sequel: 'nothing' },
   remove: { fault: 'disk-step:power', isAfterCall: true, sequel: 'nothing' },
 }
+
+/** A node may take a sync for done that was still running when its log was truncated. */
+const stallOfSync: Way = { fault: 'disk:stall', sequel: 'stalls again', prefersSecond: true }
 
 export class FailpointPlanner {
   /** The run that plays each of the usual routes once. */
@@ -79,10 +87,10 @@ export class FailpointPlanner {
     const mayStall = call === 'sync' ? !isOfNames : !isBlocking && ['write', 'truncate', 'rename'].includes(call)
     const ways: (Way | false | undefined)[] = [
       { fault: error, sequel: 'nothing' },
-      { fault: error, sequel: 'goes on', needsSurvivor: true },
+      { fault: error, sequel: 'goes on', needsSurvivor: true, prefersSecond: true },
       call === 'write' && { fault: 'disk:full', sequel: 'goes on' },
       death && (allows(faults, 'power') ? death : { ...death, fault: 'disk-step:kill' }),
-      mayStall && { fault: 'disk:stall', sequel: call === 'sync' && !isBlocking ? 'stalls again' : 'goes on' },
+      mayStall && (call === 'sync' && !isBlocking ? stallOfSync : { fault: 'disk:stall', sequel: 'goes on' }),
     ]
     return ways.flatMap((way) => (way && allows(faults, way.fault.replace(':power', ':kill')) ? way : []))
   }
@@ -117,8 +125,7 @@ export class FailpointPlanner {
 export function strikeFor({ calls, failpoint, nth }: Sighting, way: Way, draw = 0): FailpointStrike {
   const { isAfterCall, sequel } = way
   const [fault = '', pick = ''] = way.fault.split(':')
-  // The first call of a burst often has a single entry, and the second one all others. No later one then covers it.
-  const number = (sequel === 'stalls again' || sequel === 'catches up') && nth === 1 ? Math.min(2, calls) : nth
+  const number = way.prefersSecond && nth === 1 ? Math.min(2, calls) : nth
   const target = {
     pick,
     at: 'all',

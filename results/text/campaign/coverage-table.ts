@@ -4,6 +4,7 @@ import { coveragePointTitles, isOfRaft } from '../../analysis/coverage/count.ts'
 import { type Coverage, type CoverageRow, missingRows } from '../../analysis/coverage/coverage.ts'
 import type { CoveragePointRow } from '../../analysis/coverage/rows.ts'
 import { scenarioText, shownScenarioName } from '../../analysis/coverage/scenario-texts.ts'
+import { type FailpointCounts, failpointCounts, type TestRow } from '../../analysis/coverage/suite-rows.ts'
 import { timeSpentText } from '../../analysis/coverage/time-spent.ts'
 import { count, plural } from '../../format/figures.ts'
 import { outcomes } from '../../store/outcome.ts'
@@ -12,6 +13,7 @@ import { outcomes } from '../../store/outcome.ts'
 export interface Tested {
   readonly coverage?: Coverage | undefined
   readonly situations?: readonly CoveragePointRow[] | undefined
+  readonly tests?: readonly TestRow[] | undefined
   readonly tooFewResults?: string | undefined
   readonly exitCode?: number | undefined
   readonly findingSeconds?: number | undefined
@@ -23,7 +25,8 @@ export const tableHeads = ['tested', 'how often it took effect, or why it never 
 export type TableRow = readonly [what: string, text: string]
 
 /** What took effect comes first, in one row for each kind. The others follow, in one row for each reason. */
-export function tableRows({ coverage, findingSeconds, situations: coveragePoints = [] }: Tested): TableRow[] {
+export function tableRows(tested: Tested): TableRow[] {
+  const { coverage, findingSeconds, situations: coveragePoints = [], tests = [] } = tested
   const rows = (coverage?.rows ?? []).filter(({ kind }) => kind !== 'scenario')
   const titled = titledRows(coveragePoints)
   const ofKind = (kind: CoverageRow['kind']): CoverageRow[] => rows.filter((row) => row.kind === kind)
@@ -44,6 +47,7 @@ export function tableRows({ coverage, findingSeconds, situations: coveragePoints
     ...checklist(
       titled.filter(({ isOnChecklist }) => isOnChecklist),
       coverage?.diskSteps,
+      failpointCounts(tests),
     ),
     ...byAdvice(
       'never',
@@ -123,13 +127,14 @@ function reached(what: string, items: readonly Item[], more = ''): TableRow[] {
   return counts.length === 0 ? [] : [[what, `${counts.join(', ')}${more}`]]
 }
 
-/** The hard cases of a Raft store, and the disk steps of any store, each in its own row. */
-function checklist(items: readonly Item[], steps: Coverage['diskSteps']): TableRow[] {
+/** The hard cases of a Raft store, and the failpoints or disk steps of any store, each in its own row. */
+function checklist(items: readonly Item[], steps: Coverage['diskSteps'], { met, struck }: FailpointCounts): TableRow[] {
   // Those that cannot be observed have their own row.
   const lines = items.flatMap(({ name, times }) =>
     times === undefined ? [] : `${times > 0 ? '✓' : '✕'} ${name} ${count(times)}`,
   )
-  if (steps) {
+  if (met > 0) lines.push(`${struck < met ? '✕' : '✓'} failpoints struck ${struck} of ${met}`)
+  else if (steps) {
     const { seen, missed } = steps
     const example = missed.length > 0 ? `, but not \`${missed[0]}\`` : ''
     lines.push(`${missed.length > 0 ? '✕' : '✓'} disk steps hit ${seen - missed.length} of ${seen}${example}`)

@@ -61,11 +61,12 @@ export function strikeOnRoute(s: Script, { fault, sequel, target }: FailpointStr
   const mayCut = s.nodes > 2 && s.has('partition')
   if (mayCut && target.pick === 'stall') changeLeader(s, node, { ofRoute, isLeader })
   else if (mayCut && fault === 'disk' && isLeader) leadOn(s, node, ofRoute)
+  else if (target.failpoint?.role === 'starting' && fault === 'disk') serveAtOnce(s, node, strike)
   else s.wait(0, 0, 20)
   // The leader stays, so that the node is not needed for an election before it can show its damage.
   const leader = s.choose('leader', 1)
   const absent = s.choose('follower', minorityOf(s), [leader, node])
-  let group: Group = { node, absent, endAbsence: takeDown(s, 'kill', absent) }
+  let group: Group = { node, absent, endAbsence: takeDown(s, absent) }
   for (const { as } of ofRoute) s.end(as)
   if (sequel !== 'nothing') {
     s.end(strike)
@@ -83,6 +84,14 @@ interface Group {
   endAbsence(): void
 }
 
+/** A leader would repair a node that has loaded too little, so the nodes that are up serve before any other returns. */
+function serveAtOnce(s: Script, node: Label, strike: string): void {
+  s.wait(0, 0, 20)
+  s.end(strike)
+  s.ready(node)
+  readAndWrite(s, s.choose('follower', 0))
+}
+
 /** The next message could repair the state of a leader, so it first gets the time for a heartbeat without one. */
 function leadOn(s: Script, node: Label, ofRoute: readonly BeginStep[]): void {
   const deafness = s.mute(s.others(node), node)
@@ -98,7 +107,7 @@ function changeLeader(
   { isLeader, ofRoute }: { isLeader: boolean; ofRoute: readonly BeginStep[] },
 ): void {
   const old = isLeader ? node : s.choose('leader', 1, [node])
-  const away = s.hit(isLeader ? 'partition' : 'kill', old, undefined, lossy)
+  const away = isLeader ? isolate(s, old) : s.hit('kill', old)
   for (const { as } of ofRoute) s.end(as)
   if (!isLeader) s.endSoon(away)
   s.ready(old)
@@ -114,7 +123,7 @@ function serveAndLead(s: Script, { absent, endAbsence, node }: Group): Group {
   s.untilServed([absent])
   s.fill(2, [absent])
   const others = s.choose('leader', minorityOf(s), [node, absent])
-  const endOutage = takeDown(s, 'kill', others)
+  const endOutage = takeDown(s, others)
   endAbsence()
   s.ready(absent)
   readAndWrite(s, others)
@@ -137,7 +146,7 @@ function stallNextWrite(s: Script, { absent, node }: Group): string {
 function showDurability(s: Script, { absent, endAbsence, node }: Group, faults: readonly string[]): void {
   const others = s.choose('leader', minorityOf(s), [node, absent])
   const death = s.hit(s.worstDeath(), node)
-  const endOutage = takeDown(s, 'kill', others)
+  const endOutage = takeDown(s, others)
   for (const each of faults) s.end(each)
   s.wait(0, 0, 5)
   s.end(death)
@@ -162,13 +171,16 @@ function writeAt(s: Script, on: Label, count: number): void {
   s.steps.push({ step: 'write', on, count, isBulk: true })
 }
 
-/** Returns the function that ends the fault. One or two nodes have no minority, and a fault on no node makes a run vacuous. */
-function takeDown(s: Script, fault: string, minority: Label): () => void {
-  const name = s.nodes > 2 && s.has(fault) ? s.hit(fault, minority, undefined, lossy) : undefined
+/** Kills the nodes, and returns the function that restarts them. One or two nodes have no minority, and a fault on no node makes a run vacuous. */
+function takeDown(s: Script, minority: Label): () => void {
+  const name = s.nodes > 2 ? s.hit('kill', minority) : undefined
   return () => name && s.end(name)
 }
 
-const lossy = { isLossy: true }
+/** What the node sends meanwhile never arrives. */
+function isolate(s: Script, node: Label): string {
+  return s.hit('partition', node, undefined, { isLossy: true })
+}
 
 function minorityOf({ nodes }: Script): number {
   return (nodes - 1) >> 1
@@ -185,7 +197,7 @@ function takeWrites(s: Script): void {
   settle(s)
   const leader = s.choose('leader', 1)
   const absent = s.choose('follower', minorityOf(s), [leader])
-  const endAbsence = takeDown(s, 'kill', absent)
+  const endAbsence = takeDown(s, absent)
   const cut = s.nodes > 1 && s.has('partition') ? s.hit('partition', leader) : undefined
   s.wait(0, 0, 5)
   writeAt(s, leader, 5)
@@ -196,16 +208,24 @@ function takeWrites(s: Script): void {
   endAbsence()
 }
 
-/** A node recovers from its files, and catches up. */
+/** A node recovers from its files, while the only other node with its last writes is down. */
 function restartNode(s: Script): void {
   settle(s)
+  const leader = s.choose('leader', 1)
   const node = s.choose('follower', 1)
-  const death = s.hit('kill', node)
+  const absent = s.choose('follower', minorityOf(s), [leader, node])
+  const cut = s.nodes > 2 && s.has('partition') ? isolate(s, absent) : undefined
   s.wait(0, 0, 5)
-  if (s.nodes > 2) s.fill(3, [node])
+  s.fill(3, [absent])
+  const others = s.choose('leader', minorityOf(s), [node, absent])
+  const death = s.hit('kill', node)
+  const endOutage = takeDown(s, others)
+  s.wait(0, 0, 5)
+  if (cut) s.end(cut)
   s.end(death)
   s.ready(node)
-  s.wait(0.5, 0.5, 300)
+  readAndWrite(s, others)
+  endOutage()
 }
 
 /** The others elect a successor. The old leader still takes itself for one when it hears of that, and loses its last writes. */
@@ -213,7 +233,7 @@ function replaceLeader(s: Script, strandWrites: (old: Label) => void): void {
   if (s.nodes < 3 || !s.has('partition')) return
   settle(s)
   const old = s.choose('leader', 1)
-  const cut = s.hit('partition', old, undefined, lossy)
+  const cut = isolate(s, old)
   s.wait(0, 0, 5)
   strandWrites(old)
   s.wait(0, 0, 20)
@@ -228,7 +248,7 @@ function replaceLeader(s: Script, strandWrites: (old: Label) => void): void {
 function missElection(s: Script): void {
   settle(s)
   const behind = s.choose('follower', minorityOf(s))
-  const endAbsence = takeDown(s, 'kill', behind)
+  const endAbsence = takeDown(s, behind)
   const old = s.choose('leader', 1, [behind])
   s.endSoon(s.hit('kill', old))
   s.ready(old)
@@ -242,7 +262,7 @@ function missElection(s: Script): void {
 function takeSnapshots(s: Script, writes: number): void {
   settle(s)
   const behind = s.choose('follower', Math.min(1, minorityOf(s)))
-  const endAbsence = takeDown(s, 'kill', behind)
+  const endAbsence = takeDown(s, behind)
   s.fill(writes, [behind])
   endAbsence()
   s.ready(behind)
