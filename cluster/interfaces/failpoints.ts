@@ -12,7 +12,7 @@ export const failpointRoles = ['leader', 'non-leader', 'starting', 'node'] as co
 /** It names no line, so a plan still finds it after an edit of the store. */
 export interface Failpoint {
   readonly call: (typeof failpointCalls)[number]
-  /** Relative to the node's directory, which is `.` itself, or else to the project. A `*` stands for a counter or a random part. */
+  /** Relative to the node's directory, which is `.` itself, or else to the project. A `*` stands for a counter or a random part, and alone for any file. */
   readonly file: string
   /** The innermost one comes first. Empty if a library or a stream makes the call in a later callback. */
   readonly functions: readonly string[]
@@ -48,6 +48,8 @@ export interface FailpointControl {
   watch(observer: CallObserver | undefined): void
 }
 
+export const anyFile = '*'
+
 /** Equal for two failpoints that are the same. */
 export function failpointKey({ call, file, functions, role }: Failpoint): string {
   return [role, call, file, ...functions].join('\n')
@@ -64,7 +66,7 @@ const roleTexts: Readonly<Record<Failpoint['role'], string>> = {
 export function callText({ call, file, functions }: Failpoint, nth = 1): string {
   const callers = functions.map((name) => `\`${name}\``).join(' ← ')
   const what = `${call === 'remove' ? 'removal' : call}${nth > 1 ? ` number ${nth}` : ''}`
-  return `${what} of ${file === '.' ? 'the directory' : `\`${file}\``}${callers && ` in ${callers}`}`
+  return `${what} of ${file === '.' ? 'the directory' : file === anyFile ? 'a file' : `\`${file}\``}${callers && ` in ${callers}`}`
 }
 
 export function roleText({ role }: Failpoint): string {

@@ -7,10 +7,14 @@ export class FilePatterns {
   readonly #known = new Set<string>()
 
   of(file: string): string {
-    const pattern = file.replace(/[a-z\d]+/gi, withoutVariablePart).replace(/\*([-_.]\*)+/g, '*')
+    const pattern = patternOf(file)
     if (this.#known.size < maxPatterns) this.#known.add(pattern)
     return this.#known.has(pattern) ? pattern : '*'
   }
+}
+
+export function patternOf(file: string): string {
+  return file.replace(/[a-z\d]+/gi, withoutVariablePart).replace(/\*([-_.]\*)+/g, '*')
 }
 
 function withoutVariablePart(word: string): string {

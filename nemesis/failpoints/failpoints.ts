@@ -4,6 +4,7 @@
  */
 import type { Clock } from '../../cluster/base/clock.ts'
 import {
+  anyFile,
   callText,
   type Failpoint,
   failpointKey,
@@ -15,7 +16,7 @@ import type { Action } from '../../cluster/interfaces/fault.ts'
 import type { Target } from '../../cluster/interfaces/fault-target.ts'
 import type { NodeId, System } from '../../cluster/interfaces/system.ts'
 import { isWipe, type SystemEvent } from '../../cluster/interfaces/system-event.ts'
-import { FilePatterns } from '../disk-steps/file-patterns.ts'
+import { patternOf } from '../disk-steps/file-patterns.ts'
 import type { BegunFault, SharedControls } from '../faults/shared-controls.ts'
 import type { FaultEvidence } from '../plan/plan.ts'
 import { strikeName } from './names.ts'
@@ -86,7 +87,6 @@ const framesWithLines = 2
 
 export class Failpoints {
   readonly #options: FailpointsOptions
-  readonly #patterns = new FilePatterns()
   readonly #plays: Play[] = []
   readonly #traps = new Set<Trap>()
   /** The nodes whose last report says that they lead. A deposed one stays here until it knows. */
@@ -165,14 +165,13 @@ export class Failpoints {
     const isSettling = this.#play && this.#options.clock.monotonicUs() < this.#play.fromUs + settleUs
     if (isSettling || this.#fresh.has(node)) return undefined
     const failpoint = this.#failpointOf(call)
-    const key = failpointKey(failpoint)
     const waiting = [...this.#traps].filter(({ isOver, struck }) => !struck && !isOver)
     // Until its strikes, a scenario only repeats the one that it was made from.
     if (waiting.length === 0) return void this.#note(failpoint, call)
     for (const trap of waiting)
       if (likeness(trap.target.failpoint, failpoint) > likeness(trap.target.failpoint, trap.similar))
         trap.similar = failpoint
-    const trap = waiting.findLast(({ nodes, target }) => nodes.includes(node) && failpointKey(target.failpoint) === key)
+    const trap = waiting.findLast(({ nodes, target }) => nodes.includes(node) && matches(target.failpoint, failpoint))
     if (trap === undefined || increment(trap.calls, node) < (trap.target.nth ?? 1)) return undefined
     return { strike: strikeOf(trap.action, trap.target), take: () => this.#take(trap, node) }
   }
@@ -180,7 +179,7 @@ export class Failpoints {
   #failpointOf({ call, file, node, stack = [] }: StoreCall): Failpoint {
     const names = stack.flatMap(({ name }) => name ?? [])
     const functions = [...new Set(names)].slice(0, mostFunctions)
-    return { call, file: this.#patterns.of(file), functions, role: this.#roleOf(node) }
+    return { call, file: patternOf(file), functions, role: this.#roleOf(node) }
   }
 
   #roleOf(node: NodeId): Failpoint['role'] {
@@ -222,6 +221,10 @@ export class Failpoints {
   }
 }
 
+function matches(wanted: Failpoint, met: Failpoint): boolean {
+  return failpointKey(wanted) === failpointKey(wanted.file === anyFile ? { ...met, file: anyFile } : met)
+}
+
 function moveToSimilar(trap: Trap): boolean {
   const { movedFrom, similar, struck, target } = trap
   if (struck || movedFrom || similar === undefined) return false
@@ -249,10 +252,10 @@ function evidenceOf({ movedFrom, struck, target }: Trap): ReturnType<FailpointFa
   const name = strikeName(target)
   if (struck === undefined) return { resolved: { nodes: [], links: [], text: `no node: ${name}` } }
   const { hasExited, node } = struck
-  const hasMoved = movedFrom !== undefined && failpointKey(movedFrom) !== failpointKey(target.failpoint)
+  const hasMoved = movedFrom !== undefined && !matches(movedFrom, target.failpoint)
   return {
     resolved: { nodes: [node], links: [], text: `${node}: ${name}` },
-    effect: `it struck ${node}${hasExited ? ', which exited' : ''}`,
+    effect: `it struck ${node}${hasExited ? ', which exited' : ''}${movedFrom ? '. No node had reached the planned call' : ''}`,
     ...(hasExited && { hasExited }),
     ...(hasMoved && { hasMoved }),
   }

@@ -17,7 +17,7 @@ import { failpointCalls, failpointRoles } from '../../cluster/interfaces/failpoi
 import { directions, places } from '../../cluster/interfaces/fault-target.ts'
 import { holdExtents } from '../../cluster/interfaces/hold.ts'
 import { payloadKinds } from '../../cluster/interfaces/payloads.ts'
-import { failpointFaults } from '../failpoints/names.ts'
+import { struckCalls } from '../failpoints/names.ts'
 import { faultsOf, openSettings, type Plan, planVersion, type TriggerEvent } from './plan.ts'
 import { labelsOf, type PlannedScenario, type Step } from './scenario.ts'
 
@@ -278,9 +278,12 @@ function* contradictionsOf(plan: Plan): Generator<string, undefined> {
   yield* repeatedIds('scenarios.list', list)
   for (const scenario of list) yield* wrongNames(scenario)
   for (const { fault, target } of faultsOf(plan)) {
-    const choice = `${fault}:${target.pick}`
-    if (target.failpoint && !failpointFaults.some((each) => each === choice))
-      yield `the fault ${choice} has a failpoint; expected that only for ${failpointFaults.join(', ')}`
+    const call = target.failpoint?.call
+    const able = Object.entries(struckCalls).flatMap(([name, calls]) =>
+      calls.some((each) => each === call) ? name : [],
+    )
+    if (call && !able.includes(`${fault}:${target.pick}`))
+      yield `the fault ${fault}:${target.pick} waits for a failpoint at a call '${call}'; expected one of ${able.join(', ')}`
   }
 }
 
@@ -307,6 +310,10 @@ function wrongNameIn(step: Step, earlier: readonly Step[], place: string): strin
   if (unknown !== undefined) return `${place} names '${unknown}'; expected nodes that an earlier step has chosen`
   if (step.step === 'begin')
     return isGiven('begin', step.as) ? `${place}: an earlier step has already begun a fault as '${step.as}'` : undefined
+  const hasFailpoint = (name: string): boolean =>
+    earlier.some((each) => each.step === 'begin' && each.as === name && each.target.failpoint)
+  if (step.step === 'struck' && !hasFailpoint(step.fault))
+    return `${place}: no earlier step has begun a fault with a failpoint as '${step.fault}'`
   if (!('fault' in step) || isGiven('begin', step.fault)) return undefined
   return `${place}: no earlier step has begun a fault as '${step.fault}'`
 }

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { expect, test } from 'vitest'
 import type { Failpoint } from '../../../cluster/interfaces/failpoints.ts'
 import type { Sighting } from '../../../nemesis/failpoints/failpoints.ts'
@@ -59,6 +60,36 @@ test('a line at which the node exits gets the further ways for only one of its c
 test('a file that no node reads, syncs or renames has no failpoints', () => {
   const { rows } = played([sighting({}), sighting({ call: 'write', file: 'debug.txt' })], () => 'exits')
   expect(failpointCounts(rows)).toMatchObject({ met: 1, struck: 1 })
+})
+
+test('a call on many files is one failpoint', () => {
+  const ofKeys = ['Ab', 'Cd', 'Ef', 'Gh'].map((file) => sighting({ file }))
+  expect(played(ofKeys, () => 'exits').strikes[0]).toBe('sync of a file in `save` fails at a leader')
+  expect(failpointCounts(played(ofKeys, () => 'exits').rows).met).toBe(1)
+})
+
+test('a known issue costs no other strike its tries', () => {
+  const suite = new SuiteRuns({ system: definitionWith(), seed: 'v6-1', isSimulated: true, scenarios: ['failpoints'] })
+  const sightings = ['a', 'b', 'c', 'known', 'e'].map((name) => sighting({ functions: [name] }, { lines: name }))
+  for (let run = suite.next(); run; run = suite.next()) {
+    const at = run.tests?.findIndex((name) => name.includes('`known`')) ?? -1
+    const played = (run.tests ?? []).slice(0, at < 0 ? undefined : at + 1)
+    const strikes = Object.fromEntries(played.map((_name, each) => [`s${each + 1}`, { hasExited: true }]))
+    const failure = at >= 0 && { outcome: 'node-crash', failures: [{ test: { scenarioId: `s${at + 1}` } }] }
+    suite.learn({ run: { ...passedRun(run), ...(failure as object) }, plan: run.plan, sightings, strikes }, 'valid')
+  }
+  expect(failpointCounts(suite.rows())).toEqual({ met: 5, struck: 5, strikes: 15, missed: [] })
+})
+
+test('a plan is refused if its fault cannot strike its failpoint, or has none', () => {
+  const plan = JSON.stringify(played([sighting({})], () => 'exits').runs[1]?.plan)
+  const problemWith = (from: string | RegExp, to: string) => planProblem(JSON.parse(plan.replace(from, to)))
+  expect(problemWith('"pick":"sync"', '"pick":"full"')).toContain(
+    "at a call 'sync'; expected one of disk:error, disk:sync",
+  )
+  expect(problemWith(/,"failpoint":\{.*?\}/, '')).toContain(
+    "no earlier step has begun a fault with a failpoint as 'strike1'",
+  )
 })
 
 test('a strike that misses twice is listed, and leaves the suite decided', () => {

@@ -95,7 +95,7 @@ export class FailpointPlanner {
     return ways.flatMap((way) => (way && allows(faults, way.fault.replace(':power', ':kill')) ? way : []))
   }
 
-  /** All routes must have the same base. The scenario of each strike has its position as its id: `s1`, `s2` … */
+  /** All routes must have the same base. */
   plan(strikes: readonly { readonly route: Route; readonly way: Way }[], seed: string): Plan {
     const base = strikes[0]?.route.base ?? this.tour
     const scripts = strikes.map(({ route, way }, at) => {
@@ -122,6 +122,11 @@ export class FailpointPlanner {
   }
 }
 
+/** The id of the scenario of the strike at this position in its run. */
+export function idAt(position: number): string {
+  return `s${position + 1}`
+}
+
 export function strikeFor({ calls, failpoint, nth }: Sighting, way: Way, draw = 0): FailpointStrike {
   const { isAfterCall, sequel } = way
   const [fault = '', pick = ''] = way.fault.split(':')
@@ -142,7 +147,7 @@ function withScripts(base: Plan, seed: string, scripts: readonly Step[][]): Plan
   // A later restart would cure a node that is stuck, so each must catch up first.
   const catchUp = scenarios.list[0]?.examination?.slice(-1)
   const list = scripts.map((steps, at) => ({
-    id: `s${at + 1}`,
+    id: idAt(at),
     name: 'failpoints',
     steps,
     ...(catchUp && { examination: catchUp }),
