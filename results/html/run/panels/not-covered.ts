@@ -31,7 +31,9 @@ export function notCoveredList({ evidence, outcome, plan }: LoadedRun): Html | u
   const undoesNames = begun.some(({ fault, target }) => fault === 'disk-step' && target.pick === 'names')
   const cutsAfterRestart = begun.some(({ target }) => target.failpoint && target.pick === 'kill')
   const hasCuts = effective.includes('power') && isDefinitionFile(plan.system.name)
-  const ofCuts = hasCuts ? [...(undoesNames ? [] : [keptNamesText]), ...(cutsAfterRestart ? [] : [unsyncedLoadText])] : []
+  const ofCuts = hasCuts
+    ? [...(undoesNames ? [] : [keptNamesText]), ...(cutsAfterRestart ? [] : [unsyncedLoadText])]
+    : []
   const sentences = [...(outcome.hidesDataRaces ? [raceGapText] : []), ...ofCuts]
   return html`<h2>Not covered by this pass</h2><ul id="not-covered">${items}${sentences.map((text) => html`<li>${text}</li>`)}
 <li>Only the workload ${plan.workload.name} ran, on ${plural(plan.system.nodes, 'node')}. ${effective.length === 0 ? 'No fault took effect' : `Only these faults took effect: ${effective.join(', ')}`}.</li></ul>`
