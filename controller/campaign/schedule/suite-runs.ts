@@ -42,6 +42,8 @@ type State = Pick<TestRow, 'operations' | 'run' | 'state' | 'why'>
 const mostAttempts = 3
 /** A frequent bug spoils most runs, so a test gets only one more. */
 const mostSpoiled = 2
+/** These runs have the scenarios that most often find a bug, so the failpoints take their turns only after them. */
+const firstRuns = 3
 /** The aim of the long run. */
 const manyOperations = 2000
 
@@ -66,6 +68,7 @@ export class SuiteRuns implements TestRuns {
   /** Exists if the test `failpoints` applies. Its runs take turns with the others. */
   readonly #failpoints: FailpointRuns | undefined
   #isFailpointTurn = false
+  #ended = 0
   /** The valid runs whose failpoints have not been handed over, by their ids. */
   readonly #unmet = new Map<string, RunResult>()
 
@@ -85,7 +88,7 @@ export class SuiteRuns implements TestRuns {
 
   next(): PlannedRun | undefined {
     this.#isFailpointTurn = !this.#isFailpointTurn
-    const struck = this.#isFailpointTurn ? undefined : this.#failpoints?.next()
+    const struck = this.#isFailpointTurn && this.#ended >= firstRuns ? this.#failpoints?.next() : undefined
     return struck ?? this.#waiting.shift() ?? this.#failpoints?.next()
   }
 
@@ -103,6 +106,7 @@ export class SuiteRuns implements TestRuns {
     const { cause } = finished.outcome ?? finished.run
     const { tests = [] } = this.#open.get(id) ?? {}
     if (!this.#open.delete(id)) return
+    this.#ended++
     if (outcome === 'valid' && this.#failpoints) this.#unmet.set(id, finished)
     if (outcome === 'valid') this.#tally = withTally(this.#tally, tally)
     if (outcome === 'valid' && tests.some((test) => isLong(test, tally)))

@@ -29,7 +29,7 @@ test('the bug is found, shrunk and fixed', async (context) => {
   // The only journey with a whole passing suite.
   const passed = await user.type(again!)
   expect(passed).toMatch(
-    /^Passed: \d\d of \d\d tests reached their aims in \d+ runs\. [\d,]+ operations succeeded, with \d,\d{3} in one run\. \d+ other tests turned out not to apply\.$/m,
+    /^Passed: \d\d of \d\d tests reached their aims in \d+ runs\. \d+ of \d+ failpoints got \d+ strikes\. [\d,]+ operations succeeded, with \d,\d{3} in one run\. \d+ other tests turned out not to apply\.$/m,
   )
   // The last check prints only what fails.
   expect(passed).toMatch(/^No run has failed\. Checking all of \S+\n\nPassed/m)
