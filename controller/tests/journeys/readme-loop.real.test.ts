@@ -3,8 +3,7 @@ import { expect, test } from 'vitest'
 import { describeStore, fixStore, servedPage, shrink, verified } from './fixtures/readme-store.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
-/** The name has the role only if the node was still isolated, or said that it led. That depends on the test that fails first. */
-const newFinding = /^new +(my-store\/illegal\/stale-read(?:-from-deposed-leader)?) /m
+const finding = 'my-store/illegal/stale-read-from-deposed-leader'
 /** A rate of 3 in 5 needs 42 passes. The rest is for 30 nearby plans, the stored runs and the old code. */
 const mostTries = 100
 
@@ -17,9 +16,8 @@ test('the bug is found, shrunk and fixed', async (context) => {
   const [first, serve, again, verify] = loop.commands().map(({ command }) => command)
   const stored = (path: string) => JSON.parse(user.read(`results/runs/${path}.json`))
 
-  const failed = await user.type(first!, 1)
-  expect(failed).toMatch(newFinding)
-  const [, finding] = newFinding.exec(failed)!
+  // With two jobs, the machine would decide which of two runs fails first.
+  expect(await user.type(`${first} --jobs 1`, 1)).toMatch(new RegExp(`^new +${finding} `, 'm'))
   expect(await servedPage(user, serve!)).toContain('Stale read')
   // Otherwise `verify` would measure the old code in a share of its time, and its tries would depend on the machine.
   const [{ faults }, { counts }] = [stored('latest/evidence'), stored('latest/outcome')]
