@@ -163,7 +163,7 @@ test('the tests of snapshots do not apply to a store that has sent none', { tags
 })
 
 const declared = 'protocol: raft\nlogEvents: { snapshot-taken: took, snapshot-installed: installed }'
-const isSending = (title: string): boolean => ['after-snapshot', 'late-snapshot', 'failed-install'].includes(title)
+const isSending = (title: string): boolean => ['after-snapshot', 'late-snapshot', 'after-overload'].includes(title)
 
 /** A valid run of a store without snapshots, in which `failed-compaction` has written in vain. */
 function withoutSnapshots(planned: PlannedRun): CampaignRun {
@@ -175,7 +175,7 @@ function withoutSnapshots(planned: PlannedRun): CampaignRun {
 test('a store that sends no snapshot still gets the test of its own', { tags: ['slow'] }, () => {
   const suite = suiteWith({ system: definitionWith('protocol: raft') })
   play(suite, (run) => ({ ...passedRun(run), situations: {} }))
-  expect(statesOf(suite, 'failed-install', 'failed-compaction')).toEqual(['does not apply', 'passed'])
+  expect(statesOf(suite, 'after-overload', 'failed-compaction')).toEqual(['does not apply', 'passed'])
 })
 
 test.for([
@@ -184,7 +184,7 @@ test.for([
 ] as const)('with %j and no snapshot, their tests end as %s', { tags: ['slow'] }, ([lines, state, tries, advice]) => {
   const suite = suiteWith({ system: definitionWith(lines) })
   const titles = play(suite, withoutSnapshots).flatMap((round) => round.flatMap(({ tests = [] }) => tests))
-  expect(statesOf(suite, 'after-snapshot', 'failed-install', 'failed-compaction')).toEqual([state, state, state])
+  expect(statesOf(suite, 'after-snapshot', 'after-overload', 'failed-compaction')).toEqual([state, state, state])
   expect(rowOf(suite, 'failed-compaction')?.why).toMatch(advice)
   expect([titles.filter(isSending).length, titles.filter((each) => each === 'failed-compaction').length]).toEqual([
     tries,
@@ -199,7 +199,7 @@ test('the tests of snapshots reach a store that sends one only after thousands o
     const hasSent = run.tests?.some(isSending) && run.plan.scenarios?.list.some(isLong)
     return { ...passedRun(run), situations: hasSent ? { 'snapshot-installed': 1 } : {} }
   })
-  expect(statesOf(suite, 'after-snapshot', 'late-snapshot', 'failed-install')).toEqual(['passed', 'passed', 'passed'])
+  expect(statesOf(suite, 'after-snapshot', 'late-snapshot', 'after-overload')).toEqual(['passed', 'passed', 'passed'])
 })
 
 test.each([
