@@ -143,10 +143,14 @@ function applies(test: StrikeTest): boolean {
   return hasSurvived !== undefined && !isRepetition && (hasSurvived || !test.way.needsSurvivor)
 }
 
-/** A write costs about as much processor time as 20 ms of a quiet cluster. An earlier strike on the way may miss. */
+/**
+ * A write costs about as much processor time as 20 ms of a quiet cluster. An earlier strike on the way may miss. Routes of
+ * about equal cost keep their order, because the first ones are made for the usual calls.
+ */
 function costOf({ sighting: { afterMs, afterWrites }, steps }: Route): number {
   const cued = steps.reduce((sum, step) => sum + (step.step === 'write' ? step.count : 0), 0)
-  return afterMs + 20 * Math.max(afterWrites, cued) + (hasStrike(steps) ? 5000 : 0)
+  const ms = afterMs + 20 * Math.max(afterWrites, cued) + (hasStrike(steps) ? 5000 : 0)
+  return Math.floor(ms / 500)
 }
 
 function promiseOf({ sighting, steps }: Route): number {
