@@ -18,7 +18,8 @@ test('the commands find the planted bug, repeat it, and pass the correct store',
   const lines = (await user.type('npx --foreground-scripts faultline --version 2>/dev/null')).split('\n')
   const printed = lines.filter((line) => line !== '' && !line.startsWith('> '))
   expect(printed, 'the first npx builds nothing').toEqual([version])
-  expect(await user.type(first!, 1)).toMatch(/^new +raft\/illegal\/stale-read(-from-deposed-leader)? /m)
+  // With two jobs, the machine would decide which of two runs fails first.
+  expect(await user.type(`${first} --jobs 1`, 1)).toMatch(/^new +raft\/illegal\/stale-read-from-deposed-leader /m)
   // The first run of a campaign always finishes. Its timing decides whether it meets the bug, so `simulate` asserts that.
   const real = await user.start(`${campaign} --scenario sleeper --first-seed v6-1 --for 1s`).exited
   const summary = JSON.parse(user.read('results/runs/latest/summary.json'))
