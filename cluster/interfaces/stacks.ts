@@ -16,8 +16,6 @@ export interface Stacks {
   /** The response of a node that reached a client at this time. */
   ofResponse(node: string, timeUs: number): Stack | undefined
   ofDeath(node: string, timeUs: number): LastWork | undefined
-  /** The stacks at which the receiver of a message made promises, set timers, read the clock, wrote or sent for it. */
-  ofHandling(messageId: number): readonly Stack[] | undefined
 }
 
 /** An action of a node that the tester has seen. */

@@ -83,8 +83,6 @@ export interface ClientExchange {
   readonly responded: Instant
   /** The user's code that sent the response. */
   readonly stack?: Stack | undefined
-  /** See `Stacks.ofHandling`. */
-  readonly work?: readonly Stack[] | undefined
 }
 
 export type DiskStep = FileCall | DiskState

@@ -1,8 +1,10 @@
 /** What `faultline test --json` prints, and the library's `test` returns. It has the facts of the screen. */
+
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import type { TestName, TestRow } from '../../results/analysis/coverage/suite-rows.ts'
 import type { NextStep } from '../../results/findings/advice.ts'
 import type { FindingStatus } from '../../results/findings/finding.ts'
+import type { Place } from '../../results/headline/places.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import type { Standing } from './reruns/standings.ts'
 
@@ -50,14 +52,18 @@ export interface TestFailure {
   readonly test?: TestName & { readonly aim: string }
   /** The example and the cause. Further lines are the clues, and the end of a crashed node's log. */
   readonly details: string
-  /** The test, the store's new errors, what the failure needs, and the code that decided. */
+  /** The test, the code with a role, the store's new errors, and what the failure needs. */
   readonly clues: readonly string[]
   /** The hints of the audit about its messages, and the usual mistakes behind its broken rule. */
   readonly advice: readonly string[]
   /** The lines of its trail. */
   readonly trail: readonly string[]
-  /** The decisive events, with the stacks of the store's code that decided them. Only a simulation has them. */
-  readonly sources: readonly { readonly text: string; readonly stack: readonly { file: string; line: number }[] }[]
+  /** The places in the store's code, each with its role. A `sender` is often correct code. */
+  readonly sources: readonly {
+    readonly role: Place['role']
+    readonly text: string
+    readonly stack: readonly { file: string; line: number }[]
+  }[]
   /** The directory of the run, with `report.txt`, `report.html` and `logs/`. */
   readonly dir?: string
 }

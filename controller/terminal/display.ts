@@ -4,11 +4,11 @@ import { relative } from 'node:path'
 import pc from 'picocolors'
 import { wasPrinted } from '../../cluster/base/warnings.ts'
 import { outcomeWord } from '../../results/format/figures.ts'
-import { sourceLine } from '../../results/headline/clues.ts'
+import { framesOf } from '../../results/headline/code.ts'
 import { explanationOf, type Judged } from '../../results/headline/headline.ts'
+import { mainPlace } from '../../results/headline/places.ts'
 import type { Clues } from '../../results/store/clues.ts'
 import { lookOf, type OutcomeName, outcomes } from '../../results/store/outcome.ts'
-import { decidedIn } from '../../results/store/trail.ts'
 import { type Paragraph, paragraphText } from '../../results/text/run/text.ts'
 import { printWorkflowCommand } from './streams.ts'
 
@@ -136,14 +136,14 @@ export function annotate(level: 'error' | 'warning' | 'notice', title: string, m
     ([name, value]) => `${name}=${escaped(String(value)).replaceAll(':', '%3A').replaceAll(',', '%2C')}`,
   )
   // The annotated line may be in a helper, so the text names its callers.
-  const text = [message, ...(clues?.sources.slice(0, 1).map(sourceLine) ?? [])].join('\n')
+  const text = [message, mainPlace(clues)?.text ?? []].flat().join('\n')
   printWorkflowCommand(`${level} ${properties.join(',')}`, escaped(text))
 }
 
 /** GitHub counts paths from the root of the checkout. */
 function placeOf(clues: Clues | undefined): { file: string; line: number } | undefined {
-  const [source] = clues?.sources ?? []
-  const frame = source && (decidedIn(source) ?? source.stack)[0]
+  const place = mainPlace(clues)
+  const frame = place && framesOf(place).at(-1)
   const file = frame && relative(process.env.GITHUB_WORKSPACE ?? '.', frame.file)
   return frame && file && !file.startsWith('../') ? { file, line: frame.line } : undefined
 }

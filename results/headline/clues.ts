@@ -1,6 +1,5 @@
 /** Writes what the messages, logs and stacks of the nodes show about a failure. */
 
-import { stackText } from '../../cluster/interfaces/stacks.ts'
 import type { QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { Range } from '../../cluster/messages/record/flows.ts'
 import { count, moment, plural, shortened, timestamp } from '../format/figures.ts'
@@ -12,13 +11,10 @@ import type {
   Oversize,
   Replication,
   Silence,
-  Source,
   Standstill,
   Votes,
 } from '../store/clues.ts'
-import { decidedIn } from '../store/trail.ts'
-import { operationName } from './facts.ts'
-import { waitLines } from './waits.ts'
+import { headlinePlaces } from './places.ts'
 
 const list = new Intl.ListFormat('en-GB')
 
@@ -53,20 +49,13 @@ export interface ClueLine {
 }
 
 /** The rows of a trail have the messages. Without one, they are listed here. */
-export function clueLines({ errors = [], quoted = [], trail, waits = [] }: Partial<Clues> = {}): ClueLine[] {
+export function clueLines(clues: Partial<Clues> = {}): ClueLine[] {
+  const { errors = [], quoted = [], trail } = clues
   return [
-    ...waitLines(waits).map((text) => ({ text })),
+    ...headlinePlaces(clues).map(({ text }) => ({ text })),
     ...(trail ? [] : quoted).map((line) => ({ text: quotedText(line), messageId: line.messageId })),
     ...errors.map((error) => ({ text: errorText(error) })),
   ]
-}
-
-const framesAtMost = 4
-
-export function sourceLine(source: Source): string {
-  const decided = decidedIn(source)
-  const verb = source.type === 'crash' ? 'in' : decided ? 'was decided in' : 'was sent from'
-  return `${sourceEvent(source)} ${verb} ${stackText((decided ?? source.stack).slice(0, framesAtMost))}`
 }
 
 /** A line of a log, with the frame of the stack below it. */
@@ -90,19 +79,6 @@ function errorText(error: NewError): string {
 
 function quotedText({ timeUs, node, to, text }: QuotedLine): string {
   return `${timestamp(timeUs)} ${node} → ${to} ${shortened(text, 240)}`
-}
-
-function sourceEvent(source: Source): string {
-  const { node } = source
-  const at = `at ${moment(source.timeUs)}`
-  switch (source.type) {
-    case 'message':
-      return `The message from ${node} to ${source.to} ${at}`
-    case 'response':
-      return `The response of ${node} to the ${operationName(source.f)} ${at}`
-    case 'crash':
-      return `${node} crashed`
-  }
 }
 
 const requestNames: Readonly<Record<string, string>> = { vote: 'vote request', 'pre-vote': 'pre-vote request' }

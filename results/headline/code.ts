@@ -5,9 +5,8 @@
 
 import { type SourceLine, type Stack, sourceText } from '../../cluster/interfaces/stacks.ts'
 import { shortened } from '../format/figures.ts'
-import type { Source } from '../store/clues.ts'
 import type { LoadedRun } from '../store/run.ts'
-import { decidedIn } from '../store/trail.ts'
+import type { Place } from './places.ts'
 
 /** The lines of a file that a frame names, as they were during the run. `undefined` if they were not kept. */
 export type Code = (file: string) => readonly string[] | undefined
@@ -37,9 +36,7 @@ export function excerptsOf(frames: readonly SourceLine[], code: Code): Excerpts 
 export function stacksOf({ outcome, messages = [] }: Pick<LoadedRun, 'outcome' | 'messages'>): Stack[] {
   const clues = [outcome?.clues, ...(outcome?.problems ?? []).map(({ origin }) => origin?.clues)]
   const events = clues.flatMap((each) => [...(each?.sources ?? []), ...(each?.trail ?? []).flatMap(({ rows }) => rows)])
-  return [...events.map(({ handler }) => handler), ...[...events, ...messages].map(({ stack }) => stack)].filter(
-    (stack) => stack !== undefined,
-  )
+  return [...events, ...messages].map(({ stack }) => stack).filter((stack) => stack !== undefined)
 }
 
 /** The innermost frame is often a helper that sends everything. This is its first caller in another file, or else in its own. */
@@ -47,19 +44,23 @@ export function callerOf([inner, ...callers]: Stack): SourceLine | undefined {
   return callers.find(({ file }) => file !== inner?.file) ?? callers[0]
 }
 
-/** The place of the frame to read first: where a node crashed, or else the caller that a row of the trail names. */
-export function decisiveIn(stack: Stack, isCrash: boolean): number {
-  const caller = isCrash ? undefined : callerOf(stack)
+/** The place of the frame to read first: the innermost one, or else the caller that a row of the trail names. */
+export function decisiveIn(stack: Stack, isInnermost: boolean): number {
+  const caller = isInnermost ? undefined : callerOf(stack)
   return caller ? stack.indexOf(caller) : 0
 }
 
+/** From the innermost frame to the one to read first. A handler usually responds through a helper. */
+export function framesOf({ role, stack = [] }: Place): Stack {
+  return stack.slice(0, decisiveIn(stack, role !== 'handler') + 1)
+}
+
 /**
- * For a terminal: the lines around the decisive frame, below one line of each function that it called, unless that is
- * transport. If those are more lines than `room`, only the name and the line of the last frame remain.
+ * For a terminal: the lines around the last of those frames, below one line of each function that it called.
+ * If those are more lines than `room`, only the name and the line of the last frame remain.
  */
-export function codeLines(source: Source, code: Code, room: number): string[] {
-  const { stack, type } = source
-  const frames = decidedIn(source)?.slice(0, 1) ?? stack.slice(0, decisiveIn(stack, type === 'crash') + 1)
+export function codeLines(place: Place, code: Code, room: number): string[] {
+  const frames = framesOf(place)
   const width = Math.max(...frames.map(({ line }) => String(line + linesAfter).length))
   const linesOf = (frame: SourceLine, hasSurroundings: boolean): string[] => {
     const lines = excerptOf(frame, code)

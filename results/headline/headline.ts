@@ -9,7 +9,7 @@ import type { Anomaly, ExposingTest, Outcome, OutcomeName, SetupError, Warning }
 import { isMembershipRule, logHeading, type Problem } from '../store/problems.ts'
 import type { Trail } from '../store/trail.ts'
 import { adviceOf } from './advice.ts'
-import { type ClueLine, clueLines, sourceLine } from './clues.ts'
+import { type ClueLine, clueLines } from './clues.ts'
 import { testLine } from './exposing-test.ts'
 import { payloadLines } from './payloads.ts'
 
@@ -24,7 +24,7 @@ export interface Headline {
   readonly isCircumstantial?: true
   /** The first clue says this in words. */
   readonly test?: ExposingTest
-  /** The test, the store's new errors, whether the failure needs payloads or a disk fault, and the code that decided. */
+  /** The test, the code with a role, the store's new errors, and whether the failure needs payloads or a disk fault. */
   readonly clues: readonly ClueLine[]
   /** The hints of the audit about its messages, and the usual mistakes behind its broken rule. */
   readonly advice: readonly string[]
@@ -74,7 +74,6 @@ export function headlineOf(judged: Judged | undefined): Headline {
   const text = isAboutAnomaly ? exampleOf(anomaly) : reasonOf(judged)
   const problem = headlineProblem(judged)
   const { quote } = problem ?? judged
-  const sources = judged.clues?.sources.slice(0, 1) ?? []
   const [first = '', ...output] = (quote ? `${quote.what}.\n${logHeading(quote.node)}\n${quote.logEnd}` : text).split(
     '\n',
   )
@@ -87,7 +86,7 @@ export function headlineOf(judged: Judged | undefined): Headline {
     clues: [
       ...(problem?.test ? [{ text: testLine(problem.test) }] : []),
       ...clueLines(judged.clues),
-      ...[...needLines(judged), ...sources.map(sourceLine)].map((text) => ({ text })),
+      ...needLines(judged).map((text) => ({ text })),
     ],
     advice: adviceOf(judged),
     trail: judged.clues?.trail ?? [],

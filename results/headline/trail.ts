@@ -5,7 +5,6 @@ import { count, duration, plural, inSeconds as time } from '../format/figures.ts
 import { hitText } from '../store/describe-event.ts'
 import type {
   CallRow,
-  Code,
   Copy,
   Interlude,
   MessageRow,
@@ -18,7 +17,7 @@ import type {
   ValueSubject,
   View,
 } from '../store/trail.ts'
-import { decidedIn, kindOfFile } from '../store/trail.ts'
+import { kindOfFile } from '../store/trail.ts'
 import { callerOf } from './code.ts'
 
 /** A piece of a line. The page links it to its message. */
@@ -324,13 +323,13 @@ function positionText({ index, term }: Position): string {
 }
 
 /**
- * The frame that decided. If that is unknown, the innermost frame, which is often a helper, and its first caller in another
- * file: `write http.js:8 … onRead store.js:40`. An arrow joins them if no frame lies between.
+ * The innermost frame, which is often a helper, and its first caller in another file: `write http.js:8 … onRead store.js:40`.
+ * An arrow joins them if no frame lies between.
  */
-function sourceOf(code: Partial<Code>): string {
-  const { stack = [] } = code
+function sourceOf({ stack = [], type }: Row): string {
   const caller = callerOf(stack)
-  return (decidedIn(code)?.slice(0, 1) ?? [stack[0], caller])
+  const frames = [stack[0], caller]
     .flatMap((frame) => (frame ? `${frame.name ?? ''} ${frame.file.split('/').at(-1)}:${frame.line}`.trim() : []))
     .join(caller === stack[1] ? ' ← ' : ' … ')
+  return frames && (type === 'sent' || type === 'response') ? `sent from ${frames}` : frames
 }

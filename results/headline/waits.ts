@@ -1,5 +1,5 @@
 /** Writes where the goroutines or threads of stalled nodes waited. */
-import { stackText } from '../../cluster/interfaces/stacks.ts'
+import { type Stack, stackText } from '../../cluster/interfaces/stacks.ts'
 import { count, moment, plural } from '../format/figures.ts'
 import type { NodeWaits, WaitPlace } from '../store/clues.ts'
 
@@ -16,14 +16,16 @@ const purposes: Readonly<Record<WaitPlace['kind'], string>> = {
   group: 'for a `WaitGroup`',
 }
 
-/** One line has the places at which a node waited for the same thing. */
-export function waitLines(nodes: readonly NodeWaits[]): string[] {
+/** One line has the places at which a node waited for the same thing. `stack` is that of the first. */
+export function waitLines(nodes: readonly NodeWaits[]): { text: string; stack?: Stack | undefined }[] {
   const all = nodes.flatMap((node) => groupsOf(node).map((places, turn) => ({ node, places, turn })))
   // Each node gets one line before any gets another.
   const kept = all.toSorted((a, b) => a.turn - b.turn).slice(0, linesInAll)
-  const lines = all.filter((each) => kept.includes(each)).map(({ node, places }) => waitLine(node, places))
+  const lines = all
+    .filter((each) => kept.includes(each))
+    .map(({ node, places }) => ({ text: waitLine(node, places), stack: places[0]?.stack }))
   const files = nodes.flatMap(({ isInFile, node }) => (isInFile ? `logs/${node}.stacks.txt` : []))
-  return files.length === 0 ? lines : [...lines, `The dumps are in the run's ${files.join(', ')}`]
+  return files.length === 0 ? lines : [...lines, { text: `The dumps are in the run's ${files.join(', ')}` }]
 }
 
 /** If the node also waited in another way, the locks leave a line for that. It may show the holder of a lock. */

@@ -4,7 +4,7 @@ import type { Stack } from '../../cluster/interfaces/stacks.ts'
 import type { QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { Rejection } from '../../cluster/interfaces/wire.ts'
 import type { Answer, Range } from '../../cluster/messages/record/flows.ts'
-import type { Code, Trail } from './trail.ts'
+import type { Trail } from './trail.ts'
 
 export interface Clues {
   /** Absent if it has no rows, or was not recorded. */
@@ -133,11 +133,14 @@ export type Handling = { readonly node: string } & (
 )
 
 /** A place in the user's code. The mistake may be earlier. */
-export type Source = Code & {
+export type Source = {
   readonly node: string
   readonly timeUs: number
+  readonly stack: Stack
+  /** It is a response, to a client or a forwarding node, that is wrong in itself and does not only reveal earlier damage. */
+  readonly isWrong?: true
 } & (
-    | { readonly type: 'message'; readonly to: string }
-    | { readonly type: 'response'; readonly f: string }
-    | { readonly type: 'crash' }
-  )
+  | { readonly type: 'message'; readonly to: string }
+  | { readonly type: 'response'; readonly f: string }
+  | { readonly type: 'crash' }
+)

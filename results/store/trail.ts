@@ -102,46 +102,31 @@ export interface RequestSubject {
   readonly traffic?: { readonly sent: number; readonly received: number }
 }
 
-/** The user's code at an event. */
-export interface Code {
-  readonly stack: Stack
-  /** The index of the first frame after the store's transport. Absent if the run does not show it. */
-  readonly decision?: number
-  /** For a reply whose sender has only called the handler of its request: that handler, with its callers. */
-  readonly handler?: Stack
-}
-
-/** The frames that decided a message or a response. `undefined` if the run does not show them. */
-export function decidedIn({ decision, handler, stack }: Partial<Code>): Stack | undefined {
-  return handler ?? (decision === undefined ? undefined : stack?.slice(decision))
-}
-
-export type Row = { readonly timeUs: number; readonly node: string } & Partial<Code> &
-  (
-    | MessageRow
-    | CallRow
-    | ({ readonly type: 'disk-hit' } & DiskHit)
-    /** A fault has changed a file. A size is absent if the file did not exist. */
-    | {
-        readonly type: 'damage'
-        readonly cause: DiskState['cause']
-        readonly path: string
-        readonly sizeBefore?: number
-        readonly size?: number
-        readonly removesValue?: true
-      }
-    /** The last files that it read after this start, with their sizes then. `times` counts the value of the view in each. */
-    | {
-        readonly type: 'start'
-        readonly files: readonly { readonly path: string; readonly size: number; readonly times?: number }[]
-        /** The last of its other files. */
-        readonly unread?: readonly string[]
-      }
-    | { readonly type: 'event'; readonly event: NodeEvent }
-    | { readonly type: 'response' }
-    /** `text` is an operation with its result, or a line of the node's log. */
-    | { readonly type: 'operation' | 'log'; readonly text: string }
-  )
+export type Row = { readonly timeUs: number; readonly node: string; readonly stack?: Stack } & (
+  | MessageRow
+  | CallRow
+  | ({ readonly type: 'disk-hit' } & DiskHit)
+  /** A fault has changed a file. A size is absent if the file did not exist. */
+  | {
+      readonly type: 'damage'
+      readonly cause: DiskState['cause']
+      readonly path: string
+      readonly sizeBefore?: number
+      readonly size?: number
+      readonly removesValue?: true
+    }
+  /** The last files that it read after this start, with their sizes then. `times` counts the value of the view in each. */
+  | {
+      readonly type: 'start'
+      readonly files: readonly { readonly path: string; readonly size: number; readonly times?: number }[]
+      /** The last of its other files. */
+      readonly unread?: readonly string[]
+    }
+  | { readonly type: 'event'; readonly event: NodeEvent }
+  | { readonly type: 'response' }
+  /** `text` is an operation with its result, or a line of the node's log. */
+  | { readonly type: 'operation' | 'log'; readonly text: string }
+)
 
 export interface MessageRow {
   readonly type: 'sent' | 'received'

@@ -12,12 +12,11 @@ import { cluesOf, detailsOf, type FindingRow, shownDir } from '../../../results/
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { commandOn } from '../../../results/format/shell.ts'
-import { sourceLine } from '../../../results/headline/clues.ts'
 import { aimOf } from '../../../results/headline/exposing-test.ts'
+import { placesOf } from '../../../results/headline/places.ts'
 import { siteFiles } from '../../../results/html/campaign/files.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
-import { decidedIn } from '../../../results/store/trail.ts'
 import { blindSpotGaps, gapsBesideBlindSpots, uncheckedRulesOf } from '../../../results/text/campaign/gaps.ts'
 import { overviewOf } from '../../../results/text/campaign/overview.ts'
 import { payloadGap } from '../../../results/text/payload-gap.ts'
@@ -221,7 +220,6 @@ function again({ isWatched, system, typed }: Asked, purpose: string): NextStep[]
 }
 
 function failureOf(row: FindingRow): TestFailure {
-  const { sources = [] } = cluesOf(row) ?? {}
   const { advice, clues, test, title, trail } = described(row)
   const dir = shownDir(row)
   return {
@@ -234,7 +232,7 @@ function failureOf(row: FindingRow): TestFailure {
     clues,
     advice,
     trail,
-    sources: sources.map((source) => ({ text: sourceLine(source), stack: decidedIn(source) ?? source.stack })),
+    sources: placesOf(cluesOf(row)).flatMap(({ role, stack, text }) => (stack ? { role, text, stack } : [])),
     ...(dir && { dir }),
   }
 }

@@ -51,15 +51,18 @@ test('a stall quotes the error that its node keeps logging', { timeout: 300_000 
   expect(clues[1]).toMatch(/^n\d logged at .*: Error: request entity too large$/)
 })
 
-test('a broken rule names its usual mistakes, and the handler that decided the reply', {
+test('a broken rule names its usual mistakes, and keeps the sender of the reply out of its headline', {
   timeout: 300_000,
 }, async () => {
   const project = exampleWith([' && isUpToDate && ', ' && '])
-  const { advice, dir, sources, test: exposing } = await failureOf(project, '--faults partition,kill')
+  const { advice, clues, dir, sources, test: exposing } = await failureOf(project, '--faults partition,kill')
   const { scenarios } = JSON.parse(readFileSync(join(project.cwd, dir!, 'plan.json'), 'utf8'))
   expect([exposing?.kind, scenarios.list.length]).toEqual(['scenario', 1])
   expect(advice.at(-1)).toMatch(/^Usual mistakes behind vote-for-stale-log .* does not compare the last terms/)
-  expect(sources[0]?.text).toMatch(/ was decided in requestVote \(raft\.mjs:\d+\)/)
+  expect(sources).toMatchObject([
+    { role: 'sender', text: expect.stringContaining(' was sent from respond (raft.mjs:') },
+  ])
+  expect(clues.join()).not.toContain('raft.mjs:')
 })
 
 test('nodes that halt after a disk error are named, with their last lines', { timeout: 300_000 }, async () => {

@@ -324,6 +324,5 @@ function onHistoryClock(stacks: Stacks, startUs: number): Omit<Stacks, 'ofMessag
   return {
     ofResponse: (node, timeUs) => stacks.ofResponse(node, startUs + timeUs),
     ofDeath: (node, timeUs) => stacks.ofDeath(node, startUs + timeUs),
-    ofHandling: (messageId) => stacks.ofHandling(messageId),
   }
 }

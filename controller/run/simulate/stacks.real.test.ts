@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
-import { sourceLine } from '../../../results/headline/clues.ts'
+import { placesOf } from '../../../results/headline/places.ts'
 import { trailLines } from '../../../results/headline/trail.ts'
 import { readRun } from '../../../results/store/load.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
@@ -74,9 +74,9 @@ const withStacks = (system: string, options?: Partial<PlanOptions>): Promise<Sim
 
 /** The places in the code, without directories and times. */
 function clues({ outcome }: SimulatedRun): string[] {
-  return (outcome.clues?.sources ?? [])
-    .map(sourceLine)
-    .map((text) => text.replace(/\/[\w/-]*\/store-\w+\//g, '').replace(/ at [\d.]+ s/, ''))
+  return placesOf(outcome.clues).map(({ text }) =>
+    text.replace(/\/[\w/-]*\/store-\w+\//g, '').replace(/ at [\d.]+ s/, ''),
+  )
 }
 
 const tells = {
@@ -103,21 +103,9 @@ test('the repetition of a failure takes the stack of the wrong response, and sta
     /^The response of n\d to the \w+ was sent from reply \(store.mjs:11\) ← serve \(store.mjs:1[69]\)$/,
   )
   expect(trailLines(repeated.outcome.clues!.trail!).join('\n')).toMatch(
-    /responds.*reply store.mjs:11 ← serve store.mjs:1[69]/,
+    /responds.*sent from reply store.mjs:11 ← serve store.mjs:1[69]/,
   )
   expect([repeated.digest, repeated.history]).toEqual([plain.digest, plain.history])
-})
-
-test('the code beside a failure begins after the helpers that all kinds of messages share', async () => {
-  const head = 'function send(response, body) {\n  reply(response, body)\n}'
-  const code = store({ head, onWrite: tells.fetch })
-    .replace('response.end(onPeer())', 'send(response, {})')
-    .replace(/reply\(response, \{/g, 'send(response, {')
-  const system = project({ 'store.mjs': code })
-  const run = await withStacks(system)
-  const stored = storeSimulated(planFor(system), run, { root: join(system, '../runs') })
-  expect(clues(run)[0]).toMatch(/ was decided in serve /)
-  expect(printedCode(stored.dir, run.outcome.clues, true)[0]).toMatch(/^❯ serve /)
 })
 
 test('a response that a package sends by itself has no frame, and the report says nothing', async () => {
@@ -223,7 +211,7 @@ test.each([
   const words = ['simulate', '--system', 'raft.yaml', '--faults', 'none', '--time', '3', ...flags]
   const { stdout } = await faultline(join(dir, 'kv'), words, { GITHUB_ACTIONS: 'true', GITHUB_WORKSPACE: dir })
   expect(stdout).toMatch(new RegExp(`^::error title=[^:]*,file=kv/raft.mjs,line=${line}::`, 'm'))
-  expect(stdout).toContain(` was decided in serve (raft.mjs:${line})`)
+  expect(stdout).toMatch(new RegExp(`Handler of the wrong response .* ← serve \\(raft.mjs:${line}\\)`))
 })
 
 test('a single valid run is stored with its logs and messages', { tags: ['long'] }, async () => {

@@ -30,7 +30,6 @@ import { leadersAt, type Reign, twoLeaders } from '../timeline/reigns.ts'
 import { upgradeOf } from '../timeline/versions.ts'
 import { trailOf } from '../trail/trail.ts'
 import { quotesOf, seenIn } from './clues/clues.ts'
-import { Deciders } from './clues/deciders.ts'
 import { sourcesOf, wrongResponseOf } from './clues/sources.ts'
 import {
   activeFault,
@@ -50,10 +49,9 @@ export function originOf(symptom: Symptom, observed: RunRecords): Origin {
   const facts = factsOf(records).filter((fact) => fact !== undefined)
   const kind = facts.map(kindOf).find((each) => each !== undefined) ?? 'unknown'
   const seen = seenIn(facts, records)
-  const deciders = new Deciders(records)
-  const trail = deciders.inTrail(trailOf(records))
+  const trail = trailOf(records)
   const { messages, ...found } = { ...seen, ...(trail.length > 0 && { trail }) }
-  const clues = { ...found, quoted: quotesOf(seen), sources: sourcesOf({ deciders, facts, seen, trail }, records) }
+  const clues = { ...found, quoted: quotesOf(seen), sources: sourcesOf({ facts, seen, trail }, records) }
   const hasClues = Object.keys(found).length + clues.sources.length > 0
   const actor = actorOf(facts, trail, records)
   return { kind, facts, ...(actor && { actor }), ...(hasClues && { clues }) }

@@ -9,13 +9,11 @@ import { headedBy } from '../../findings/resolve.ts'
 import { type FindingRow, shownDir } from '../../findings/rows.ts'
 import { storedRun } from '../../findings/shown-run.ts'
 import { type Html, html } from '../../format/html.ts'
-import { sourceLine } from '../../headline/clues.ts'
 import { type Code, type CodeOf, excerptsOf } from '../../headline/code.ts'
 import { type Headline, headlineOf } from '../../headline/headline.ts'
-import type { Source } from '../../store/clues.ts'
+import { mainPlace, type Place } from '../../headline/places.ts'
 import { readRun } from '../../store/load.ts'
 import { endOfRun, files } from '../../store/run.ts'
-import { decidedIn } from '../../store/trail.ts'
 import type { CampaignSummary } from '../../text/campaign/of-campaign.ts'
 import { reproducerLines } from '../../text/run/experiments.ts'
 import { failurePicture } from '../run/panels/anomaly.ts'
@@ -100,11 +98,11 @@ export function readExcerpt({ row }: ShownFinding, root: string, codeOf?: CodeOf
     if (!mayLoad(dir)) return undefined
     const run = headedBy(row, readRun(dir))
     if (run.outcome === undefined) return undefined
-    const [source, code] = [run.outcome.clues?.sources[0], codeOf?.(run)]
+    const [place, code] = [mainPlace(run.outcome.clues), codeOf?.(run)]
     const measured = (row.newestDir === undefined ? run : reproducerOf(row, root))?.outcome?.reproducer
     return {
       ...headlineOf(run.outcome),
-      code: source && code && codePanel(source, code),
+      code: place && code && codePanel(place, code),
       picture: failurePicture(run, endOfRun(run)),
       experiments: reproducerLines(measured && { ...measured, ...row.rate }),
     }
@@ -124,7 +122,6 @@ export function mayLoad(dir: string): boolean {
   return found.every((file) => file.isFile() && file.size <= maxFileBytes)
 }
 
-function codePanel(source: Source, code: Code): Html {
-  const stack = decidedIn(source) ?? source.stack
-  return html`<section class="panel"><h2>Your code, as it was during the run</h2><p class="note">${sourceLine(source)}.</p>${drawFrames(stack, excerptsOf(stack, code))}</section>`
+function codePanel({ stack = [], text }: Place, code: Code): Html {
+  return html`<section class="panel"><h2>Your code, as it was during the run</h2><p class="note">${text}.</p>${drawFrames(stack, excerptsOf(stack, code))}</section>`
 }

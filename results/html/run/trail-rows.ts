@@ -35,8 +35,8 @@ export function trailRows(section: string, clues: Clues | undefined): TrailRow[]
     node: row.node,
     text: shown[at]?.text ?? '',
     messageId: shown[at]?.messageId,
-    stack: row.handler ?? row.stack,
-    frame: row.handler ? 0 : (row.decision ?? decisiveIn(row.stack ?? [], row.type === 'event')),
+    stack: row.stack,
+    frame: decisiveIn(row.stack ?? [], row.type !== 'sent' && row.type !== 'response'),
     isDecisive: row === decisive,
   }))
 }

@@ -5,7 +5,6 @@ import { exited, type GoProgram, type Process, type Program, type Task } from '.
 import { variablesOf } from '../guest/process-object.ts'
 import { refuse } from '../guest/refusals.ts'
 import { outside } from '../guest/replace.ts'
-import { StackTaker } from '../guest/stack-taker.ts'
 import { callSites } from '../guest/user-frames.ts'
 import { GoClock } from './clock.ts'
 import { Frames } from './frames.ts'
@@ -138,14 +137,8 @@ class Host {
       unhandledSignal: (signal: number) => dieOfSignal(self, signal),
       idle: (untilNs: number) => this.#sleepUntil(untilNs),
       nextString: (address: number) => this.#nextString(address >>> 0),
-      switch: () => {
-        StackTaker.active?.working(self)
-        return this.#switches.nextNs()
-      },
-      tick: () => {
-        StackTaker.active?.working(self)
-        this.#clock.tick()
-      },
+      switch: () => this.#switches.nextNs(),
+      tick: () => this.#clock.tick(),
       isOwn: (file: number, length: number) => this.#frames.isOwn(this.#memory.text(file >>> 0, length)),
       frame: (name: number, nameLength: number, file: number, fileLength: number, line: number) =>
         this.#frames.addFrame([name, nameLength], [file, fileLength], line),

@@ -14,8 +14,6 @@ export interface Turn {
   isShared: boolean
   /** When the node read its first bytes. */
   received?: Instant
-  /** What the node did after it had read the last bytes. */
-  work?: readonly Stack[]
   lastReadUs?: number
 }
 
@@ -57,8 +55,8 @@ export class ClientExchanges {
   of({ node, callUs, returnUs }: Parameters<Tape['exchangeOf']>[0]): ClientExchange | undefined {
     const [only, other] = this.#responses.get(`${node} ${returnUs}`) ?? []
     if (only === undefined || other !== undefined) return undefined
-    const [{ idleSinceUs, sentUs, isShared, received, work }, { sent, stack }] = only
+    const [{ idleSinceUs, sentUs, isShared, received }, { sent, stack }] = only
     const isOwn = !isShared && idleSinceUs <= callUs && callUs <= sentUs
-    return isOwn && received && received.order < sent.order ? { received, responded: sent, stack, work } : undefined
+    return isOwn && received && received.order < sent.order ? { received, responded: sent, stack } : undefined
   }
 }

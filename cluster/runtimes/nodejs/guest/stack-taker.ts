@@ -5,7 +5,6 @@
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type Net from 'node:net'
-import { promiseHooks } from 'node:v8'
 import type { Clock } from '../../../base/clock.ts'
 import type { Act, Callback, Input, LastWork, Stack, Stacks } from '../../../interfaces/stacks.ts'
 import { type Instant, instantAt, type NodeTape } from '../../../interfaces/tape.ts'
@@ -33,11 +32,8 @@ interface Write extends Call {
   readonly messageIds: number[]
 }
 
-/** What a program has read last, and what it has done for that. */
-interface Handling extends Input, Pick<Process, 'causes'> {
-  readonly work: Stack[]
-  promises: number
-}
+/** What a program has read last. */
+type Handling = Input & Pick<Process, 'causes'>
 
 interface Sending {
   /** The handle below a socket of `node:net`, with the number of bytes that it has written before. */
@@ -73,8 +69,6 @@ export class StackTaker implements Stacks {
   readonly #responses = new Map<string, Stack | undefined>()
   readonly #deaths = new Map<string, LastWork>()
   readonly #lastInputs = new WeakMap<Process, Handling>()
-  /** By the id of a message. */
-  readonly #work = new Map<number, readonly Stack[]>()
   /** By path: the stack that opened it. */
   readonly #openers = new Map<string, Stack | undefined>()
   readonly #callbacks = new Map<string, Callback>()
@@ -91,8 +85,6 @@ export class StackTaker implements Stacks {
       this.#requests.set(socket, this.#requests.get(request)),
     )
     this.#watchEarlyWrites()
-    const stop = promiseHooks.onInit(() => this.#promising())
-    this.#cleanups.push(() => stop())
   }
 
   close(): void {
@@ -115,19 +107,6 @@ export class StackTaker implements Stacks {
 
   ofDeath(node: string, timeUs: number): LastWork | undefined {
     return this.#deaths.get(`${node} ${timeUs}`)
-  }
-
-  ofHandling(messageId: number): readonly Stack[] | undefined {
-    return this.#work.get(messageId)
-  }
-
-  /** Must be called when a program sets a timer or reads the clock. Notes its stack if it is handling an input. */
-  working(self: Process | undefined): void {
-    const last = self && this.#lastInputs.get(self)
-    if (last === undefined || last.causes !== self?.causes || last.work.length >= workAtMost) return
-    const stack = this.#frames.current()
-    // A loop that reads the clock reaches the limit too.
-    if (stack) last.work.push(stack)
   }
 
   callbackOf(act: Act): Callback | undefined {
@@ -163,11 +142,7 @@ export class StackTaker implements Stacks {
       for (const { turn } of writes) if (turn) turn.received ??= instantAt(timeUs)
       const request = socket.link.to === 'clients' ? requestLineIn(bytes) : undefined
       const messageIds = writes.flatMap((write) => write.messageIds)
-      const work: Stack[] = []
-      // The work for several messages that were read together cannot be told apart.
-      if (messageIds.length === 1) for (const id of messageIds) this.#work.set(id, work)
-      for (const { turn } of writes) if (turn) turn.work = work
-      return void this.#lastInputs.set(self, { messageIds, request, causes: self.causes, work, promises: 0 })
+      return void this.#lastInputs.set(self, { messageIds, request, causes: self.causes })
     }
     this.#exchanges.clientReads(socket, timeUs, writes.at(-1))
     for (const { callback } of writes) this.#noteCallback({ type: 'response', node: socket.link.to, timeUs }, callback)
@@ -181,7 +156,6 @@ export class StackTaker implements Stacks {
   /** Must be called when a call on the node's disk begins. Returns `run` in a form that may run later. */
   calling<Result>({ syscall, kind, path }: Calling, run: () => Result): () => Result {
     if (kind === 'name' && !/^(open|unlink|rm)/.test(syscall)) return run
-    this.working(Process.current)
     // The later steps of `fs.writeFile` have no frame of the program.
     const stack = this.#frames.current() ?? this.#openers.get(path)
     if (kind === 'name' && syscall === 'open' && !Process.current?.options.program?.go) this.#openers.set(path, stack)
@@ -213,14 +187,7 @@ export class StackTaker implements Stacks {
     if (!this.#callbacks.has(key)) this.#callbacks.set(key, callback)
   }
 
-  /** Node.js and packages make many promises, so only the first ones after an input get a stack. */
-  #promising(): void {
-    const last = Process.current && this.#lastInputs.get(Process.current)
-    if (last && ++last.promises <= promisesAtMost) this.working(Process.current)
-  }
-
   #call(): Call {
-    this.working(Process.current)
     const callback = { timeUs: this.#clock.monotonicUs(), number: Process.current?.callbacks ?? 0 }
     return { stack: Process.current?.options.program && this.#frames.current(), callback }
   }
@@ -263,8 +230,6 @@ export class StackTaker implements Stacks {
 }
 
 const earlyWritesAtMost = 100
-const promisesAtMost = 40
-const workAtMost = 60
 
 function keyOf(act: Act): string {
   return `${act.type} ${act.node} ${act.timeUs} ${act.type === 'message' ? act.to : ''}`

@@ -3,7 +3,6 @@ import { AsyncResource } from 'node:async_hooks'
 import { binding, builtin, newInstance, type PriorityQueue } from './internals.ts'
 import { Process, type Task } from './process.ts'
 import { type Original, ownedByProcess, replace } from './replace.ts'
-import { StackTaker } from './stack-taker.ts'
 
 const planned = Symbol('planned')
 const context = Symbol('context')
@@ -52,7 +51,6 @@ export function simulateTimers(): void {
       delete timers.timerListMap[list.msecs]
     }
     unplan(timer)
-    StackTaker.active?.working(self)
     timer[context] ??= new AsyncResource('SimulatedTimer')
     const task = self.at((timer._idleStart - farMs + list.msecs) * 1000, () => fire(timer, timers))
     timer[planned] = { owner: self, task }
@@ -112,7 +110,6 @@ function monotonicNs(self: Process): number {
 }
 
 function uptimeUs(self: Process): number {
-  StackTaker.active?.working(self)
   self.readAheadUs()
   return self.uptimeUs
 }
@@ -164,7 +161,6 @@ function stringFrom(exported: unknown): string {
 
 export function simulateClocks(): void {
   replace(Date, 'now', (self) => {
-    StackTaker.active?.working(self)
     return Math.floor(wallUs(self) / 1000)
   })
   globalThis.Date = Date.prototype.constructor = new Proxy(Date, {

@@ -39,7 +39,10 @@ function storedWith(frames: Stack, { text = numbered, hash = '', type = 'respons
     plan: { ...plan, system: { ...plan.system, name: join(top, 'kv.yaml') } },
     environment: { ...environment, codeHash },
   })
-  const clues: Clues = { quoted: [], sources: [{ type, f: 'read', node: 'n1', timeUs: 1, stack: frames }] }
+  const clues: Clues = {
+    quoted: [],
+    sources: [{ type, f: 'read', node: 'n1', timeUs: 1, stack: frames, isWrong: true }],
+  }
   stored.historyWriter({ workload: 'register', model: 'register' }).close()
   stored.writeOutcome({ ...outcome!, clues })
   writeReport(stored.dir)

@@ -8,6 +8,7 @@ import { masked } from '../../../../cluster/base/secrets.ts'
 import { storedRun } from '../../../../results/findings/shown-run.ts'
 import { visible } from '../../../../results/format/html.ts'
 import { type CodeOf, codeLines } from '../../../../results/headline/code.ts'
+import { mainPlace } from '../../../../results/headline/places.ts'
 import type { Clues } from '../../../../results/store/clues.ts'
 import type { Paragraph } from '../../../../results/text/run/text.ts'
 import { baseOf, isCode, outsideMirror } from './archive.ts'
@@ -24,18 +25,18 @@ export const keptCodeOf: CodeOf = ({ plan: { system }, environment }) => {
   }
 }
 
-/** The code at the decisive event of a stored run. A pipe gets none, because logs are kept and shared. */
+/** The code at the main place of a stored run. A pipe gets none, because logs are kept and shared. */
 export function printedCode(
   dir: string | undefined,
   clues: Clues | undefined,
   isTerminal = process.stdout.isTTY,
   room = Number.POSITIVE_INFINITY,
 ): string[] {
-  const [source] = clues?.sources ?? []
-  if (!isTerminal || dir === undefined || source === undefined) return []
+  const place = mainPlace(clues)
+  if (!isTerminal || dir === undefined || place === undefined) return []
   const run = storedRun(dir)
   const code = run && keptCodeOf(run)
-  return code ? codeLines(source, code, room).map(visible) : []
+  return code ? codeLines(place, code, room).map(visible) : []
 }
 
 /** Adds that code to a report, for a terminal that puts it below the trail. */

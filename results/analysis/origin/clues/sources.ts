@@ -1,5 +1,5 @@
 /**
- * Finds the places in the user's code for annotations, lists of findings and the debugger. Each is the stack of one event of
+ * Finds the places in the user's code for reports and the debugger. Each is the stack of one event of
  * the failure: the crash, the repeated message, the message that broke a rule, or the wrong response.
  */
 import type { NodeMessage } from '../../../../cluster/interfaces/system.ts'
@@ -11,26 +11,27 @@ import type { Trail } from '../../../store/trail.ts'
 import { brokenBefore, type Records, responsesOf } from '../../records/records.ts'
 import { writesOf } from '../../trail/evidence/finder.ts'
 import type { Seen } from './clues.ts'
-import type { Deciders } from './deciders.ts'
 
 interface Explained {
   readonly facts: readonly Fact[]
   readonly seen: Seen
   readonly trail: Trail
-  readonly deciders: Deciders
 }
 
 /** In the order in which the cause names their events. */
-export function sourcesOf({ deciders, facts, seen, trail }: Explained, records: Records): Source[] {
+export function sourcesOf({ facts, seen, trail }: Explained, records: Records): Source[] {
   const { crashed: node, lastUs: timeUs, stacks } = records
   if (stacks === undefined) return []
   const stack = node === undefined ? undefined : stacks.ofDeath(node, timeUs)?.crash
   const crash: Source[] = node === undefined || stack === undefined ? [] : [{ type: 'crash', node, timeUs, stack }]
   const isLoop = ['loop', 'oversize'].includes(seen.standstill?.type ?? '')
-  const looping = isLoop ? seen.messages.flatMap((message) => ofMessage(message, deciders)) : []
+  const looping = isLoop ? seen.messages.flatMap(ofMessage) : []
   const wrong = wrongResponseOf(facts, records)
-  const rule = ofMessage(accusedMessage(records), deciders)
-  const response = wrong ? ofResponse(wrong, { deciders, trail }, records) : []
+  const rule = ofMessage(accusedMessage(records))
+  const isWrong = wrong !== undefined && isWrongInItself(wrong, { facts, trail }, records)
+  const response = wrong
+    ? ofResponse(wrong, trail, records).map((each) => ({ ...each, ...(isWrong && { isWrong }) }))
+    : []
   return [crash, looping, ...(facts.some(isAtWrongNode) ? [response, rule] : [rule, response])].flat()
 }
 
@@ -39,10 +40,27 @@ export function wrongResponseOf(facts: readonly Fact[], records: Records): Respo
   const { core, focus, kind, reads, responses } = records
   const [wrong, source] = [focus?.wrong, focus?.source].map((at = -1) => responsesOf(core.slice(at, at + 1), reads)[0])
   const write = source?.isRead ? undefined : source
-  const refusal = isKind(kind, 'value of a failed write', 'aborted read') && (write ?? refusalOf(records))
+  const refusal = isAboutRefusal(records) && (write ?? refusalOf(records))
   if (refusal) return refusal
   const outdated = facts.filter((fact) => fact.type === 'outdated').find(isAtWrongNode)
   return outdated?.response ?? (isKind(kind, ...lostWrites) ? write : undefined) ?? wrong ?? responses.at(-1)
+}
+
+/**
+ * Whether the node should not have given this response, whatever its state was. Other responses may only reveal earlier
+ * damage: a correct handler acknowledges a write that an election loses later, and another one finds it absent.
+ */
+function isWrongInItself(response: Response, { facts, trail }: Omit<Explained, 'seen'>, records: Records): boolean {
+  if (isAboutRefusal(records)) return !response.isRead
+  const isSame = ({ node, timeUs }: Response): boolean => node === response.node && timeUs === response.timeUs
+  if (facts.some((fact) => isAtWrongNode(fact) && 'response' in fact && isSame(fact.response))) return true
+  // The cluster still had the value, and the node read its own state without asking another one.
+  const isKept = facts.some(({ type }) => type === 'returned') && brokenBefore(records) === undefined
+  return response.isRead && isKept && requestViewOf(response, trail)?.traffic?.sent === 0
+}
+
+function isAboutRefusal({ kind }: Records): boolean {
+  return isKind(kind, 'value of a failed write', 'aborted read')
 }
 
 /** The core of a key's anomaly has no failed operation, so the value that was read identifies it. */
@@ -54,10 +72,10 @@ function refusalOf({ core, focus, operations, reads }: Records): Response | unde
   return refused && others.length === 0 ? responsesOf([shownOperation(refused.operation)], reads)[0] : undefined
 }
 
-function ofMessage(message: NodeMessage | undefined, deciders: Deciders): Source[] {
+function ofMessage(message: NodeMessage | undefined): Source[] {
   if (message?.stack === undefined) return []
-  const { from: node, id, to, sentUs: timeUs, stack } = message
-  return [{ type: 'message', node, to, timeUs, ...deciders.ofMessage(stack, id) }]
+  const { from: node, to, sentUs: timeUs, stack } = message
+  return [{ type: 'message', node, to, timeUs, stack }]
 }
 
 function accusedMessage(records: Records): NodeMessage | undefined {
@@ -67,19 +85,15 @@ function accusedMessage(records: Records): NodeMessage | undefined {
 }
 
 /** The result of a request that was passed on comes from the reply to the forwarder. */
-function ofResponse(
-  response: Response,
-  { deciders, trail }: Pick<Explained, 'deciders' | 'trail'>,
-  { stacks }: Records,
-): Source[] {
+function ofResponse(response: Response, trail: Trail, { stacks }: Records): Source[] {
   const view = requestViewOf(response, trail)
   if (view?.forwarder !== undefined) {
     const { node, forwarder: to, toUs: timeUs, rows } = view
     const row = rows.findLast((each) => each.type === 'sent' && each.peer === to && each.timeUs === timeUs)
     if (row?.type !== 'sent' || row.stack === undefined) return []
-    return [{ type: 'message', node, to, timeUs, ...deciders.ofMessage(row.stack, row.messageId) }]
+    return [{ type: 'message', node, to, timeUs, stack: row.stack }]
   }
   const { f, node, timeUs } = response
   const stack = stacks?.ofResponse(node, timeUs)
-  return stack ? [{ type: 'response', node, timeUs, f, ...deciders.ofResponse(stack, response) }] : []
+  return stack ? [{ type: 'response', node, timeUs, f, stack }] : []
 }

@@ -50,7 +50,7 @@ function linesOf(waits: Readonly<Record<string, Waiting[]>>, unit: NodeStacks['u
       stackSamples: [{ timeUs: endUs, nodes }],
     },
   )
-  return waitLines(waitsOf(records))
+  return waitLines(waitsOf(records)).map(({ text }) => text)
 }
 
 test('a deadlock names its lock, and then the send of its holder', () => {

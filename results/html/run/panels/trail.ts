@@ -33,8 +33,8 @@ function tableOf({ table: [names, ...copies] }: ShownView, linked: Linked): Html
 /** A row shows at most two frames, and has its whole stack in a tooltip. */
 function rowsOf({ rows }: ShownView, stored: readonly Row[], report: string | undefined): Html | undefined {
   const items = rows.map(({ time, text, source, messageId }, at) => {
-    const { timeUs = 0, stack = [], handler = stack } = stored[at] ?? {}
-    const row = html`<time>${time}</time> <div><span>${text}</span>${source && html` <small title="${stackText(handler)}"><span>${source}</span></small>`}</div>`
+    const { timeUs = 0, stack = [] } = stored[at] ?? {}
+    const row = html`<time>${time}</time> <div><span>${text}</span>${source && html` <small title="${stackText(stack)}"><span>${source}</span></small>`}</div>`
     const fragment = messageId === undefined ? timeFragment(timeUs) : `#message-${messageId}`
     return report === undefined
       ? html`<li><div>${row}</div></li>`
