@@ -20,7 +20,7 @@ export type Unreachable = 'refused' | 'reset' | 'timeout'
 
 /** A message between two nodes, with its times on the tester's clock. */
 export interface NodeMessage {
-  /** Counts all messages of the run in the order of sending, also those that were not kept. Absent if it is unknown. */
+  /** Counts all messages of the run in the order in which they were seen, also those that were not kept. Absent if unknown. */
   readonly id?: number
   readonly sentUs: number
   /** Absent if the message was not delivered. */

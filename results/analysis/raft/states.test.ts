@@ -4,7 +4,7 @@ import { bigRun } from '../../store/big-run.fixture.ts'
 import { migratedMessage } from '../../store/migrations/messages.ts'
 import { columnsOf } from './columns.ts'
 import { raftData } from './sources.ts'
-import { type RaftSources, raftStates } from './states.ts'
+import { type RaftSources, raftStates, stateAt } from './states.ts'
 
 /** Each line is `from>to term text`, with the text of the diagram. Line N is sent and delivered at time N. */
 function messagesOf(lines: readonly string[]): Message[] {
@@ -46,6 +46,34 @@ test.each([
   ['a refusal may repeat an old term', [...granted('n3'), 'n2>n1 t1 append refused'], '? 2 n3 1-5/1 ?'],
 ])('after five entries, %s', (_name, lines, expected) => {
   expect(shown([...begun, ...lines])).toBe(expected)
+})
+
+const led = ['n2>n1 t3 vote for me? last 5/1', 'n2>n1 t3 append 6 prev 5/1']
+
+test.each([
+  ['for a vote in its term', 'n2>n3 t3 vote for me? last 5/1'],
+  ['for a pre-vote', 'n2>n3 t3 pre-vote for me? last 5/1'],
+  ['for a vote in an earlier term', 'n2>n3 t2 vote for me? last 5/1'],
+  ['of its earlier reign', 'n2>n3 t2 append 6 prev 5/1'],
+])('a request %s that leaves the queue of a leader late does not change its state', (_name, late) => {
+  expect(shown([...led, late])).toBe('leader 3 n2 5-5/1 6-6/3 ?')
+})
+
+test('a term falls only after a death, or in the reply to a request that arrived later', () => {
+  const [request = '', reply = ''] = accepted(2, 6, 1)
+  expect(shown([request, ...led, reply])).toMatch(/^leader 3 /)
+  expect(shown([...led, request, reply])).toMatch(/^follower 2 /)
+  const deaths = [{ node: 'n2', timeUs: 1.5 }]
+  expect(shown([...led, 'n2>n3 t2 vote for me? last 5/1'], { deaths })).toMatch(/^candidate 2 /)
+})
+
+test('a held message counts from its time of sending, although it has the id of its release', () => {
+  const [request, reply, held] = messagesOf([...accepted(8, 9, 5), 'n2>n1 t5 append 8 prev 7/5'])
+  const messages = [request!, reply!, { ...held!, sentUs: -5 }]
+  const states = raftStates(messages, { unclear: [], deaths: [], wipes: [] }).get('n2') ?? []
+  const [before, after] = [0, 2].map((timeUs) => stateAt(states, timeUs))
+  expect([before?.role?.value, before?.term?.value]).toEqual(['leader', 5])
+  expect([after?.role?.value, after?.term?.value, after?.timeUs]).toEqual(['follower', 8, 1])
 })
 
 test('a leader keeps its later entries while it sends earlier ones, unless it died in between', () => {

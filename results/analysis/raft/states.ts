@@ -3,6 +3,7 @@
  *
  * Messages may be missing, and nodes may have bugs. So a value says what a node itself has shown, and when: it held when the
  * node made that message. Receiving a message shows nothing, and the node may have changed since.
+ * Messages count in the order of sending. Their ids have another order, because a held message gets its id when it passes.
  */
 
 import type { RaftFacts } from '../../../cluster/interfaces/raft-facts.ts'
@@ -62,7 +63,7 @@ const requestsAtMost = 200
 export function raftStates(messages: readonly Message[], sources: RaftSources): Map<string, RaftState[]> {
   const states = new Map<string, RaftState[]>()
   const reader = new StateReader(sources)
-  for (const message of messages.filter(isOfRaft)) {
+  for (const message of messages.filter(isOfRaft).sort((a, b) => a.sentUs - b.sentUs)) {
     const own = states.get(message.from) ?? []
     const last = own.at(-1)
     const isKept = last && !occurred(sources.wipes, message.from, { fromUs: last.timeUs, toUs: message.sentUs })
@@ -72,6 +73,11 @@ export function raftStates(messages: readonly Message[], sources: RaftSources): 
     states.set(message.from, own)
   }
   return states
+}
+
+/** The latest of a node's states at a moment. */
+export function stateAt(states: readonly RaftState[], timeUs: number): RaftState | undefined {
+  return states.findLast((state) => state.timeUs <= timeUs)
 }
 
 /** Whether one of the incidents happened to the node in this period. */
@@ -98,6 +104,7 @@ class StateReader {
   read(message: RaftMessage, state: Changes): Changes | undefined {
     const { kind, index } = message.raft
     if (kind === 'append' || kind === 'vote') this.#remember(message)
+    if (this.#isOutdated(message, state)) return undefined
     switch (kind) {
       case 'pre-vote':
         // Its term is the sender's in some stores, and the next one in others.
@@ -119,6 +126,27 @@ class StateReader {
       default:
         return undefined
     }
+  }
+
+  /**
+   * A message can wait in the queue of its sender. For example, n1 asks n2 and n3 for votes in term 3, wins with that of n2,
+   * and reaches n3 only after a partition. Within one life of a node, the term never falls, and a candidacy begins its term.
+   * So such a message shows a state that the node has left, unless it responds to a request that arrived after that state.
+   */
+  #isOutdated(message: RaftMessage, { term, role }: Changes): boolean {
+    const { from, raft, sentUs } = message
+    const isOfThisLife = (shown: Shown<unknown>): boolean =>
+      !occurred(this.#sources.deaths, from, { fromUs: shown.message.sentUs, toUs: sentUs })
+    if (term === undefined || message.term > term.value || !isOfThisLife(term)) return false
+    if (raft.kind.endsWith('-reply')) {
+      const { receivedUs = Number.NEGATIVE_INFINITY, term: asked = 0 } = this.#requestOf(message) ?? {}
+      return Math.max(message.term, asked) < term.value && receivedUs <= term.message.sentUs
+    }
+    if (message.term < term.value) return true
+    if (role === undefined || !isOfThisLife(role)) return false
+    // Some stores give a pre-vote their own term, so a follower may send one.
+    if (raft.kind === 'pre-vote') return role.value === 'leader'
+    return raft.kind === 'vote' && (role.value === 'leader' || role.value === 'follower')
   }
 
   #remember(request: RaftMessage): void {

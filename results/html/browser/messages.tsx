@@ -11,10 +11,10 @@ import {
   type Message,
   messageOf,
   messageWithId,
+  missingBetween,
   openingOf,
   type Row,
   rowsOf,
-  sentBetween,
 } from '../run/messages/message-rows.ts'
 import { type Moment, rowFragment } from '../run/moments.ts'
 import type { PanelProps } from './cursor.ts'
@@ -128,7 +128,7 @@ export function Messages({ data, diagram, moment: chosen, onChoose }: PanelProps
   const [first, end] = [Math.max(0, top - margin), Math.min(rows.length, top + rowsInView + margin)]
   const [fromUs = 0, toUs = 0] = [rows[top]?.timeUs, (rows[top + rowsInView - 1] ?? rows.at(-1))?.timeUs]
   const related = message ? [message, ...partners].map(({ id }) => id) : []
-  const { missing } = sentBetween(diagram, fromUs, toUs)
+  const missing = missingBetween(diagram, fromUs, toUs)
   const active = data.bands.filter((band) => band.fromUs <= toUs && band.toUs >= fromUs)
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: it receives the keys of the controls inside of it

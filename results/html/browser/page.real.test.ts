@@ -6,8 +6,10 @@ import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { timestamp } from '../../format/figures.ts'
 import { bigRun } from '../../store/big-run.fixture.ts'
 import { readRun } from '../../store/load.ts'
+import { migratedMessage } from '../../store/migrations/messages.ts'
 import { matchedOperations } from '../../store/operations.ts'
 import { reportHtml } from '../run/page.ts'
 import { browserPath, launchBrowser, reportReady, watchedPage } from './browser.fixture.ts'
@@ -135,7 +137,10 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
         expect(await page.locator('.picture .copy small').textContent()).toMatch(/^[^…]+ after only/)
         await row.press('Enter')
         await page.keyboard.press('Tab')
-        expect(await page.locator('#inspector:focus header').innerText()).toContain(await row.innerText())
+        const responseUs = Math.max(
+          ...readRun(dirname(file)).outcome!.anomaly!.core.map(({ returnUs = 0 }) => returnUs),
+        )
+        expect(await page.locator('#inspector:focus header').innerText()).toContain(timestamp(responseUs))
         await page.keyboard.press('Escape')
         expect(await page.locator('.picture :focus[aria-current]').count()).toBe(1)
         expect(await inspector.isVisible()).toBe(width === 1280)
@@ -231,6 +236,31 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
     const death = { timeUs: 1, type: 'node-dead', node: 'n1', wanted: true, how: 'SIGKILL' } as const
     await open(written('down.html', reportHtml({ ...bigRun(10), events: [death] })), '#moment-panel')
     expect(await page.locator('#moment tbody td').first().innerText()).toBe('down (SIGKILL)')
+  })
+
+  test('shows the state of a node by the time of sending, although a message was held or left late', async () => {
+    const sent = (sentS: number, from: string, term: number, text: string, receivedS = sentS) => {
+      const [sentUs, receivedUs] = [sentS * 1e6, receivedS * 1e6]
+      const to = from === 'n1' ? 'n3' : 'n1'
+      return migratedMessage({ from, to, term, text, type: '', body: { entries: [{ term }] }, sentUs, receivedUs })
+    }
+    const messages = [
+      sent(2, 'n1', 8, 'vote for me? last 9/5'),
+      sent(2.1, 'n1', 8, 'append 10 prev 9/5 commit 9'),
+      sent(2.2, 'n3', 8, 'append ok match 10'),
+      sent(1, 'n3', 5, 'heartbeat prev 9/5 commit 9', 2.3),
+      sent(2.4, 'n1', 8, 'vote for me? last 9/5'),
+    ]
+    const file = written('held.html', reportHtml({ ...bigRun(300), events: [], messages }))
+    const valuesAt = async (seconds: number): Promise<string[]> => {
+      await open(file, `#t=${seconds}`)
+      const rows = await page.locator('#moment .raft-node .raft-values').allInnerTexts()
+      return rows.map((text) => text.replace(/\s+/g, ' '))
+    }
+    expect((await valuesAt(1.5))[2]).toMatch(/^n3 leader 5 .* seen 500 ms earlier$/)
+    const [n1, , n3] = await valuesAt(2.5)
+    expect([n1, n3]).toEqual([expect.stringMatching(/^n1 leader 8 n1 9 /), expect.stringMatching(/^n3 follower 8 /)])
+    expect(await page.locator('#moment .raft .is-absent').count()).toBe(0)
   })
 
   test('of 100,000 ops can be searched and zoomed', { tags: ['long'] }, async () => {

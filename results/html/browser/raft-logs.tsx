@@ -3,9 +3,9 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type Column, columnsOf } from '../../analysis/raft/columns.ts'
 import { runAt } from '../../analysis/raft/shown-log.ts'
 import type { RaftData } from '../../analysis/raft/sources.ts'
-import { occurred, type RaftState, raftStates, type Shown } from '../../analysis/raft/states.ts'
+import { occurred, type RaftState, raftStates, type Shown, stateAt } from '../../analysis/raft/states.ts'
 import { duration, plural } from '../../format/figures.ts'
-import { type Diagram, firstIndex, messageWithId, sentBetween } from '../run/messages/message-rows.ts'
+import { type Diagram, messageWithId, missingBetween } from '../run/messages/message-rows.ts'
 import type { PanelProps } from './cursor.ts'
 
 /** Hues without red, which is left for the marks. */
@@ -36,8 +36,7 @@ export function RaftLogs({ data, moment, raft, diagram, brief }: RaftLogsProps) 
   const states = useMemo(() => raftStates(diagram.messages, raft), [])
   const hues = useMemo(() => huesOf(diagram), [])
   const views = data.nodes.map((node): NodeView => {
-    const own = states.get(node) ?? []
-    const state = own[firstIndex(own, (each) => each.timeUs > timeUs) - 1]
+    const state = stateAt(states.get(node) ?? [], timeUs)
     const sent = state?.snapshot && { index: state.snapshot.value, timeUs: state.snapshot.message.sentUs }
     const reported = raft.snapshots.findLast((each) => each.node === node && each.timeUs <= timeUs)
     const latest = sent && (reported === undefined || reported.timeUs < sent.timeUs) ? sent : reported
@@ -58,7 +57,7 @@ export function RaftLogs({ data, moment, raft, diagram, brief }: RaftLogsProps) 
   )
   const isMarked = ({ from }: Column): boolean => marked.includes(from)
   const latestUs = Math.max(...views.map(({ state }) => state?.timeUs ?? Number.NEGATIVE_INFINITY))
-  const { missing } = sentBetween(diagram, latestUs, timeUs)
+  const missing = missingBetween(diagram, latestUs, timeUs)
   return (
     <>
       <div class="raft" ref={place} style={{ '--columns': Math.max(1, columns.length) }}>

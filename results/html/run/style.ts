@@ -8,7 +8,7 @@ export const style = `${common}
 .fault .bar { background: color-mix(in srgb, var(--fail) 32%, var(--card)); color: var(--ink); font-weight: 400 }
 /* The last value wraps out of sight if it has no room, because its row states it whole. */
 .copy .bar:last-child { display: flex; flex-wrap: wrap } .copy .bar:last-child::before { content: ""; width: 1px; height: 100% }
-.flag { white-space: nowrap }
+.flag { white-space: nowrap } .picture a:not([href]) { color: inherit }
 .contents { position: sticky; top: 0; z-index: 2; display: flex; align-items: center; gap: 14px; height: 34px; margin: -4px 0 -12px; padding: 0 4px; background: var(--paper); font-size: 13px; white-space: nowrap }
 .contents div { flex: 1; display: flex; gap: 16px; overflow-x: auto; scrollbar-width: none } .contents a { padding: 6px 0; text-decoration: none }
 .contents .keys { display: none } .headline > p:first-child { margin: 0 } .evidence > .panel { padding: 0; border: 0 }

@@ -6,7 +6,7 @@ import type { State } from '../panels/lane-states.ts'
 
 export interface Diagram {
   readonly nodes: readonly string[]
-  /** By id. Those without one are numbered in their order. */
+  /** By id, which is not the order of sending if a message was held. Those without an id are numbered in their order. */
   readonly messages: readonly Message[]
   /** How many messages the run had. Absent if that is not known. */
   readonly total?: number
@@ -21,7 +21,11 @@ export interface Diagram {
 /** `cut-off`: the node can exchange messages with fewer nodes than a majority needs. */
 export type LaneState = Omit<State, 'state'> & { readonly state: State['state'] | 'cut-off' }
 
-export type Message = StoredMessage & { readonly id: number }
+export interface Message extends StoredMessage {
+  readonly id: number
+  /** Present if it was held: the latest time of sending among the messages with lower ids. */
+  readonly passedUs?: number
+}
 
 /** Something other than a message. `op` is an operation of the anomaly. */
 export interface Mark {
@@ -85,11 +89,15 @@ export function rowsOf(diagram: Diagram, { showsHeartbeats, words = '' }: Filter
 /** Puts a pause between each two rows that are apart. It counts the messages of its time that have no row. */
 function withPauses(diagram: Diagram, rows: readonly Row[]): Row[] {
   const shown = new Set(rows.map(messageOf))
+  const others = diagram.messages.filter((message) => !shown.has(message)).sort((a, b) => a.sentUs - b.sentUs)
   return rows.flatMap((row, at): Row[] => {
     const previous = rows[at - 1]
     if (previous === undefined || row.timeUs - previous.timeUs < pauseUs) return [row]
-    const { stored, missing } = sentBetween(diagram, previous.timeUs, row.timeUs)
-    const hidden = stored.filter((message) => !shown.has(message))
+    const missing = missingBetween(diagram, previous.timeUs, row.timeUs)
+    const hidden = others.slice(
+      firstIndex(others, ({ sentUs }) => sentUs >= previous.timeUs),
+      firstIndex(others, ({ sentUs }) => sentUs > row.timeUs),
+    )
     const parts = [
       duration(row.timeUs - previous.timeUs),
       hidden.length > 0 &&
@@ -119,16 +127,12 @@ export function isLate({ sentUs }: Message, arrivalUs: number): boolean {
   return arrivalUs - sentUs >= lateUs
 }
 
-/** The stored messages that were sent in a period. The ids around it tell how many others may have been. */
-export function sentBetween(
-  { messages }: Diagram,
-  fromUs: number,
-  toUs: number,
-): { stored: Message[]; missing: number } {
-  const first = firstIndex(messages, ({ sentUs }) => sentUs >= fromUs)
-  const end = firstIndex(messages, ({ sentUs }) => sentUs > toUs)
+/** The most messages of a period that were not stored, as the ids around it tell. */
+export function missingBetween({ messages }: Diagram, fromUs: number, toUs: number): number {
+  const first = firstIndex(messages, ({ sentUs, passedUs = sentUs }) => passedUs >= fromUs)
+  const end = firstIndex(messages, ({ sentUs, passedUs = sentUs }) => passedUs > toUs)
   const [before, after] = [messages[first - 1]?.id ?? -1, messages[end]?.id ?? (messages.at(-1)?.id ?? -1) + 1]
-  return { stored: messages.slice(first, end), missing: after - before - 1 - (end - first) }
+  return after - before - 1 - (end - first)
 }
 
 export function messageWithId({ messages }: Diagram, id: number | undefined): Message | undefined {

@@ -68,6 +68,15 @@ test('the diagram opens at a violation, and has each message of its proof, howev
   expect(texts(markup)).toMatch(/ 1 n2→n1 t3 heartbeat prev 0.*rule two-votes.* 2 n2→n3/s)
 })
 
+test('a held message counts in the pause in which it was sent, and hides no missing message', () => {
+  const sent = (id: number, sentUs: number, isHeartbeat = false) => message({ id, sentUs, isHeartbeat })
+  const messages = [sent(0, 1), sent(1, 1e6), sent(2, 2e6), sent(3, 2, true), sent(4, 3, true), sent(9, 3e6)]
+  const rows = rowsOf(diagramOf({ ...run, events: [], evidence: [], messages })!, { showsHeartbeats: false })
+  const pauses = rows.flatMap((row) => (row.kind === 'pause' && row.timeUs < 3e6 ? row.text : []))
+  expect(pauses.map((text) => text.includes('2 heartbeats hidden'))).toEqual([true, false, false])
+  expect(pauses.map((text) => text.includes('up to 4 not stored'))).toEqual([false, true, true])
+})
+
 test('a pause counts the messages that are hidden, and those that were not stored', () => {
   const beat = { isHeartbeat: true, text: 'heartbeat' }
   const messages = [

@@ -26,7 +26,11 @@ export function diagramOf(run: LoadedRun, around: Surroundings): Diagram | undef
   const { states, bands, broke } = around
   const lastId = messages.at(-1)?.id
   if (messages.length === 0) return undefined
-  const numbered = messages.map((message, at) => ({ ...message, id: message.id ?? at }))
+  let passedUs = Number.NEGATIVE_INFINITY
+  const numbered = messages.map((message, at) => {
+    passedUs = Math.max(passedUs, message.sentUs)
+    return { ...message, id: message.id ?? at, ...(passedUs > message.sentUs && { passedUs }) }
+  })
   const { invariant } = outcome ?? {}
   const idsOf = (lines: readonly QuotedLine[] = []): number[] => lines.flatMap(({ messageId }) => messageId ?? [])
   const ids = idsOf(invariant?.lines)

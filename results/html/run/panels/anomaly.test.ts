@@ -52,13 +52,18 @@ test('the picture shows the cut, then the new leader, then the write, and leaves
   expect(textsOf(run)).toEqual([
     '5.000 s partition n1 from all',
     '7.500 s n2 became leader',
-    'n1 still acted as leader',
+    '8.000 s n1 still acted as leader',
     '8.000 s 1 c1 write',
     '25.000 s 2 c2 read',
   ])
   const [cut = 0, elected = 0, , write = 0, read = 0] = rowsOf(run).map(([, left]) => left)
   expect([cut, elected - cut > 5, write - elected > 5, read - write > 5]).toEqual([0, true, true, true])
   expect(failurePicture(run, 30e6)?.markup).not.toContain('term')
+})
+
+test('each row of the picture can be chosen, and an operation leads to its response', () => {
+  const markup = failurePicture(lostWrite([leads('n1', 0, 1), leads('n2', 7.5, 2)]), 30e6)?.markup
+  expect(markup?.match(/(?<=data-moment="#t=)[\d.]+/g)?.map(Number)).toEqual([5, 7.5, 8, 8.002, 25.002])
 })
 
 test('the picture begins with the fault that led to the election, also if it had ended long before the write', () => {
@@ -71,7 +76,7 @@ test.each([
   ['has an older term', [leads('n1', 0, 2), leads('n2', 7.5, 1)]],
   ['is elected after the write', [leads('n1', 0, 1), leads('n2', 8.5, 2)]],
 ])('a leader is not shown as replaced by a node that %s', (_name, events) => {
-  expect(textsOf(lostWrite(events))).toContain('n1 was the leader')
+  expect(textsOf(lostWrite(events))).toContain('8.000 s n1 was the leader')
 })
 
 test('the picture of a loss shows the faults and elections of its period, however far they are from the write', () => {
@@ -84,7 +89,7 @@ test('the picture of a loss shows the faults and elections of its period, howeve
 
 test('two leaders of one term are both shown with it, and neither as replaced', () => {
   const run = lostWrite([leads('n1', 0, 2), leads('n2', 7.5, 2)])
-  expect(textsOf(run)).toEqual(expect.arrayContaining(['n1 was the leader', '7.500 s n2 also acted as leader']))
+  expect(textsOf(run)).toEqual(expect.arrayContaining(['8.000 s n1 was the leader', '7.500 s n2 also acted as leader']))
   expect(failurePicture(run, 30e6)?.markup.match(/term 2/g)).toHaveLength(2)
 })
 

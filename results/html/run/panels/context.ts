@@ -77,10 +77,11 @@ export function withContext(
   // The program of a report turns these into links.
   const rows = all
     .toSorted((a, b) => a.fromUs - b.fromUs)
-    .map(({ row, fromUs }) => ({
-      ...row,
-      when: row.when && html`<a data-moment="${timeFragment(fromUs)}">${row.when}</a>`,
-    }))
+    .map(({ row, fromUs, toUs }) => {
+      // An operation has its result at its response.
+      const chosenUs = row.kind === 'core' ? toUs : fromUs
+      return { ...row, when: html`<a data-moment="${timeFragment(chosenUs)}">${row.when}</a>` }
+    })
   const caption = [
     ...(leaders.length > 0 && context.isPolled
       ? [
@@ -134,7 +135,8 @@ function leaderStep(leader: Reign, { steps, leaders, from, endUs, isPolled }: Ro
     const isObserved = step === undefined || hasLedAt(leader, step.toUs, late && isPolled ? pollLagUs : 0)
     const role = late === undefined ? 'was the leader' : 'still acted as leader'
     const text = isObserved ? role : 'had last been seen as leader'
-    return { fromUs: step?.fromUs ?? from, toUs, row: { ...row, text } }
+    const shownUs = step?.fromUs ?? Math.min(from, toUs)
+    return { fromUs: shownUs, toUs, row: { ...row, when: moment(shownUs), text } }
   }
   const isOutdated = leaders.some((other) => follows(leader, other) && !replaces(leader, other) && other.toUs > fromUs)
   const began = leader.election.timeUs < fromUs ? 'led again in the same term' : 'became leader'
