@@ -38,7 +38,7 @@ import { CampaignFindings } from './work/campaign-findings.ts'
 import { FailedRuns } from './work/failed-runs.ts'
 
 export interface CampaignOptions
-  extends Omit<ResultsOptions, 'known' | 'policy'>,
+  extends Omit<ResultsOptions, 'dirOf' | 'known' | 'policy'>,
     CampaignSettings,
     Pick<Trials, 'signal' | 'nowMs' | 'jobs'>,
     Pick<RealOptions, 'consent'> {
@@ -91,7 +91,12 @@ export class Campaign {
     this.#disk = maxBytes === undefined ? undefined : new DiskLimit({ root, dir, maxBytes, needed, runsAtOnce })
     this.doRuns = this.#disk?.around(runs, { isTry: false }) ?? runs
     this.doTries = this.#disk?.around(tries, { isTry: true }) ?? tries
-    this.results = new CampaignResults({ ...options, maxListed: this.#disk?.maxListed, known: () => this.findings.all })
+    this.results = new CampaignResults({
+      ...options,
+      maxListed: this.#disk?.maxListed,
+      known: () => this.findings.all,
+      dirOf: (id) => this.failedRuns.dirOf(id),
+    })
     this.results.canary = options.canary
     this.validExamples = new ValidExamples(this.results.totals, root)
     this.responses = new ResponseTests(signal)

@@ -51,6 +51,8 @@ export interface ResultsOptions {
   readonly label?: string
   /** Returns the findings of earlier campaigns, with the events of this one. */
   readonly known: () => readonly Finding[]
+  /** Returns the directory of a simulated run that was stored after its end. */
+  readonly dirOf?: (id: string) => string | undefined
   readonly issues?: ListedIssues
   readonly definition?: Finding['definition']
   /** Returns the present revision of the store. */
@@ -296,6 +298,11 @@ export class CampaignResults implements Results {
     return campaignSummary(this.#facts(options))
   }
 
+  #withDir(run: CampaignRun): CampaignRun {
+    const { dir = this.#options.dirOf?.(run.id) } = run
+    return dir === undefined ? run : { ...run, dir }
+  }
+
   #facts({ isCutShort, codes = [], incomplete }: SummaryOptions): CampaignFacts {
     const { policy, root } = this.#options
     const { canary, mistake, notSimulated, onlySimulated, hasDroppedSimulation, unrepeatedFailure } = this
@@ -343,7 +350,7 @@ export class CampaignResults implements Results {
       ...(tests.length > 0 && { tests }),
       ...this.totals.facts(this.#before),
       ...(this.#earlierCampaigns.length > 0 && { earlier: this.#earlierCampaigns }),
-      runs: runs.map((run) => withNamesOfFindings(run, findings)),
+      runs: runs.map((run) => withNamesOfFindings(this.#withDir(run), findings)),
       planned: this.finished + missing.count,
       onlyCounted: this.#onlyCounted,
       seconds: runs.reduce((sum, { seconds }) => sum + Math.round(seconds * 1e6), this.#onlyCountedUs) / 1e6,

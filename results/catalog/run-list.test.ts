@@ -3,7 +3,7 @@ import { basename, join } from 'node:path'
 import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { exampleEnvironment, examplePlan } from '../store/examples.fixture.ts'
-import { findRow, listed, type RunFilter, type RunRow, readRows } from './run-list.ts'
+import { columns, findRow, listed, type RunFilter, type RunRow, readRows } from './run-list.ts'
 import { freshRoot, makeDirectory, makeRun, type RunFields } from './runs.fixture.ts'
 
 let root = ''
@@ -59,6 +59,14 @@ test('a row is read without opening the history', () => {
     ],
   })
   expect(findRow(root, 'A')).toBeUndefined()
+})
+
+test('the duration of a run is the time that it took, and not that of its plan', () => {
+  const { dir } = makeRun(root, exampleRuns[0]!)
+  const duration = (): string | undefined => columns.duration?.(readRows(root)[0]!)
+  expect(duration()).toBeUndefined()
+  writeFileSync(join(dir, 'summary.json'), '{ "seconds": 85.4 }')
+  expect(duration()).toBe('85.4 s')
 })
 
 describe('a list', () => {

@@ -19,7 +19,7 @@ import { invokedCount } from '../store/counts.ts'
 import { reasonOf } from '../store/disk.ts'
 import { DamagedRunError, originalOfLatest, readEvidence, readSmallFiles } from '../store/load.ts'
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
-import { files, latest, removedRuns } from '../store/run.ts'
+import { files, latest, removedRuns, summaryFile } from '../store/run.ts'
 
 /** The value by which runs are sorted, for each sort order. */
 export const sorts = {
@@ -31,7 +31,7 @@ export const sorts = {
   bug: ({ bug }) => bug,
   faults: ({ effectiveFaults }) => effectiveFaults?.join(),
   seed: ({ seed }) => seed && (Number.parseFloat(seed.replace(/^v\d+-(plain-)?/, '')) || 0),
-  duration: ({ durationMs }) => durationMs,
+  duration: ({ seconds }) => seconds,
   ops: ({ ops }) => ops && invokedCount(ops),
 } satisfies Readonly<Record<string, (row: RunRow) => string | number | undefined>>
 
@@ -45,12 +45,12 @@ export const columns: Readonly<Partial<Record<SortName, (row: RunRow) => string 
   system: ({ system = '–', mode }) => `${system}${mode === 'sim' ? ' (sim)' : ''}`,
   bug: ({ bug }) => bug,
   seed: ({ seed }) => seed,
-  duration: ({ durationMs }) => (durationMs === undefined ? undefined : duration(durationMs * 1000)),
+  duration: ({ seconds }) => (seconds === undefined ? undefined : duration(seconds * 1e6)),
   ops: ({ ops }) => ops && count(invokedCount(ops)),
 }
 
 export interface RunFilter {
-  /** Runs with any of these outcomes. `open` and `damaged` select runs without one. */
+  /** Runs with any of these outcomes. `open` and `damaged` select runs without one, and `failed` all failures. */
   readonly outcomes?: readonly string[]
   readonly workload?: string
   readonly system?: string
@@ -144,7 +144,7 @@ function matcher({ outcomes = [], workload, system, bug, fault, mode, since, tex
   const isEqual = (wanted: string | undefined, value: string | undefined): boolean =>
     wanted === undefined || wanted === value
   return (row: RunRow): boolean =>
-    (outcomes.length === 0 || outcomes.map(outcomeWord).includes(outcomeWord(row.outcome ?? row.state))) &&
+    (outcomes.length === 0 || outcomes.map(outcomeWord).some((word) => resultWords(row).includes(word))) &&
     isEqual(workload, row.workload) &&
     isEqual(system, row.system) &&
     isEqual(mode, row.mode) &&
@@ -154,10 +154,28 @@ function matcher({ outcomes = [], workload, system, bug, fault, mode, since, tex
     words.every((word) => searchText(row).includes(word))
 }
 
+/** The word for the outcome of a run, and `failed` for each failure of the system. */
+export function resultWords({ outcome, state }: RunRow): string[] {
+  return [...(outcome && outcomes[outcome]?.exitCode === 1 ? ['failed'] : []), outcomeWord(outcome ?? state)]
+}
+
 function searchText(row: RunRow): string {
   const { name, state, outcome, title, cause, class: kind, mode, system, bug, workload, seed, startedAt } = row
-  const result = outcome && ['passed', 'failed'][outcomes[outcome]?.exitCode]
-  const texts = [name, state, outcome, result, title, cause, kind, mode, system, bug, workload, seed, startedAt]
+  const texts = [
+    name,
+    state,
+    outcome,
+    ...resultWords(row),
+    title,
+    cause,
+    kind,
+    mode,
+    system,
+    bug,
+    workload,
+    seed,
+    startedAt,
+  ]
   return searchable([...texts, ...(row.effectiveFaults ?? []), ...(row.findings ?? [])].join('\n'))
 }
 
@@ -209,8 +227,10 @@ export interface RunRow {
   readonly seed?: string
   /** ISO 8601. */
   readonly startedAt?: string
-  /** Planned length of the main phase. */
+  /** Planned length of the main phase. A run of the suite ends with its last test instead. */
   readonly durationMs?: number
+  /** The time until its last operation ended, as in its summary. Absent without one. */
+  readonly seconds?: number
   /** Absent without an outcome. */
   readonly ops?: Counts
   readonly faultsTookEffect?: number
@@ -282,8 +302,18 @@ function rowOf(dir: string, hasReport: boolean, known: readonly Finding[]): RunR
     seed,
     startedAt: environment.startedAt,
     durationMs,
+    ...secondsIn(join(dir, summaryFile)),
     ...(counts === undefined ? {} : { ops: counts }),
     ...(faults === undefined ? {} : { faultsTookEffect: faults.tookEffect, faultsPlanned: faults.planned }),
     hasReport,
+  }
+}
+
+function secondsIn(summary: string): Pick<RunRow, 'seconds'> {
+  try {
+    const { seconds } = lstatSync(summary).isFile() ? JSON.parse(readFileSync(summary, 'utf8')) : { seconds: undefined }
+    return Number.isFinite(seconds) ? { seconds } : {}
+  } catch {
+    return {} // A summary is derived from the other files, so the run is whole without it.
   }
 }

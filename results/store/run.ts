@@ -23,7 +23,7 @@ export interface LoadedRun {
   readonly operations: readonly Matched[]
   readonly events: readonly SystemEvent[]
   readonly evidence: readonly FaultEvidence[]
-  /** Messages between nodes around the failure, in the order they were sent. Only simulated runs record them. */
+  /** Messages between nodes around the failure, by id. A held message has an earlier time than those before it. */
   readonly messages?: readonly StoredMessage[]
   /** Absent if the run was interrupted or has not been checked yet. */
   readonly outcome?: Outcome
@@ -131,6 +131,9 @@ export const files = {
   page: 'report.html',
   text: 'report.txt',
 } as const
+
+/** The summary of a run or a campaign for programs. */
+export const summaryFile = 'summary.json'
 
 /** Name of the link to the newest run. */
 export const latest = 'latest'

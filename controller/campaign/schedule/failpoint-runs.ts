@@ -10,7 +10,7 @@ import { FailpointPlanner, idAt, type Route } from '../../planning/suite/failpoi
 import type { Suite, SuiteTest } from '../../planning/suite/suite.ts'
 import { asWord, type PlannedRun } from '../../run/parallel/planned-run.ts'
 import type { RunResult, TestRuns } from '../../run/parallel/test-runs.ts'
-import { type End, FailpointTests, nameOf, notRun, type OpenStrike } from './failpoint-tests.ts'
+import { type End, FailpointTests, nameOf, notRun, type OpenStrike, spoiled } from './failpoint-tests.ts'
 
 interface StrikeRun {
   /** The plan whose settings it has. */
@@ -81,6 +81,7 @@ export class FailpointRuns implements TestRuns {
     for (const [at, { test }] of run.strikes.entries()) {
       const isBlamed = hasFailed(ownOutcome) && (isAlone || failures[0]?.test?.scenarioId === idAt(at))
       const hasStruck = finished.strikes?.[idAt(at)] !== undefined
+      if (hasFailed(ownOutcome)) test.isInFailedRun = true
       if (isBlamed && !isOfKnownIssue) test.end = { state: 'failed', run: id }
       else if (hasStruck && (ownOutcome === 'valid' || isBlamed)) test.end = { state: 'passed' }
       // A known failure may have kept the other strikes from their calls, or have hidden their damage.
@@ -95,7 +96,7 @@ export class FailpointRuns implements TestRuns {
     const tests = this.#runs.get(id)?.strikes.map(({ test }) => test) ?? []
     const named = tests.filter((test) => kind === 'failpoint' && nameOf(test) === name)
     if (named[0] === undefined || named.some(({ end }) => end?.run === id)) return
-    for (const test of tests) if (test.end?.run === id) test.end = notRun
+    for (const test of tests) if (test.end?.run === id) test.end = spoiled
     named[0].end = { state: 'failed', run: id }
   }
 
@@ -125,7 +126,7 @@ export class FailpointRuns implements TestRuns {
     const hit = strikes?.[scenarioId]
     if (test.end) return hit && this.#tests.struck(test, hit)
     if (run.outcome === 'valid') this.#tests.missed(strike)
-    if (test.attempts >= mostAttempts) test.end = hasFailed(result.outcome) ? notRun : unreached(result)
+    if (test.attempts >= mostAttempts) test.end = hasFailed(result.outcome) ? spoiled : unreached(result)
   }
 
   #beginRound(): void {

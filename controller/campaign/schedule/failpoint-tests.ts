@@ -5,7 +5,7 @@
 import { anyFile, callText, type Failpoint, failpointKey, roleText } from '../../../cluster/interfaces/failpoints.ts'
 import type { Sighting } from '../../../nemesis/failpoints/failpoints.ts'
 import { strikeName } from '../../../nemesis/failpoints/names.ts'
-import { type TestRow, testStates } from '../../../results/analysis/coverage/suite-rows.ts'
+import { notRunReasons, type TestRow, testStates } from '../../../results/analysis/coverage/suite-rows.ts'
 import { type Route, strikeFor, type Way } from '../../planning/suite/failpoints.ts'
 
 export type End = Pick<TestRow, 'run' | 'state' | 'why'>
@@ -17,6 +17,8 @@ export interface StrikeTest {
   /** Its runs that another strike has failed with a known issue. */
   spoiled: number
   end?: End
+  /** One of its runs has failed. */
+  isInFailedRun?: boolean
 }
 
 export interface OpenStrike {
@@ -39,7 +41,8 @@ interface Point {
   isRepetition?: boolean
 }
 
-export const notRun: End = { state: 'not run' }
+export const notRun: End = { state: 'not run', why: notRunReasons.waiting }
+export const spoiled: End = { state: 'not run', why: notRunReasons.spoiled }
 const mostRoutes = 12
 /** A call with more files names them after data, such as keys. No strike could find one of them again. */
 const mostFiles = 3
@@ -105,8 +108,9 @@ export class FailpointTests {
       const [worst] = tests.sort((a, b) => rank(a) - rank(b))
       if (worst === undefined) return []
       const { failpoint } = worst.point
+      const { end = worst.isInFailedRun ? spoiled : notRun } = worst
       const place = `${callText(failpoint)} ${roleText(failpoint)}`
-      return { kind: 'failpoint', name, failpoint: place, mode: 'sim', ...(worst.end ?? notRun) } as const
+      return { kind: 'failpoint', name, failpoint: place, mode: 'sim', ...end } as const
     })
   }
 

@@ -7,6 +7,7 @@ import { nameIn } from '../../../nemesis/registry.ts'
 import { countOf } from '../../../results/analysis/coverage/coverage.ts'
 import {
   longRun,
+  notRunReasons,
   stableLeader,
   type TestName,
   type TestRow,
@@ -172,7 +173,7 @@ export class SuiteRuns implements TestRuns {
     return run === undefined ? undefined : { state: 'failed', run }
   }
 
-  #stateOf(test: SuiteTest, { attempts, count, tooLate }: Progress): State {
+  #stateOf(test: SuiteTest, { attempts, count, spoiled, tooLate }: Progress): State {
     const failure = this.#failureOf(test)
     if (failure) return failure
     if (isTour(test) && this.#failpoints) return this.#failpoints.tourState()
@@ -186,9 +187,13 @@ export class SuiteRuns implements TestRuns {
     if (tooLate && !hasRemedy) return { state: 'does not apply', why: tooLate.why }
     const end = this.#snapshots.endOf(test, count)
     if (end) return end
-    return attempts < mostAttempts
-      ? { state: 'not run' }
-      : { state: 'not reached', why: count.why ?? 'the run ended before this test' }
+    const missed = count.why ?? 'the run ended before this test'
+    if (attempts >= mostAttempts) return { state: 'not reached', why: missed }
+    if (spoiled > 0) return { state: 'not run', why: notRunReasons.spoiled }
+    return {
+      state: 'not run',
+      why: attempts === 0 ? notRunReasons.waiting : `it had seeds left after a miss: ${missed}`,
+    }
   }
 
   #beginRound(): void {

@@ -77,6 +77,12 @@ export class FailedRuns {
     return [...this.#first.values(), ...this.#firstWithKind.values()].flatMap(({ run }) => run.dir ?? [])
   }
 
+  /** The directory that a simulated run has got after its end, unless it was removed again. */
+  dirOf(id: string): string | undefined {
+    const dir = this.#stored.get(id)
+    return dir !== undefined && existsSync(dir) ? dir : undefined
+  }
+
   firstOf(finding: Finding): FailedRun | undefined {
     return [...this.#first.values()].find(({ failure }) => isNamedAfter(failure, finding))
   }

@@ -81,7 +81,7 @@ function suiteLines(system: string): string[] {
   const given = { system, seed: firstSeed }
   const isSimulated = obstacleToSimulation(given) === undefined
   const rows = suiteRuns({ ...given, isSimulated }).rows()
-  const entryOf = (test: TestRow): [string, Listed] => [testTitle(test), { summary: test.why ?? summaryOf(test) }]
+  const entryOf = (test: TestRow): [string, Listed] => [testTitle(test), { summary: summaryOf(test) }]
   const title = `its suite ${isSimulated ? 'in simulation' : 'on real processes'} (faultline test)`
   return [
     ...section(title, Object.fromEntries(applicable(rows).map(entryOf))),
@@ -89,7 +89,8 @@ function suiteLines(system: string): string[] {
   ]
 }
 
-function summaryOf({ aim, kind, name }: TestRow): string {
+function summaryOf({ aim, kind, name, state, why = '' }: TestRow): string {
+  if (state === 'does not apply') return why
   if (kind === 'load') return 'one run has thousands of operations'
   if (kind === 'leader') return aimOf({ kind, name })
   return kind === 'scenario' ? (aim ?? scenarioText(name)) : ''

@@ -17,7 +17,8 @@ import { placesOf } from '../../../results/headline/places.ts'
 import { siteFiles } from '../../../results/html/campaign/files.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
-import { blindSpotGaps, gapsBesideBlindSpots, uncheckedRulesOf } from '../../../results/text/campaign/gaps.ts'
+import { narrowingFlagsIn } from '../../../results/text/campaign/earlier.ts'
+import { blindSpotGaps, gapsBesideScreen, uncheckedRulesOf } from '../../../results/text/campaign/gaps.ts'
 import { overviewOf } from '../../../results/text/campaign/overview.ts'
 import { payloadGap } from '../../../results/text/payload-gap.ts'
 import type { Standing } from '../../campaign/reruns/standings.ts'
@@ -47,7 +48,6 @@ interface Verdict extends Pick<TestResult, 'next' | 'outcome' | 'reason'> {
 }
 
 const exitCodes = { passed: 0, failed: 1, undecided: 2, harness: 3 } satisfies Record<TestResult['outcome'], number>
-const narrowingFlags = ['--faults', '--scenario', '--workload', '--nodes', '--no-changes']
 const nothingTested = { otherFindings: [], earlier: [], tests: [] }
 /** The start of the suite, the announcement of a failure, its run, and an empty line. */
 const linesAbove = 4
@@ -78,7 +78,7 @@ export async function resultOf(asked: Asked, setup: Setup, result: Tested): Prom
   const verdict = verdictOf(asked, setup, { ...result, first })
   const covered = verdict.outcome === 'passed' ? coveredIn(result, setup) : undefined
   const { tests = [] } = summary
-  const narrowedBy = narrowingFlags.filter((flag) => asked.typed.some((word) => word.split('=')[0] === flag))
+  const narrowedBy = narrowingFlagsIn(asked.typed)
   const linesAround = linesAbove + earlier.length + 2 * verdict.next.length
   const linesOf = (options: Pick<View, 'showsCode'>): string[] => [
     ...earlier.map(standingLine),
@@ -249,6 +249,6 @@ function coveredIn({ closing: { summary } }: Tested, { payloads }: Setup): Cover
     faults: Object.fromEntries(faults.map(({ times, title }) => [title, times])),
     hints: (summary.hints ?? []).map(({ dir, name, text }) => ({ name, text, ...(dir && { dir }) })),
     ...(uncheckedRules && { uncheckedRules }),
-    gaps: [...blindSpotGaps(summary.blindSpots), ...(gap ? [gap] : []), ...gapsBesideBlindSpots(summary)],
+    gaps: [...blindSpotGaps(summary.blindSpots), ...(gap ? [gap] : []), ...gapsBesideScreen(summary)],
   }
 }

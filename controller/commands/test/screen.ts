@@ -8,7 +8,9 @@ import {
   type FailpointCounts,
   failpointCounts,
   inState,
+  modeTexts,
   type TestRow,
+  testNames,
   testTitle,
   withoutStrikes,
 } from '../../../results/analysis/coverage/suite-rows.ts'
@@ -46,8 +48,7 @@ const mostDetails = 8
 export const failureView: View = { detailed: 1, factsOf }
 
 export function startLine(tests: number, mode: Mode, firstSeed: string): string {
-  const where = mode === 'sim' ? 'in simulation' : 'on real processes'
-  return `Running ${plural(tests, 'test')} ${where}, with --first-seed ${firstSeed}.`
+  return `Running ${plural(tests, 'test')} ${modeTexts[mode]}, with --first-seed ${firstSeed}.`
 }
 
 export function passLines({ closing, droppedTests, earlier }: Tested, { covered, narrowedBy }: Pass): string[] {
@@ -135,13 +136,7 @@ function byReason(tests: readonly TestRow[]): string[] {
   const isOwn = (group: readonly TestRow[]): number => Number(group.some(({ aim }) => aim !== undefined))
   return [...Map.groupBy(tests, ({ why }) => why)]
     .sort(([, a], [, b]) => isOwn(b) - isOwn(a) || b.length - a.length)
-    .map(([why, group]) => {
-      const names =
-        group.length > 4
-          ? `${testTitle(group[0] as TestRow)} and ${group.length - 1} more`
-          : group.map(testTitle).join(', ')
-      return why === undefined ? names : `${names}: ${why}`
-    })
+    .map(([why, group]) => (why === undefined ? testNames(group) : `${testNames(group)}: ${why}`))
 }
 
 /** Each group gets one line before any gets another. They stay in their order. */

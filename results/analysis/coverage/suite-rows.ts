@@ -26,7 +26,7 @@ export interface TestRow extends TestName {
   readonly state: TestState
   /** The summary of a user's scenario. */
   readonly aim?: string
-  /** Why it was not reached, or does not apply. A clause. */
+  /** Why it was not reached, has not run, or does not apply. A clause. */
   readonly why?: string
   /** The id of the run that has failed. */
   readonly run?: string
@@ -43,6 +43,12 @@ export const longRun = { kind: 'load', name: 'long-run' } as const satisfies Tes
 
 /** The test in which a simulated cluster of Raft has no fault, and must keep its leader. */
 export const stableLeader = { kind: 'leader', name: 'stable-leader' } as const satisfies TestName
+
+/** Why a test has not run. */
+export const notRunReasons = {
+  spoiled: 'another test of its run failed, so that run says nothing about this one',
+  waiting: 'its turn had not come',
+} as const
 
 /** A suite in which a larger share is not reached decides nothing. */
 const mostUnreached = 1 / 5
@@ -102,9 +108,22 @@ export function testTitle({ kind, name }: TestName): string {
   return kind === 'scenario' ? shownScenarioName(name) : `${kind} ${name}`
 }
 
+/** `sleeper, fault kill`, or `sleeper and 96 more`. */
+export function testNames(tests: readonly TestName[]): string {
+  const titles = tests.map(testTitle)
+  return titles.length > 4 ? `${titles[0]} and ${titles.length - 1} more` : titles.join(', ')
+}
+
+export const modeTexts: Readonly<Record<Mode, string>> = { sim: 'in simulation', real: 'on real processes' }
+
+/** A flag may have left out a test that suits the system. */
+export function stateWord(state: TestState): string {
+  return state === 'does not apply' ? 'left out' : state
+}
+
 /** `52 passed, 2 not reached`. */
 export function stateCountsText(rows: readonly TestRow[]): string {
-  return (['passed', 'failed', 'not reached', 'not run'] as const)
-    .flatMap((state) => (inState(rows, state).length === 0 ? [] : `${inState(rows, state).length} ${state}`))
+  return (['passed', 'failed', 'not reached', 'not run', 'does not apply'] as const)
+    .flatMap((state) => (inState(rows, state).length === 0 ? [] : `${inState(rows, state).length} ${stateWord(state)}`))
     .join(', ')
 }

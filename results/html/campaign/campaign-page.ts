@@ -4,10 +4,14 @@ import { scenarioText } from '../../analysis/coverage/scenario-texts.ts'
 import {
   hasTooFewResults,
   inState,
+  modeTexts,
   stateCountsText,
+  stateWord,
+  type TestRow,
   testStates,
   testTitle,
 } from '../../analysis/coverage/suite-rows.ts'
+import { findingTitle } from '../../findings/advice.ts'
 import type { CampaignRun } from '../../findings/finding.ts'
 import { isOpen, statusWord } from '../../findings/rows.ts'
 import { count, outcomeWord, plural } from '../../format/figures.ts'
@@ -17,7 +21,7 @@ import { outcomes } from '../../store/outcome.ts'
 import { blindSpotLines } from '../../text/campaign/blind-spots.ts'
 import { type Caveat, caveatsOf } from '../../text/campaign/caveats.ts'
 import { missingText, scenarioHeads, scenarioRows, tableHeads, tableRows } from '../../text/campaign/coverage-table.ts'
-import { commandName } from '../../text/campaign/earlier.ts'
+import { commandName, narrowedText } from '../../text/campaign/earlier.ts'
 import { functionsHeading, lcovFile, neverRanTexts } from '../../text/campaign/functions.ts'
 import { hintText } from '../../text/campaign/hints.ts'
 import { setupErrorRuns } from '../../text/campaign/notable-runs.ts'
@@ -31,11 +35,11 @@ import {
   timeText,
 } from '../../text/campaign/of-campaign.ts'
 import { type Overview, overviewOf } from '../../text/campaign/overview.ts'
-import { briefCard, findingCard } from './finding-cards.ts'
+import { briefCard, findingCard, reportOfFinding } from './finding-cards.ts'
 import { runsTable } from './finding-page.ts'
 import { commandsNote, definitions, type Links, linked, type Page, type Place, tableOf, withCode } from './frame.ts'
 import { overviewPanels } from './overview.ts'
-import { runName, runsWithoutResult, type ShownFinding } from './shown.ts'
+import { newFirst, runName, runsWithoutResult, type ShownFinding } from './shown.ts'
 
 /** `unfinished`: the campaign was running when a static page was written, and may have been killed since. */
 export type CampaignState = 'running' | 'unfinished' | 'interrupted' | 'ended'
@@ -53,9 +57,7 @@ export function campaignPage(campaign: ShownCampaign, place: Place): Page {
   const unseen = findings.filter(({ row }) => isStillOpen(row, summary))
   const others = findings.filter(({ row }) => !isOpen(row) && !isStillOpen(row, summary))
   const overview = overviewOf(summary, { isOver: state === 'ended' })
-  const headline = [...shownCaveats(summary).map(({ title }) => asSentence(title)), headlineOf(campaign, open)].join(
-    ' ',
-  )
+  const headline = campaignHeadline(summary, state)
   const body = html`${head(campaign, { overview, headline, links })}
 ${open.map((finding) => findingCard(finding, place))}
 ${overviewPanels(summary, overview, links)}
@@ -110,21 +112,28 @@ function passedRunLinks({ passedRuns = [] }: CampaignSummary, links: Links): Par
 }
 
 /** Only a campaign that has ended can have passed. */
-export function resultOf(
-  { passed, exitCode, stillOpen }: CampaignSummary,
-  state: CampaignState,
-): { tone: string; text: string } {
+export function resultOf(summary: CampaignSummary, state: CampaignState): { tone: string; text: string } {
+  const { passed, exitCode, stillOpen } = summary
   if (state === 'running') return { tone: 'quiet', text: '▶ running' }
   if (exitCode === 1) return { tone: 'bad', text: '✕ failed' }
   if (state !== 'ended') return { tone: 'warn', text: `○ ${state}` }
-  return passed ? { tone: stillOpen ? 'warn' : 'good', text: '✓ passed' } : { tone: 'warn', text: '○ not passed' }
+  if (!passed) return { tone: 'warn', text: '○ not passed' }
+  const narrowed = narrowedText(summary)
+  return { tone: stillOpen || narrowed ? 'warn' : 'good', text: narrowed ? '✓ passed in part' : '✓ passed' }
 }
 
-function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly ShownFinding[]): string {
-  const { system } = summary
+/** The caveats, and then what the campaign has found. */
+export function campaignHeadline(summary: CampaignSummary, state: CampaignState): string {
+  const caveats = shownCaveats(summary).map(({ title }) => `${title.charAt(0).toUpperCase()}${title.slice(1)}.`)
+  return [...caveats, foundText(summary, state)].join(' ')
+}
+
+function foundText(summary: CampaignSummary, state: CampaignState): string {
+  const { findings = [], system } = summary
+  const open = findings.filter(isOpen).sort(newFirst)
   const inSystem = system === undefined ? '' : ` in ${system}`
   if (open.length > 0) {
-    const statuses = [...Map.groupBy(open, ({ row }) => statusWord(row.status))]
+    const statuses = [...Map.groupBy(open, ({ status }) => statusWord(status))]
     const parts =
       statuses.length > 1 ? `: ${statuses.map(([status, { length }]) => `${count(length)} ${status}`).join(', ')}` : ''
     return `${plural(open.length, 'finding')}${inSystem} need${open.length === 1 ? 's' : ''} attention${parts}`
@@ -168,27 +177,31 @@ function notices({ summary, state }: ShownCampaign): string[] {
 }
 
 /** One table for each mode, with the tests that need attention first. */
-function suitePanels({ runs, tests = [] }: CampaignSummary, links: Links): Part {
-  return [...Map.groupBy(tests, ({ mode }) => mode)].map(([mode, own]) => {
+function suitePanels(summary: CampaignSummary, links: Links): Part {
+  return [...Map.groupBy(summary.tests ?? [], ({ mode }) => mode)].map(([mode, own]) => {
     const rows = testStates
       .flatMap((state) => inState(own, state))
-      .map((test) => {
-        const run = runs.find(({ id }) => id === test.run)
-        const detail = run ? linked(links.report(runName(run)), run.id) : withCode(test.why ?? '')
-        return [
-          html`<code>${testTitle(test)}</code>`,
-          test.state,
-          detail,
-          test.kind === 'scenario' ? (test.aim ?? scenarioText(test.name)) : '',
-        ]
-      })
-    const heading = `The suite ${mode === 'sim' ? 'in simulation' : 'on real processes'}: ${stateCountsText(own)}`
-    return folded(
-      heading,
-      html`<div class="tested">${tableOf(['test', 'state', 'why', 'aim'], rows)}</div>`,
-      hasTooFewResults(own),
-    )
+      .map((test) => [
+        html`<code>${testTitle(test)}</code>`,
+        stateWord(test.state),
+        failureOfTest(test, summary, links) ?? withCode(test.why ?? ''),
+        test.kind === 'scenario' ? (test.aim ?? scenarioText(test.name)) : '',
+      ])
+    const table = html`<p class="note">${sharedRunsText}</p><div class="tested">${tableOf(['test', 'state', 'why', 'aim'], rows)}</div>`
+    return folded(`The suite ${modeTexts[mode]}: ${stateCountsText(own)}`, table, hasTooFewResults(own))
   })
+}
+
+const sharedRunsText =
+  'Several tests share a run. A test passes only by its own turn, so a fault of another test or of a random run does not count for it.'
+
+/** The finding of a failed test, and its run. */
+function failureOfTest(test: TestRow, { findings = [], runs }: CampaignSummary, links: Links): Part {
+  const run = runs.find(({ id }) => id === test.run)
+  if (run === undefined) return undefined
+  const own = findings.find(({ signature }) => signature === run.signature)
+  const report = own ? reportOfFinding(own, links, runName(run)) : links.report(runName(run))
+  return [own && [linked(links.finding(own.signature), findingTitle(own)), ' in '], linked(report, run.id)]
 }
 
 function hintsPanel({ hints = [] }: CampaignSummary, links: Links): Part {

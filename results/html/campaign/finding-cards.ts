@@ -16,6 +16,7 @@ import {
   shownOutcome,
   statusWord,
 } from '../../findings/rows.ts'
+import { failureNamed } from '../../findings/signatures.ts'
 import { count, plural } from '../../format/figures.ts'
 import { type Html, html, type Part } from '../../format/html.ts'
 import { headlineOf } from '../../headline/headline.ts'
@@ -65,7 +66,7 @@ function withoutOutput(row: FindingRow): string {
   return row.outcome === 'harness' && output.length > 0 ? `${sentences} …` : sentences
 }
 
-/** The card of a finding that needs no attention. */
+/** A card in two lines. The page of the finding has the rest. */
 export function briefCard(finding: ShownFinding, links: Links): Html {
   const { row } = finding
   return card(
@@ -78,7 +79,7 @@ export function briefCard(finding: ShownFinding, links: Links): Html {
 function card({ row, sightings }: ShownFinding, links: Links, content: Html): Html {
   const marks = sightings.slice(-sightingsAtMost).map(mark)
   return html`<article class="panel finding tone-${toneOf(row)}">
-<header>${statusBadge(row)}<h2><a href="${links.finding(row.signature)}">${findingTitle(row)}</a></h2>
+<header>${statusBadge(row)}<h2><a href="${links.finding(row.signature)}">${findingTitle(row)}</a> <small>in ${failureNamed(row).system}</small></h2>
 ${marks.length < 2 ? undefined : html`<span class="nights"><small>history</small>${marks}</span>`}</header>
 ${content}
 </article>`
@@ -99,14 +100,17 @@ export function frequencyText({ hits, runs }: Sighting): string {
   return `${count(hits)} of ${plural(runs, 'run')}`
 }
 
-/** `in 3 of 40 runs of night-2, first in night-1 (2026-01-31 22:00 UTC)`. */
+/** `in 3 of 40 runs of campaign night-2, first in campaign night-1 (2026-01-31 22:00 UTC)`. */
 function seenSince(finding: ShownFinding, links: Links): Html {
   const { row, sightings } = finding
   const last = lastSeen(finding) ?? row
   const { startedAt } = sightings.find(({ campaign }) => campaign === row.since) ?? {}
-  const first =
-    last.campaign === row.since ? 'for the first time' : ['first in ', linked(links.campaign(row.since), row.since)]
-  return html`in ${frequencyText(last)} of ${linked(links.campaign(last.campaign), last.campaign)}, ${first}${startedAt && ` (${timeText(startedAt)} UTC)`}`
+  const link = (name: string): Part => {
+    const isFromCommand = sightings.find(({ campaign }) => campaign === name)?.isFromCommand
+    return isFromCommand ? name : linked(links.campaign(name), `campaign ${name}`)
+  }
+  const first = last.campaign === row.since ? 'for the first time' : ['first in ', link(row.since)]
+  return html`in ${frequencyText(last)} of ${link(last.campaign)}, ${first}${startedAt && ` (${timeText(startedAt)} UTC)`}`
 }
 
 /** The report of a run, which opens with this finding even if the run has a worse one. */

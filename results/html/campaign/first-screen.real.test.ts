@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { notRunReasons, type TestRow, whyTooFewResults } from '../../analysis/coverage/suite-rows.ts'
 import { freshRoot, makeRun } from '../../catalog/runs.fixture.ts'
 import { html } from '../../format/html.ts'
 import { illegalRun } from '../../store/examples.fixture.ts'
@@ -79,6 +80,55 @@ describe.skipIf(browserPath === undefined)(`the first screen${missing}`, { tags:
       expect(complaints).toEqual([])
     },
   )
+
+  const passedTests = Array.from({ length: 150 }, (_none, at): TestRow => {
+    return { kind: 'failpoint', name: `write ${at} fails`, failpoint: `write ${at}`, mode: 'sim', state: 'passed' }
+  })
+
+  test('of a suite with tests that were not reached names them, and its table begins with their reasons', async () => {
+    const missed = { kind: 'scenario', mode: 'sim', state: 'not reached', why: 'no node took a snapshot' } as const
+    const tests: TestRow[] = [
+      ...passedTests,
+      { kind: 'fault', name: 'kill', mode: 'sim', state: 'passed' },
+      { ...missed, name: 'failed-compaction' },
+      { ...missed, name: 'long-log' },
+      { kind: 'fault', name: 'pause', mode: 'real', state: 'not run', why: notRunReasons.waiting },
+    ]
+    const { page, complaints } = await watchedPage(browser, { viewport: { width: 1280, height: 800 }, offline: true })
+    await page.goto(pageOf('unreached', { exitCode: 2, tests, tooFewResults: whyTooFewResults(tests) ?? '' }))
+    expect(await page.innerText('.verdict')).toMatch(/NOT PASSED.*tested too little.*2 of 4 tests were not reached/s)
+    expect(await page.locator('#gaps li:visible b').allInnerTexts()).toEqual([
+      '1 of 1 test on real processes was not run: fault pause.',
+      expect.any(String),
+      expect.any(String),
+    ])
+    expect(await page.textContent('#gaps')).toContain(
+      '2 of 3 tests in simulation were not reached: failed-compaction, long-log.',
+    )
+    const [simulated, real] = await page.locator('details:has-text("The suite")').all()
+    expect(await simulated!.innerText()).toMatch(
+      /^The suite in simulation: 151 passed, 2 not reached.*aim\s+failed-compaction\s+not reached\s+no node took a snapshot/is,
+    )
+    await real!.locator('summary').click()
+    expect(await real!.innerText()).toMatch(/fault pause\s+not run\s+its turn had not come/)
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(1280)
+    expect(complaints).toEqual([])
+  })
+
+  test('of a narrowed pass says so in its badge, its headline and its table', async () => {
+    const tests: TestRow[] = [
+      { kind: 'fault', name: 'pause', mode: 'sim', state: 'passed' },
+      { kind: 'fault', name: 'kill', mode: 'sim', state: 'does not apply', why: 'not in --faults' },
+    ]
+    const { page } = await watchedPage(browser, { offline: true })
+    await page.goto(
+      pageOf('narrowed', { tests, command: "npx faultline test --faults=pause --nodes 3 --set 'a=--workload'" }),
+    )
+    expect(await page.innerText('.verdict.tone-warn .badge')).toBe('✓ PASSED IN PART')
+    expect(await page.innerText('h1')).toBe('The suite was narrowed by --faults, --nodes. No findings in kv.yaml')
+    await page.click('text=The suite in simulation: 1 passed, 1 left out')
+    expect(await page.innerText('.tested')).toMatch(/fault kill\s+left out\s+not in --faults/)
+  })
 
   test('of a finding has the headings of its trail on a phone', async () => {
     const write = { node: 'n1', result: 'ok', timeUs: 1 } as const

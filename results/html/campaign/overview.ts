@@ -67,18 +67,19 @@ function earlierPanel(summary: CampaignSummary, { comparison }: Overview, links:
 }
 
 function column(
-  { name, exitCode, runs, operations, faults, isThin, stillOpen }: Compared,
+  { name, exitCode, runs, operations, faults, isNarrowed, isThin, stillOpen }: Compared,
   most: number,
   href: string | undefined,
 ): Html {
   const [tone, sign, result] =
     exitCode === 0
-      ? [stillOpen ? 'warn' : 'good', '✓', 'passed']
+      ? [stillOpen || isNarrowed ? 'warn' : 'good', '✓', 'passed']
       : exitCode === 1
         ? ['bad', '✕', 'failed']
         : ['warn', '○', 'inconclusive']
   const amounts = [
     stillOpen && `${plural(stillOpen, 'finding')} still open`,
+    isNarrowed && 'a narrowed suite',
     plural(runs, 'run'),
     operations !== undefined && plural(operations, 'successful operation'),
     faults !== undefined && `${plural(faults, 'effective fault')} outside of liveness checks`,

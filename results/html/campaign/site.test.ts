@@ -103,7 +103,7 @@ test('the table of a suite begins with the tests that need attention, and links 
   new SiteWriter({ dir, root }).write(summaryOf({ findings: [row(stale)], tests, runs }), [], 'ended')
   const page = pagesFrom(join(dir, 'index.html')).get(join(dir, 'index.html'))
   expect(page).toMatch(
-    /in simulation: 1 passed, 1 failed, 1 not reached.*fault kill.*<a [^>]*>suite run 1<.*long-log.*&lt;script.*workload append.*<code>members<.*on real processes: 1 not run.*fault pause/s,
+    /in simulation: 1 passed, 1 failed, 1 not reached, 1 left out.*fault kill.*<a [^>]*>Stale read<.*<a [^>]*>suite run 1<.*long-log.*&lt;script.*workload append.*<code>members<.*on real processes: 1 not run.*fault pause/s,
   )
   expect(page).not.toContain(script)
 })

@@ -34,6 +34,8 @@ td code { display: inline-block; font-size: 12.5px; overflow-wrap: anywhere }
 .frames { margin: 8px 0; border: 1px solid var(--line); border-radius: 9px; overflow: hidden; font-size: 12px; line-height: 18px }
 .figures { display: flex; flex-wrap: wrap; gap: 2px 22px; margin: 6px 0 0; color: var(--soft) } .figures b { color: var(--ink) }
 .notice { margin: 10px 0 0; padding: 8px 14px; border-radius: 9px; background: var(--warn-ground); font-size: 14px; white-space: pre-wrap }
+.latest { border-left: 5px solid var(--tone, var(--soft)); padding: 14px 20px } .panel.latest h2 { margin: 0; font-size: 21px } .latest .badge { margin-right: 6px; vertical-align: middle }
+.latest h2 a { color: inherit } .latest h2 a:not(:hover) { text-decoration: none } :is(.latest, .finding) > .note { margin: 4px 0 0 } .finding h2 small { color: var(--soft); font-size: 13.5px; font-weight: 400 }
 .finding { border-left: 5px solid var(--tone); padding: 14px 20px; margin-top: 12px }
 .finding header { display: flex; flex-wrap: wrap; align-items: center; gap: 4px 12px }
 .panel.finding header h2 { flex: 1 1 260px; margin: 0; font-size: 17px } .finding header h2 a:not(:hover) { text-decoration: none }

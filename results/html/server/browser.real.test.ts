@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { freshRoot, makeRun } from '../../catalog/runs.fixture.ts'
-import { withFailures } from '../../findings/findings.fixture.ts'
+import { storeFindings, withFailures } from '../../findings/findings.fixture.ts'
 import { lockDirectory } from '../../store/disk.ts'
 import { illegalRun } from '../../store/examples.fixture.ts'
 import { writeCampaignSummaries } from '../../text/campaign/campaign-files.ts'
@@ -45,6 +45,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
     const runs = [{ ...run, dir: join(root, 'broken') }]
     writeCampaignSummaries(campaign, {
       name: 'night',
+      command: 'npx faultline nightly',
       mode: 'real',
       exitCode: 1,
       findings: [],
@@ -89,6 +90,40 @@ describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
     await expect.poll(() => names(page)).toEqual(['calm', 'broken'])
     await page.locator('th').getByText('name').click()
     await expect.poll(() => names(page)).toEqual(['broken', 'calm'])
+  })
+
+  test('the first screen has last night, five findings with their systems, and the filter of the runs', async () => {
+    const sighting = {
+      campaign: 'night',
+      status: 'new',
+      hits: 1,
+      runs: 9,
+      groups: {},
+      workloads: [],
+      bugs: {},
+    } as const
+    const finding = { outcome: 'illegal', sightings: [sighting], example: { mode: 'sim', cause: '' } } as const
+    storeFindings(
+      root,
+      ['a', 'b', 'c', 'd', 'e'].map((system) => ({ ...finding, signature: `${system}/illegal/stale-read` })),
+    )
+    onTestFinished(() => rmSync(join(root, 'findings.json')))
+    await withScript.page.setViewportSize({ width: 1280, height: 900 })
+    const page = await open('')
+    expect(await page.locator('.panel').first().innerText()).toMatch(/^✕ FAILED.*Last nightly campaign: night/s)
+    expect(new Set(await page.locator('.finding h2').allInnerTexts()).size).toBe(5)
+    const search = await page.getByLabel('search').boundingBox()
+    expect(search!.y + search!.height).toBeLessThan(900)
+  })
+
+  test('the chip "failed" filters the runs, and the link of a report leads back to that filter', async () => {
+    const page = await open('')
+    await page.getByRole('link', { name: 'failed 1' }).click()
+    await page.getByRole('link', { name: 'broken' }).click()
+    await reportReady(page)
+    await page.getByRole('link', { name: 'findings and runs' }).click()
+    await page.waitForURL(/\/\?outcome=failed$/)
+    await expect.poll(() => names(page)).toEqual(['broken'])
   })
 
   test.each([390, 800, 1280])('the lists fit %i px, and are filtered and compared by keyboard', async (width) => {
@@ -168,7 +203,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
     await page.getByText('campaigns', { exact: true }).click()
     await expect.poll(() => page.locator('h1').innerText()).toBe('1 campaign')
     await page.locator('td').getByText('night', { exact: true }).click()
-    await expect.poll(() => page.locator('.verdict').innerText()).toMatch(/✕ FAILED\s+campaign night/)
+    await expect.poll(() => page.locator('.verdict').innerText()).toMatch(/✕ FAILED\s+nightly night/)
     await expect.poll(() => page.locator('td .badge').allInnerTexts()).toEqual(['✕\nILLEGAL'])
     await expect.poll(() => page.locator('td summary').getByText(script).count()).toBe(1)
     await page.getByText('register none 1').click()

@@ -1,12 +1,14 @@
-import { rmSync } from 'node:fs'
+import { rmSync, utimesSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { freshRoot, makeDirectory, makeRun } from '../../catalog/runs.fixture.ts'
 import { storeFindings, withFailures } from '../../findings/findings.fixture.ts'
 import { findingsOf } from '../../findings/findings.ts'
+import { html } from '../../format/html.ts'
 import { campaignSummary } from '../../text/campaign/of-campaign.ts'
 import { SiteWriter } from '../campaign/write.ts'
 import { writeReport } from '../write-report.ts'
-import { campaignsPage, servedCampaignPage } from './campaigns.ts'
+import { campaignsPage, latestCampaigns, servedCampaignPage } from './campaigns.ts'
 import { findingsPanel } from './findings.ts'
 import { servedReport } from './report.ts'
 
@@ -28,6 +30,7 @@ test.each([
   storeFindings(campaigns, findingsOf({ name: 'damaged', modes: ['real'], system: 'x', runs, finished: 1 }, []))
   const served = { root: campaigns, campaigns }
   expect(findingsPanel(served)).toBeDefined()
+  expect(latestCampaigns(campaigns)).toHaveLength(1)
   expect(campaignsPage(campaigns)).toContain('2 campaigns')
   expect(servedCampaignPage(served, 'whole')).toContain('✓ passed')
   expect(servedCampaignPage(served, 'damaged')).toContain('no readable summary')
@@ -55,6 +58,26 @@ test.each([
   expect(servedCampaignPage({ root: campaigns, campaigns }, 'whole')).toMatch(
     new RegExp(`>${result}<.*>nightly whole<`),
   )
+})
+
+test('the first page has the last night of each system, and then a later campaign', () => {
+  const campaigns = freshRoot()
+  onTestFinished(() => rmSync(campaigns, { recursive: true }))
+  const all = [
+    ['retired', 'nightly', 'c.yaml', '2026-01-10T06:00'],
+    ['earlier', 'nightly', 'a.yaml', '2026-01-12T01:00'],
+    ['other', 'nightly', 'b.yaml', '2026-01-12T05:00'],
+    ['last', 'nightly', 'a.yaml', '2026-01-12T06:00'],
+    ['morning', 'test', 'a.yaml', '2026-01-14T09:00'],
+    ['noon', 'test', 'a.yaml', '2026-01-14T12:00'],
+  ] as const
+  for (const [name, command, system, endedAt] of all) {
+    const summary = { ...whole, name, command: `npx faultline ${command}`, system, endedAt }
+    const dir = makeDirectory(campaigns, name, { 'summary.json': JSON.stringify(summary) })
+    utimesSync(join(dir, 'summary.json'), new Date(endedAt), new Date(endedAt))
+  }
+  const { markup } = html`${latestCampaigns(campaigns)}`
+  expect([...new Set(markup.match(/(?<=\/campaigns\/)\w+/g))]).toEqual(['last', 'other', 'noon'])
 })
 
 test('a passed run links to its campaign, and so does the card of a finding', () => {

@@ -1,18 +1,17 @@
 /** The pages of the campaigns: their list, and one page for each. */
 
-import { existsSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { statusWord } from '../../findings/rows.ts'
 import { readFindingsIfWhole } from '../../findings/store.ts'
 import { count, plural } from '../../format/figures.ts'
 import { type Html, html, type Part } from '../../format/html.ts'
 import { isLocked } from '../../store/disk.ts'
 import { tallyText } from '../../text/campaign/campaign-markdown.ts'
-import { commandName } from '../../text/campaign/earlier.ts'
+import { commandName, narrowedText, newestIn } from '../../text/campaign/earlier.ts'
 import { lcovFile } from '../../text/campaign/functions.ts'
 import { type CampaignSummary, readCampaign, timeText } from '../../text/campaign/of-campaign.ts'
 import { summaryFiles } from '../../text/run/of-run.ts'
-import { type CampaignState, campaignPage, resultOf } from '../campaign/campaign-page.ts'
+import { type CampaignState, campaignHeadline, campaignPage, resultOf } from '../campaign/campaign-page.ts'
 import { findingFile } from '../campaign/files.ts'
 import { badge, linked, tableOf } from '../campaign/frame.ts'
 import { shownFindings } from '../campaign/shown.ts'
@@ -29,9 +28,8 @@ interface Campaign {
 
 /** The newest comes first. The oldest summaries have no time, but a campaign's default name is its time. */
 export function campaignsPage(campaigns: string): string {
-  const entries = existsSync(campaigns) ? readdirSync(campaigns, { withFileTypes: true }) : []
-  const names = entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : []))
-  const all = names
+  const all = newestIn(campaigns)
+    .map((dir) => basename(dir))
     .sort()
     .reverse()
     .map((name) => campaignIn(campaigns, name))
@@ -52,6 +50,50 @@ ${
     body,
     all.some(({ isRunning }) => isRunning),
   )
+}
+
+/** The top of the first page: the nightly campaigns of the last night, one for each system, and any later campaign's result. */
+export function latestCampaigns(campaigns: string): Part {
+  const nights: Campaign[] = []
+  let newest: Campaign | undefined
+  for (const dir of newestIn(campaigns)) {
+    const campaign = campaignIn(campaigns, basename(dir))
+    const { summary } = campaign
+    newest ??= campaign
+    // A summary can have many megabytes, so older ones are not read.
+    if (nights[0] && endedMs(campaign) < endedMs(nights[0]) - dayMs) break
+    const isNight = summary && commandName(summary)?.startsWith('nightly')
+    if (isNight && !nights.some((other) => other.summary?.system === summary.system)) nights.push(campaign)
+  }
+  const shown = new Set([...nights, ...(newest ? [newest] : [])])
+  return [...shown].map((each) => rendered(each, (campaign) => latestPanel(campaign, nights.includes(each))))
+}
+
+const dayMs = 24 * 3_600_000
+
+function endedMs({ summary }: Campaign): number {
+  return Date.parse(summary?.endedAt ?? '')
+}
+
+function latestPanel(campaign: Campaign, isNight: boolean): Html {
+  const { name, summary } = campaign
+  const link = html`${isNight ? 'Last nightly' : 'Newest'} campaign: ${campaignLink(name)}`
+  if (summary === undefined)
+    return html`<section class="panel latest"><p>${link}, ${resultText(campaign)}</p></section>`
+  const state = stateOf(campaign)
+  const { tone, text } = resultOf(summary, state)
+  const facts = [
+    !isNight && commandName(summary),
+    summary.startedAt && `${timeText(summary.startedAt)} UTC`,
+    `${plural(summary.finished, 'run')}${summary.finished > 0 ? `: ${tallyText(summary.outcomes)}` : ''}`,
+  ]
+  return html`<section class="panel latest tone-${tone}">
+<h2><span class="badge">${text}</span> ${campaignLink(name, campaignHeadline(summary, state))}</h2>
+<p class="note">${link} · ${facts.filter(Boolean).join(' · ')}</p></section>`
+}
+
+function campaignLink(name: string, text = name): Html {
+  return html`<a href="/campaigns/${encodeURIComponent(name)}/">${text}</a>`
 }
 
 /** The pages of a campaign's site are made anew, so they exist for each summary, and link to all stored runs. */
@@ -108,7 +150,7 @@ function hasResult({ passed, planned, finished }: CampaignSummary): boolean {
 
 function cellsOf(campaign: Campaign): Part[] {
   const { name, summary } = campaign
-  const link = html`<a href="/campaigns/${encodeURIComponent(name)}/">${name}</a>`
+  const link = campaignLink(name)
   if (summary === undefined) return [link, undefined, undefined, resultText(campaign)]
   const { planned, finished, seconds, outcomes, findings = [], startedAt } = summary
   const statuses = [...Map.groupBy(findings, ({ status }) => statusWord(status))]
@@ -134,5 +176,6 @@ function resultText(campaign: Campaign): Html {
   const { isRunning, summary } = campaign
   if (summary === undefined) return isRunning ? badge('running') : html`no readable summary`
   const { tone, text } = resultOf(summary, stateOf(campaign))
-  return html`<b class="${tone}">${text}${summary.stillOpen && `, ${plural(summary.stillOpen.length, 'finding')} still open`}</b>`
+  const stillOpen = summary.stillOpen && `${plural(summary.stillOpen.length, 'finding')} still open`
+  return html`<b class="${tone}">${[text, narrowedText(summary), stillOpen].filter(Boolean).join(', ')}</b>`
 }

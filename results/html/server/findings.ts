@@ -11,7 +11,7 @@ import { plural } from '../../format/figures.ts'
 import { type Html, html, type Part } from '../../format/html.ts'
 import { reasonOf } from '../../store/disk.ts'
 import { readCampaign } from '../../text/campaign/of-campaign.ts'
-import { briefCard, findingCard } from '../campaign/finding-cards.ts'
+import { briefCard } from '../campaign/finding-cards.ts'
 import { findingPage } from '../campaign/finding-page.ts'
 import { standalone } from '../campaign/frame.ts'
 import { hasDirectory, lastSeen, newFirst, readExcerpt, runsOf, type ShownFinding } from '../campaign/shown.ts'
@@ -39,10 +39,10 @@ function findingCards(served: Served): Html | undefined {
   const isUnsolved = ({ row: { issue, unexplained = [], status } }: ShownFinding): boolean =>
     status !== 'gone' && (issue === undefined || unexplained.length > 0)
   const [open, others] = [findings.filter(isUnsolved), findings.filter((finding) => !isUnsolved(finding))]
-  const place = { root, links: servedLinks(served) }
+  const cards = (own: readonly ShownFinding[]): Part => own.map((finding) => briefCard(finding, servedLinks(served)))
   return html`<h1 class="spaced">${open.length === 0 ? 'No open findings' : plural(open.length, 'open finding')}</h1>
-${open.map((finding) => findingCard(finding, place))}
-${others.length === 0 ? undefined : html`<details><summary>${plural(others.length, 'finding')} fixed, or explained by a known issue</summary>${others.map((finding) => briefCard(finding, place.links))}</details>`}`
+${cards(open)}
+${others.length === 0 ? undefined : html`<details><summary>${plural(others.length, 'finding')} fixed, or explained by a known issue</summary>${cards(others)}</details>`}`
 }
 
 /** Takes the same names as the commands do. Returns `undefined` if there is no such finding. */
@@ -62,14 +62,13 @@ export function servedFindingPage(served: Served, finding: ShownFinding, back?: 
   return standalone(page, [navigation, back, runs])
 }
 
-/** The links at the top of a served report. */
+/** The links from a served report to its campaign and its findings. */
 export function reportLinks(served: Served, run: string, campaign = ''): ReportLink[] {
   const { root } = served
   const all = readFindingsIfWhole(root)
   const { findings: names = [] } = readRow(root, run, all)
   const href = servedLinks(served).campaign(campaign)
   return [
-    { href: '/', text: 'findings and runs' },
     ...(href ? [campaignLink(href, campaign)] : []),
     ...all
       .filter(({ signature, example }) => example.run === run || names.includes(signature))

@@ -12,9 +12,12 @@ import { reportHtml } from '../run/page.ts'
 import { reportLinks } from './findings.ts'
 import type { Served } from './frame.ts'
 
-export function servedReport(served: Served, dir: string): string {
+/** `query` is the filter of the list from which the report was opened. */
+export function servedReport(served: Served, dir: string, query = new URLSearchParams()): string {
   const stored = readFileSync(join(dir, files.page), 'utf8')
-  return withLinks(reportWithCode(served, dir) ?? stored, reportLinks(served, basename(dir), linkedCampaign(stored)))
+  const list = { href: query.size > 0 ? `/?${query}` : '/', text: 'findings and runs' }
+  const links = [list, ...reportLinks(served, basename(dir), linkedCampaign(stored))]
+  return withLinks(reportWithCode(served, dir) ?? stored, links)
 }
 
 /** Renders a page with source excerpts from the run's data. Stored HTML may contain an untrusted script that could read them. */

@@ -1,10 +1,20 @@
 /** The list of the runs, with search and sorting in the address. */
 import { join } from 'node:path'
-import { columns, listed, type RunFilter, type RunRow, type SortName, sorts } from '../../catalog/run-list.ts'
+import {
+  columns,
+  listed,
+  type RunFilter,
+  type RunRow,
+  resultWords,
+  type SortName,
+  sorts,
+} from '../../catalog/run-list.ts'
 import { count, outcomeWord, plural } from '../../format/figures.ts'
 import { type Html, html, type Part } from '../../format/html.ts'
+import { commandOn } from '../../format/shell.ts'
 import { isLocked } from '../../store/disk.ts'
 import { badge, type Status, tableOf } from '../campaign/frame.ts'
+import { commandBox } from '../run/page-script.ts'
 import { framed, runLink } from './frame.ts'
 
 const pageSize = 100
@@ -26,7 +36,7 @@ export function filterOf(query: URLSearchParams): RunFilter {
 }
 
 /** The runs that match the query, below `first`. `run=NAME&run=NAME` shows only these runs. */
-export function listPage(root: string, stored: readonly RunRow[], query: URLSearchParams, first?: Html): string {
+export function listPage(root: string, stored: readonly RunRow[], query: URLSearchParams, first?: Part): string {
   const all = query.has('run') ? stored.filter(({ name }) => query.has('run', name)) : stored
   const page = Math.max(1, Math.trunc(Number(query.get('page'))) || 1)
   const { rows, total } = listed(all, { ...filterOf(query), limit: pageSize, offset: (page - 1) * pageSize })
@@ -34,7 +44,7 @@ export function listPage(root: string, stored: readonly RunRow[], query: URLSear
   const pageLink = (to: number, text: string): Part =>
     to < 1 || to > last ? undefined : html`<a href="${changed(query, { page: to })}">${text}</a>`
   const kept = [...query].filter(([name]) => name !== 'q' && name !== 'page')
-  const body = html`${first}<section class="panel">
+  const body = html`${first}<section class="panel" id="runs">
 <h1>${plural(total, 'run')}</h1>
 ${chips(all, query, 'outcome')}${new Set(all.flatMap(({ system }) => system ?? [])).size > 1 ? chips(all, query, 'system') : undefined}
 <form class="search" action="/"><input type="search" name="q" value="${query.get('q') ?? ''}" placeholder="finding, outcome, workload, fault, system, bug, seed …" aria-label="search">
@@ -45,11 +55,25 @@ ${last <= 1 ? undefined : html`<p class="chips">${pageLink(page - 1, 'previous')
   return framed(plural(total, 'run'), body)
 }
 
+/** Stands in for a report that does not exist. */
+export function unreportedPage(root: string, row: RunRow): string {
+  const status = statusOf(root, row)
+  const advice =
+    status === 'running'
+      ? html`<p>The run is still in progress, and writes its report when it ends.</p>`
+      : status === 'damaged'
+        ? html`<p>${row.cause}</p>`
+        : html`<p>This command writes it from the files of the run:</p>${commandBox(commandOn('report', row.name, root))}`
+  const body = html`<section class="panel"><h1>${badge(status)} ${row.name} has no report</h1>${advice}
+<p>${runLink(row.name, 'archive.tar.gz', 'Download its files')}</p></section>`
+  return framed(row.name, body, status === 'running')
+}
+
 /** Only outcomes can be combined. */
 function valuesOf(query: URLSearchParams, name: 'outcome' | 'system'): string[] {
   return query
     .getAll(name)
-    .flatMap((value) => (name === 'outcome' ? value.split(',') : value))
+    .flatMap((value) => (name === 'outcome' ? value.split(',').map(outcomeWord) : value))
     .filter(Boolean)
 }
 
@@ -64,12 +88,13 @@ function changed(query: URLSearchParams, change: Readonly<Record<string, string 
 /** A switch for each value. Its count is that of the runs which the search and the other filters leave. */
 function chips(all: readonly RunRow[], query: URLSearchParams, name: 'outcome' | 'system'): Html {
   const chosen = valuesOf(query, name)
-  const links = [...new Set(all.flatMap((row) => row[name] ?? (name === 'outcome' ? row.state : [])))].map((value) => {
+  const values = new Set(all.flatMap((row) => (name === 'outcome' ? resultWords(row) : (row.system ?? []))))
+  const links = [...values].map((value) => {
     const isOn = chosen.includes(value)
     const others = name === 'outcome' ? chosen.filter((other) => other !== value) : []
     const { total } = listed(all, filterOf(new URLSearchParams(changed(query, { [name]: value }).slice(1))))
     const href = changed(query, { [name]: [...others, ...(isOn ? [] : [value])].join() })
-    return html`<a href="${href}"${isOn ? html` aria-current="true"` : undefined}>${name === 'outcome' ? outcomeWord(value) : value} <b>${count(total)}</b></a>`
+    return html`<a href="${href}"${isOn ? html` aria-current="true"` : undefined}>${value} <b>${count(total)}</b></a>`
   })
   return html`<nav class="chips" aria-label="${name}">${links}</nav>`
 }
@@ -80,7 +105,7 @@ function table(root: string, rows: readonly RunRow[], query: URLSearchParams): H
     return html`<a href="${changed(query, { sort, way: isDown ? 'up' : 'down' })}">${sort}</a>`
   })
   const lines = rows.map((row) => [
-    row.isRemoved ? `${row.name} (removed)` : runLink(row.name, '', row.name),
+    row.isRemoved ? `${row.name} (removed)` : runLink(row.name, query.size > 0 ? `?${query}` : '', row.name),
     html`${badge(statusOf(root, row))} <div>${row.state === 'damaged' ? row.cause : (row.title ?? row.class)}</div>`,
     ...Object.entries(columns).map(([name, textOf]) =>
       name === 'started' ? html`<time>${textOf(row)}</time>` : textOf(row),

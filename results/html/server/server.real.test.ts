@@ -159,7 +159,7 @@ describe('the list', () => {
   })
 })
 
-test('the first page begins with the open findings of all campaigns, and folds the others', async () => {
+test('the first page has the open findings of all campaigns, and folds the others', async () => {
   const sighting = { hits: 3, runs: 40, groups: { register: 3 }, workloads: ['register'], bugs: {} }
   const sightings = [
     { ...sighting, campaign: 'monday', status: 'new' },
@@ -175,12 +175,11 @@ test('the first page begins with the open findings of all campaigns, and folds t
   try {
     const { body } = await get('/')
     const [open = '', folded = ''] = body.split('<details>')
-    expect(open).toContain(`npx faultline verify raft-kv/illegal/stale-read --root ${root}<`)
     expect(open).toMatch(/1 open finding<.*stale-read">Stale read<.*monday: 3 of 40 runs.*tuesday: not seen/s)
     expect(folded).toMatch(/1 finding fixed, or explained by a known issue<.*lost-update.*issue 123.*5 runs</s)
-    expect((await get('/findings/raft-kv/illegal/stale-read')).body).toMatch(
-      /<h1>Stale read<.*href="\/runs\/one\/#failure-stale-read"/s,
-    )
+    const { body: page } = await get('/findings/raft-kv/illegal/stale-read')
+    expect(page).toContain(`npx faultline verify raft-kv/illegal/stale-read --root ${root}<`)
+    expect(page).toMatch(/<h1>Stale read<.*href="\/runs\/one\/#failure-stale-read"/s)
     expect((await get('/findings/raft-kv/illegal/other')).status).toBe(404)
     const filtered = (await get('/?outcome=valid')).body
     expect(filtered).not.toContain('open finding')
@@ -380,12 +379,12 @@ test('requests that could change something are refused', async () => {
   }
 })
 
-test('a run in progress is in the list, also at its own address', async () => {
+test('a run without a report says why it has none', async () => {
   const { dir } = makeRun(root, { name: 'live' })
   const unlock = lockDirectory(dir)
-  expect((await get('/runs/live/')).body).toMatch(/1 run<.*running/s)
+  expect((await get('/runs/live/')).body).toMatch(/running.*has no report.*still in progress/s)
   unlock?.()
-  expect((await get('/runs/live/')).body).toMatch(/1 run<.*no outcome/s)
+  expect((await get('/runs/live/')).body).toMatch(/no outcome.*has no report.*faultline report live --root/s)
   rmSync(dir, { recursive: true })
 })
 

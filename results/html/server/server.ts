@@ -19,13 +19,13 @@ import { summaryFiles, summaryOf } from '../../text/run/of-run.ts'
 import { siteFiles } from '../campaign/files.ts'
 import { standalonePolicy } from '../campaign/frame.ts'
 import { icon, siteStyle } from '../campaign/style.ts'
-import { campaignFindingPage, campaignsPage, servedCampaignPage } from './campaigns.ts'
+import { campaignFindingPage, campaignsPage, latestCampaigns, servedCampaignPage } from './campaigns.ts'
 import { type Compared, comparePage } from './compare.ts'
 import { currentFindingPage, findingsPanel } from './findings.ts'
 import { framedPolicy, problemPage, type Served } from './frame.ts'
 import { sendLive } from './live.ts'
 import { servedReport } from './report.ts'
-import { filterOf, listPage } from './runs.ts'
+import { filterOf, listPage, unreportedPage } from './runs.ts'
 
 export interface ServeOptions extends Served {
   readonly host: string
@@ -96,8 +96,8 @@ function answer({ headers, method = '', url = '' }: IncomingMessage, response: S
   const query = new URLSearchParams(url.slice(path.length))
   switch (path) {
     case '/': {
-      const findings = [...query.values()].some(Boolean) ? undefined : findingsPanel(options)
-      return send(response, 'text/html', listPage(root, readRows(root), query, findings))
+      const first = [...query.values()].some(Boolean) ? undefined : [latestCampaigns(campaigns), findingsPanel(options)]
+      return send(response, 'text/html', listPage(root, readRows(root), query, first))
     }
     case '/compare':
       return sendComparison(response, root, query.getAll('run'))
@@ -122,7 +122,7 @@ function answer({ headers, method = '', url = '' }: IncomingMessage, response: S
   if (kind === 'runs' && file === 'live') return sendLive(join(root, name), response, onProblem)
   if (rest === undefined) return redirect(response, `/${kind}/${encoded}/`)
   const dir = join(parent, name)
-  if (file === files.page && shown.includes(file)) return sendReport(response, dir, options)
+  if (file === files.page && shown.includes(file)) return sendReport(response, servedReport(options, dir, query))
   if (shown.includes(file)) return sendFile(response, dir, file, onProblem)
   if (file === 'archive.tar.gz') return sendArchive(response, parent, name, onProblem)
   if (kind === 'campaigns' && ['', siteFiles.index].includes(file))
@@ -131,8 +131,8 @@ function answer({ headers, method = '', url = '' }: IncomingMessage, response: S
     return sendFinding(response, campaignFindingPage(options, { name, file }))
   if (file !== '') return sendProblem(response, 404, 'There is no such file, or it is only in the archive.')
   options.judgeInterrupted?.(dir)
-  if (shownFiles(root, name).includes(files.page)) return sendReport(response, dir, options)
-  return send(response, 'text/html', listPage(root, [readRow(root, name)], query))
+  if (shownFiles(root, name).includes(files.page)) return sendReport(response, servedReport(options, dir, query))
+  return send(response, 'text/html', unreportedPage(root, readRow(root, name)))
 }
 
 function sendComparison(response: ServerResponse, root: string, names: readonly string[]): void {
@@ -213,8 +213,7 @@ function sendFinding(response: ServerResponse, page: string | undefined): void {
   send(response, 'text/html', page)
 }
 
-function sendReport(response: ServerResponse, dir: string, served: Served): void {
-  const report = servedReport(served, dir)
+function sendReport(response: ServerResponse, report: string): void {
   response.setHeader('content-security-policy', reportPolicy)
   send(response, 'text/html', report)
 }

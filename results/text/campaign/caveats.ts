@@ -1,10 +1,17 @@
 /** What a reader must know before the counts of a campaign. The terminal, the summaries and the site all begin with it. */
 
 import { plural } from '../../format/figures.ts'
+import { narrowedText } from './earlier.ts'
 import type { CampaignSummary } from './of-campaign.ts'
 
 export interface Caveat {
-  readonly kind: NonNullable<CampaignSummary['incomplete']> | 'unrepeated' | 'dropped' | 'still-open' | 'set-aside'
+  readonly kind:
+    | NonNullable<CampaignSummary['incomplete']>
+    | 'unrepeated'
+    | 'dropped'
+    | 'narrowed'
+    | 'still-open'
+    | 'set-aside'
   /** A clause for headings. */
   readonly title: string
   readonly text: string
@@ -32,6 +39,13 @@ export function caveatsOf(summary: CampaignSummary): Caveat[] {
       kind: 'dropped',
       title: 'the simulation was dropped',
       text: `The simulation was dropped. The system cannot be simulated: ${notSimulated?.replaceAll(/\s*\n\s*/g, ' ')}`,
+    })
+  const narrowed = narrowedText(summary)
+  if (narrowed !== undefined)
+    caveats.push({
+      kind: 'narrowed',
+      title: `the suite was ${narrowed}`,
+      text: `The suite was ${narrowed}, so this pass says nothing about the tests that were left out.`,
     })
   return [...caveats, ...ofStillOpen(summary), ...ofSetAside(summary)]
 }

@@ -1,6 +1,7 @@
 /** Compares a campaign with the earlier ones of its system and command. Each summary carries them on, so they outlast their files. */
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { basename, dirname, join, normalize } from 'node:path'
+import { split } from 'shlex'
 import { faultTotalsOf } from '../../analysis/coverage/fault-kinds.ts'
 import { count } from '../../format/figures.ts'
 import { isLocked } from '../../store/disk.ts'
@@ -15,7 +16,7 @@ const mostRead = 40
 /** The campaigns beside the one in `dir`, the oldest first. */
 export function earlierCampaigns(dir: string, own: CampaignOrigin): BriefCampaign[] {
   const found: BriefCampaign[] = []
-  for (const other of newestIn(dirname(dir), basename(dir))) {
+  for (const other of newestIn(dirname(dir), basename(dir)).slice(0, mostRead)) {
     const summary = isLocked(other) ? undefined : readCampaign(other)
     if (!summary?.finished || !hasSameSystem(summary, own) || commandName(summary) !== commandName(own)) continue
     found.unshift(...(summary.earlier ?? []), ...briefIfWhole(summary))
@@ -26,7 +27,7 @@ export function earlierCampaigns(dir: string, own: CampaignOrigin): BriefCampaig
 
 /** The latest campaign in `parent` that has tested the system with this label. */
 export function lastCampaignOf(parent: string, label: string): CampaignSummary | undefined {
-  for (const dir of newestIn(parent)) {
+  for (const dir of newestIn(parent).slice(0, mostRead)) {
     const summary = readCampaign(dir)
     if (summary?.label === label) return summary
   }
@@ -38,13 +39,13 @@ function hasSameSystem(other: CampaignOrigin, own: CampaignOrigin): boolean {
   return normalize(other.system ?? '') === normalize(own.system ?? '')
 }
 
-function newestIn(parent: string, except?: string): string[] {
+/** The directories of campaigns, the one that was written last first. */
+export function newestIn(parent: string, except?: string): string[] {
   return (existsSync(parent) ? readdirSync(parent, { withFileTypes: true }) : [])
     .filter((entry) => entry.isDirectory() && entry.name !== except)
     .map(({ name }) => join(parent, name))
     .map((other) => ({ other, ms: writtenMs(other) }))
     .sort((a, b) => b.ms - a.ms || (a.other < b.other ? 1 : -1))
-    .slice(0, mostRead)
     .map(({ other }) => other)
 }
 
@@ -64,6 +65,24 @@ export function commandName(origin: CampaignOrigin): string | undefined {
   return name && bug ? `${name} --bug ${bug}` : name
 }
 
+const narrowingFlags = ['--faults', '--scenario', '--workload', '--nodes', '--no-changes']
+
+/** The flags among these words of a command that leave out tests of its suite. */
+export function narrowingFlagsIn(words: readonly string[]): string[] {
+  return narrowingFlags.filter((flag) => words.some((word) => word.split('=')[0] === flag))
+}
+
+/** `narrowed by --faults, --nodes`, for a campaign that has passed only a part of the suite. */
+export function narrowedText({
+  command = '',
+  firstCommand = command,
+  passed,
+  tests,
+}: CampaignSummary): string | undefined {
+  const flags = passed && tests ? narrowingFlagsIn(split(String(firstCommand))) : []
+  return flags.length === 0 ? undefined : `narrowed by ${flags.join(', ')}`
+}
+
 /** A damaged summary of another campaign must not end this one. */
 function briefIfWhole(summary: CampaignSummary): BriefCampaign[] {
   try {
@@ -73,7 +92,8 @@ function briefIfWhole(summary: CampaignSummary): BriefCampaign[] {
   }
 }
 
-function briefOf({ name, startedAt, exitCode, finished, coverage, stillOpen }: CampaignSummary): BriefCampaign {
+function briefOf(summary: CampaignSummary): BriefCampaign {
+  const { name, startedAt, exitCode, finished, coverage, stillOpen } = summary
   const amounts = coverage && { operations: coverage.operations, faults: faultTotalsOf(coverage).outsideChecks }
   return {
     name,
@@ -81,6 +101,7 @@ function briefOf({ name, startedAt, exitCode, finished, coverage, stillOpen }: C
     exitCode,
     runs: finished,
     ...(stillOpen && { stillOpen: stillOpen.length }),
+    ...(narrowedText(summary) && { isNarrowed: true }),
     ...amounts,
   }
 }

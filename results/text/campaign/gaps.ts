@@ -7,7 +7,16 @@ import { linkFaults, nameIn, traitsOf } from '../../../nemesis/registry.ts'
 import { type CoveragePointName, isOfRaft } from '../../analysis/coverage/count.ts'
 import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
 import { faultTitle, faultTotalsOf } from '../../analysis/coverage/fault-kinds.ts'
-import { failpointCounts, inState } from '../../analysis/coverage/suite-rows.ts'
+import {
+  applicable,
+  failpointCounts,
+  inState,
+  modeTexts,
+  type TestRow,
+  type TestState,
+  testNames,
+  withoutStrikes,
+} from '../../analysis/coverage/suite-rows.ts'
 import { count, plural } from '../../format/figures.ts'
 import { quoted } from '../../format/shell.ts'
 import { fatalText } from '../../headline/payloads.ts'
@@ -30,12 +39,13 @@ export function blindSpotGaps(rows: readonly BlindSpotRow[] = []): Gap[] {
   return blindSpotLines(rows).map((text) => ({ text, fix: 'See docs/audit.md' }))
 }
 
-type Finder = (summary: CampaignSummary) => Gap | undefined
+type Finder = (summary: CampaignSummary) => Gap | Gap[] | undefined
 
 const finders: readonly Finder[] = [
   noFaults,
   openWait,
   unrepeatedBreakdown,
+  unrunTests,
   ({ untestedInHost }) => hostGap(untestedInHost),
   dataRaces,
   sparedFiles,
@@ -43,8 +53,9 @@ const finders: readonly Finder[] = [
   withPeers(noRuleChecked),
   withPeers((summary) => rulesUnchecked(summary, (share) => share < 0.5)),
   (summary) => missedFaults(summary, (row) => isBasic(row) && !isUnavailable(row)),
-  (summary) => unavailableFault(summary, (row) => isBasic(row) && !isExcluded(row)),
-  (summary) => unavailableFault(summary, (row) => isKill(row) && isExcluded(row)),
+  unsupportedFaults,
+  excludedFaults,
+  unreachedTests,
   withPeers((summary) => missedCoveragePoint(summary, 'leader-change', 'change of leader')),
   ({ acceptedPayloads }) => payloadGap(acceptedPayloads),
   noRealRuns,
@@ -57,7 +68,6 @@ const finders: readonly Finder[] = [
   unplayedScenarios,
   uncalledFunctions,
   withPeers(lackingFields),
-  (summary) => unavailableFault(summary, (row) => isBasic(row) && !isKill(row) && isExcluded(row)),
 ]
 
 /** Returns no gaps for a summary without coverage, as when no run has finished. */
@@ -65,11 +75,12 @@ export function gapsOf(summary: CampaignSummary): Gap[] {
   return summary.coverage === undefined ? [] : finders.flatMap((find) => find(summary) ?? [])
 }
 
-/** For a screen that also has `blindSpotGaps`. Leaves out the gap that would repeat the reason of one of them. */
-export function gapsBesideBlindSpots(summary: CampaignSummary): Gap[] {
+/** Leaves out the gaps that would repeat `blindSpotGaps`, or the lines of `faultline test` about the tests that were not reached. */
+export function gapsBesideScreen(summary: CampaignSummary): Gap[] {
   const isTold = summary.blindSpots?.some(({ why }) => why !== undefined)
-  const repeated = isTold ? (noRuleChecked(summary) ?? rulesUnchecked(summary, () => true)) : undefined
-  return gapsOf(summary).filter(({ text }) => text !== repeated?.text)
+  const ofRules = isTold ? (noRuleChecked(summary) ?? rulesUnchecked(summary, () => true)) : undefined
+  const repeated = [ofRules, ...unreachedTests(summary)].map((gap) => gap?.text)
+  return gapsOf(summary).filter(({ text }) => !repeated.includes(text))
 }
 
 /** The rules that no run has checked. `undefined` unless the system uses Raft. */
@@ -108,6 +119,26 @@ function openWait({ openWaits = [] }: CampaignSummary): Gap | undefined {
     text: `The campaign ended while ${plural(openWaits.length, 'run')} had waited for up to ${longest.seconds} s for the system, which may be a stall.`,
     fix: `Run \`${longest.repeat}\``,
   }
+}
+
+function unrunTests(summary: CampaignSummary): Gap[] {
+  const fix = fixOr(summary, 'Run the suite again, with the time to finish it')
+  return testsText(summary.tests ?? [], 'not run').map((text) => ({ text, fix }))
+}
+
+/** Most passes miss a few strikes at failpoints, so only the table of the suite has those. */
+function unreachedTests({ tests = [] }: CampaignSummary): Gap[] {
+  const fix = "The table of the suite on the campaign's page has the reasons"
+  return testsText(withoutStrikes(tests), 'not reached').map((text) => ({ text, fix }))
+}
+
+/** A sentence for each mode that has tests in this state. */
+function testsText(tests: readonly TestRow[], state: TestState): string[] {
+  return [...Map.groupBy(applicable(tests), ({ mode }) => mode)].flatMap(([mode, all]) => {
+    const own = inState(all, state)
+    const share = `${count(own.length)} of ${plural(all.length, 'test')} ${modeTexts[mode]}`
+    return own.length === 0 ? [] : `${share} ${own.length === 1 ? 'was' : 'were'} ${state}: ${testNames(own)}.`
+  })
 }
 
 function noRuleChecked(summary: CampaignSummary): Gap | undefined {
@@ -154,16 +185,20 @@ function scopeOf(rows: readonly CoverageRow[], { coverage }: CampaignSummary): s
   return isInChecks ? ' outside of liveness checks, so none hit working clients' : ''
 }
 
-function unavailableFault(summary: CampaignSummary, isMeant: (row: CoverageRow) => boolean): Gap | undefined {
-  const rows = neverEffective(summary).filter((row) => isUnavailable(row) && isMeant(row))
-  const { advice = '' } = rows[0] ?? {}
-  const same = rows.filter((row) => row.advice === advice)
-  if (same.length === 0) return undefined
-  const names = same.map(({ name }) => name).join(',')
-  const fix = same.some(isExcluded)
-    ? `The definition excludes them. ${runLine(summary, `--faults ${names} --for 10m`)}`
-    : advice
-  return { text: `No ${titlesOf(same)} were tried${scopeOf(same, summary)}.`, fix }
+function unsupportedFaults(summary: CampaignSummary): Gap[] {
+  const rows = neverEffective(summary).filter((row) => isBasic(row) && isUnavailable(row) && !isExcluded(row))
+  return [...Map.groupBy(rows, ({ advice = '' }) => advice)].map(([fix, same]) => untried(same, summary, fix))
+}
+
+/** Each store meets outages some day, so this gap matters although the definition has asked for it. */
+function excludedFaults(summary: CampaignSummary): Gap | undefined {
+  const rows = neverEffective(summary).filter((row) => isBasic(row) && isExcluded(row))
+  const command = runLine(summary, `--faults ${rows.map(({ name }) => name).join(',')} --for 10m`)
+  return rows.length === 0 ? undefined : untried(rows, summary, `The definition excludes them. ${command}`)
+}
+
+function untried(rows: readonly CoverageRow[], summary: CampaignSummary, fix: string): Gap {
+  return { text: `No ${titlesOf(rows)} were tried${scopeOf(rows, summary)}.`, fix }
 }
 
 function lackingFields(summary: CampaignSummary): Gap | undefined {
@@ -265,11 +300,6 @@ function neverEffective({ coverage }: CampaignSummary): CoverageRow[] {
 /** Outages find most bugs, and every replicated store meets them. */
 function isBasic({ name }: CoverageRow): boolean {
   return traitsOf(nameIn(name)).isOutage === true
-}
-
-/** Every process dies some day, so this gap matters even if the definition has asked for it. */
-function isKill(row: CoverageRow): boolean {
-  return isBasic(row) && traitsOf(nameIn(row.name)).harm === 'death'
 }
 
 /** A flag can bring back every other fault that was left out. */

@@ -50,6 +50,8 @@ export interface BriefCampaign {
   readonly runs: number
   /** The number of open findings that it did not see. Absent without any. */
   readonly stillOpen?: number
+  /** It has passed a suite that flags had narrowed. */
+  readonly isNarrowed?: boolean
   /** Absent if they were not counted. */
   readonly operations?: number
   readonly faults?: number

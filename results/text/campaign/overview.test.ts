@@ -7,7 +7,7 @@ import { freshRoot } from '../../catalog/runs.fixture.ts'
 import { migratedSummary } from '../../store/migrations/campaign.ts'
 import { campaignMarkdown } from './campaign-markdown.ts'
 import { comparedCampaigns, earlierCampaigns } from './earlier.ts'
-import { gapsBesideBlindSpots } from './gaps.ts'
+import { gapsBesideScreen } from './gaps.ts'
 import { type CampaignFacts, campaignSummary } from './of-campaign.ts'
 import { overviewOf } from './overview.ts'
 
@@ -117,12 +117,10 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
   ],
   ['no protocol', { situations: [] }, {}, 'Only the clients', '`protocol: raft`'],
 ])('a pass with %s says so first, and how to close the gap', (_name, facts, coverage, text, fix) => {
-  const rows = [...(coverage?.rows ?? basic)].map((row) =>
-    row.name === 'partition' ? fault('partition', 0, excluded) : row,
-  )
+  const rows = [...(coverage?.rows ?? basic), fault('move-leader', 0, { isLeftOut: true, field: 'moveLeader' })]
   const { gaps } = overviewOf(summaryOf(facts, { ...coverage, rows }))
   expect(gaps[0]).toEqual({ text: expect.stringContaining(text), fix: expect.stringContaining(fix) })
-  expect(gaps.at(-1)?.text).toBe('No network partitions were tried.')
+  expect(gaps.at(-1)?.fix).toContain('`moveLeader`')
 })
 
 test('a pass of a single node has one gap for all that needs peers', () => {
@@ -137,7 +135,7 @@ test('a pass of a single node has one gap for all that needs peers', () => {
 })
 
 test.each([
-  ['not reached', 1],
+  ['not reached', 2],
   ['does not apply', 0],
 ] as const)('a scenario whose test has the state "%s" gives %i gaps', (state, count) => {
   const scenario = { kind: 'scenario', name: 'failed-compaction' } as const
@@ -179,6 +177,20 @@ test('a pass without any kill says so before smaller gaps, also if the definitio
   expect([texts[0], texts.slice(1).join()]).toEqual([
     'No process kills were tried.',
     expect.not.stringContaining('kills'),
+  ])
+})
+
+test('tests that did not run and excluded partitions are on the first screen, before functions that never ran', () => {
+  const tests = [
+    { kind: 'fault', name: 'pause', mode: 'real', state: 'passed' },
+    { kind: 'scenario', name: 'sleeper', mode: 'real', state: 'not run' },
+    { kind: 'fault', name: 'kill', mode: 'real', state: 'does not apply' },
+  ] as const
+  const rows = [...basic.with(0, fault('partition', 0, excluded)), fault('clock', 0)]
+  const { gaps } = overviewOf(summaryOf({ tests, situations: [] }, { rows }))
+  expect(gaps.slice(0, 2).map(({ text }) => text)).toEqual([
+    '1 of 2 tests on real processes was not run: sleeper.',
+    'No network partitions were tried.',
   ])
 })
 
@@ -283,7 +295,7 @@ test.each([
 test('beside the blind spots, no gap repeats their reason', () => {
   const blindSpots = [{ note: 'a note', why: 'no append was recognized', runs: 3 }]
   const ofAudit = (facts: Partial<CampaignFacts>) =>
-    gapsBesideBlindSpots(summaryOf(facts, { checkedRules: ['two-votes'] })).filter(({ text }) => text.includes('audit'))
+    gapsBesideScreen(summaryOf(facts, { checkedRules: ['two-votes'] })).filter(({ text }) => text.includes('audit'))
   expect([ofAudit({}).length, ofAudit({ blindSpots }).length]).toEqual([1, 0])
 })
 

@@ -14,14 +14,14 @@ import { type Counts, countsOf, type FaultCounts } from '../../store/counts.ts'
 import { faultCounts } from '../../store/fault-counts.ts'
 import type { Upgrade } from '../../store/origin.ts'
 import { type Durations, lookOf, type OutcomeName, outcomes, type Traffic } from '../../store/outcome.ts'
-import { installText, type LoadedRun, type Revision } from '../../store/run.ts'
+import { installText, type LoadedRun, type Revision, summaryFile } from '../../store/run.ts'
 import { endOf, type Latency, latencies, longestOutage } from '../../store/statistics.ts'
 import { writeAtomically } from '../../store/store.ts'
 import { junitXml } from '../formats/junit.ts'
 import { escapeMarkdown } from '../formats/markdown.ts'
 import { noteLines } from './notes.ts'
 
-export const summaryFiles = { json: 'summary.json', junit: 'junit.xml', markdown: 'summary.md' } as const
+export const summaryFiles = { json: summaryFile, junit: 'junit.xml', markdown: 'summary.md' } as const
 
 /** Writes the summaries of a run or a campaign. The script of a build may print them, so they have no workflow commands. */
 export function writeSummaries(
