@@ -1,4 +1,5 @@
 /** Where the user's code was when a simulated node sent, wrote or died. Times are on the simulation's clock. */
+import type { DiskHit } from './disk.ts'
 
 export interface SourceLine {
   /** That of its function. Absent if the function is anonymous. */
@@ -16,6 +17,23 @@ export interface Stacks {
   /** The response of a node that reached a client at this time. */
   ofResponse(node: string, timeUs: number): Stack | undefined
   ofDeath(node: string, timeUs: number): LastWork | undefined
+  ofHit(hit: DiskHit & { readonly node: string; readonly timeUs: number }): StruckCall | undefined
+}
+
+/** A disk call that a fault has struck, and what its process did about that. Each part is absent if it is not known. */
+export interface StruckCall {
+  /** Its place among the instants of the tape. */
+  readonly order: number
+  readonly stack?: Stack | undefined
+  /** The program got the error as an exception, and not from a promise, a callback or a result. */
+  readonly isThrown?: true
+  /** The `catch` that got the error, or the `await` or `.catch` at which its rejection stopped. */
+  readonly caught?: SourceLine
+  /**
+   * What became of the bytes that a short write left out. `failed`: the attempt to write them got the error that the other
+   * fields describe. `truncated`: the process removed the part that was written.
+   */
+  readonly rest?: 'omitted' | 'written' | 'failed' | 'truncated'
 }
 
 /** An action of a node that the tester has seen. */
@@ -37,6 +55,8 @@ export interface LastWork {
   /** Where its uncaught error was made, or where it exited. */
   readonly crash?: Stack | undefined
   readonly input?: Input | undefined
+  /** The disk call at which a fault has killed it. */
+  readonly call?: Stack | undefined
 }
 
 /** The bytes that the crashing callback had read, or the callback that began its work. */

@@ -35,7 +35,11 @@ export function excerptsOf(frames: readonly SourceLine[], code: Code): Excerpts 
 /** All stacks of the failures and messages of a run. */
 export function stacksOf({ outcome, messages = [] }: Pick<LoadedRun, 'outcome' | 'messages'>): Stack[] {
   const clues = [outcome?.clues, ...(outcome?.problems ?? []).map(({ origin }) => origin?.clues)]
-  const events = clues.flatMap((each) => [...(each?.sources ?? []), ...(each?.trail ?? []).flatMap(({ rows }) => rows)])
+  const events = clues.flatMap((each) => [
+    ...(each?.sources ?? []),
+    ...(each?.strikes ?? []),
+    ...(each?.trail ?? []).flatMap(({ rows }) => rows),
+  ])
   return [...events, ...messages].map(({ stack }) => stack).filter((stack) => stack !== undefined)
 }
 

@@ -1,6 +1,7 @@
 /** What the messages, logs and stacks of the nodes add to the cause of a failure. None of it names or groups a finding. */
 
-import type { Stack } from '../../cluster/interfaces/stacks.ts'
+import type { DiskHit } from '../../cluster/interfaces/disk.ts'
+import type { Stack, StruckCall } from '../../cluster/interfaces/stacks.ts'
 import type { QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { Rejection } from '../../cluster/interfaces/wire.ts'
 import type { Answer, Range } from '../../cluster/messages/record/flows.ts'
@@ -20,6 +21,8 @@ export interface Clues {
   readonly errors?: readonly NewError[]
   /** The most telling comes first. */
   readonly sources: readonly Source[]
+  /** The most telling comes first. Absent if the plan also fails without its disk faults. */
+  readonly strikes?: readonly Strike[]
 }
 
 /** Where the goroutines or threads of a node waited at `timeUs`, without those that were only idle. */
@@ -143,4 +146,24 @@ export type Source = {
   | { readonly type: 'message'; readonly to: string }
   | { readonly type: 'response'; readonly f: string }
   | { readonly type: 'crash' }
+)
+
+/** A disk call that a fault struck before the failure. Only the simulation of a user's program knows its stack and its sequel. */
+export type Strike = { readonly node: string; readonly timeUs: number; readonly stack?: Stack | undefined } & (
+  | FailedCall
+  | { readonly type: 'death'; readonly crashPoint: string; readonly isPowerCut?: true }
+)
+
+export interface FailedCall extends DiskHit, Omit<StruckCall, 'order'> {
+  readonly type: 'disk-hit'
+  /** The first one of the same process after the call. */
+  readonly next?: Acknowledgement
+  /** When that process exited by itself, if it had acknowledged nothing. */
+  readonly exitUs?: number
+}
+
+/** A successful response to a client's write, or an accepting reply to a peer. */
+export type Acknowledgement = { readonly timeUs: number } & (
+  | { readonly type: 'operation'; readonly request: string; readonly key?: string }
+  | { readonly type: 'append' | 'snapshot' | 'vote'; readonly peer: string }
 )

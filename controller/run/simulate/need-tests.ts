@@ -4,7 +4,7 @@
  */
 import type { PayloadKind } from '../../../cluster/interfaces/payloads.ts'
 import { faultsOf, type Plan, withPayloads } from '../../../nemesis/plan/plan.ts'
-import { diskHarmOf } from '../../../nemesis/registry.ts'
+import { diskHarmOf, usesControl } from '../../../nemesis/registry.ts'
 import { type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { withoutKind } from '../../planning/inputs/fewer-faults.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
@@ -26,7 +26,8 @@ export async function withNeedTests(plan: Plan, outcome: Outcome, options: Simul
   try {
     const needs = { ...(await payloadTests(outcome, plan, tried)), ...(await diskTest(outcome, plan, tried)) }
     const { payloadNeed, diskNeed, ...others } = { ...outcome, ...needs }
-    return { ...others, ...(payloadNeed && { payloadNeed }), ...(diskNeed && { diskNeed }) }
+    const tested = { ...others, ...(payloadNeed && { payloadNeed }), ...(diskNeed && { diskNeed }) }
+    return diskNeed?.passesWithout === false ? withoutStrikes(tested) : tested
   } catch (error) {
     // A test that cannot run must not cost the finding.
     if (error instanceof Interrupted || error instanceof WaitInterrupted || error instanceof NotSimulated)
@@ -52,16 +53,23 @@ async function payloadTests(outcome: Outcome, plan: Plan, tried: Try): Promise<N
 
 /** All of them are left out, because a later one could bring out the same bug. A slow disk damages nothing, and stays. */
 async function diskTest(outcome: Outcome, plan: Plan, tried: Try): Promise<Needs> {
-  if (!showsFailedCall(outcome)) return {}
-  const harmful = faultsOf(plan).filter((fault) => diskHarmOf(fault) === 'errors')
+  const { strikes = [] } = outcome.clues ?? {}
+  if (strikes.length === 0) return {}
+  const hasDeath = strikes.some(({ type }) => type === 'death')
+  const kills = (fault: string): boolean => usesControl(fault, 'diskSteps') || usesControl(fault, 'crashPoint')
+  const harmful = faultsOf(plan).filter((each) => diskHarmOf(each) === 'errors' || (hasDeath && kills(each.fault)))
   const faults = [...new Set(harmful.map(({ fault, target }) => `${fault}:${target.pick}`))]
   const without = await tried(faults.reduce(withoutKind, plan))
   const passesWithout = without.outcome === 'valid'
   return passesWithout || failsAlike(without, outcome) ? { diskNeed: { faults, passesWithout } } : {}
 }
 
-function showsFailedCall({ clues }: Outcome): boolean {
-  return (clues?.trail ?? []).some(({ rows }) => rows.some((row) => row.type === 'disk-hit' && row.call !== undefined))
+/** The struck calls of a failure that does not need them are innocent code. */
+function withoutStrikes(outcome: Outcome): Outcome {
+  const [first, ...others] = outcome.problems
+  if (first?.origin?.clues === undefined) return outcome
+  const { strikes: _strikes, ...clues } = first.origin.clues
+  return { ...outcome, clues, problems: [{ ...first, origin: { ...first.origin, clues } }, ...others] }
 }
 
 function failsAlike(other: Outcome, { problems: [first] }: Outcome): boolean {

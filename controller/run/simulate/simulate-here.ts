@@ -324,5 +324,6 @@ function onHistoryClock(stacks: Stacks, startUs: number): Omit<Stacks, 'ofMessag
   return {
     ofResponse: (node, timeUs) => stacks.ofResponse(node, startUs + timeUs),
     ofDeath: (node, timeUs) => stacks.ofDeath(node, startUs + timeUs),
+    ofHit: (hit) => stacks.ofHit({ ...hit, timeUs: startUs + hit.timeUs }),
   }
 }

@@ -31,6 +31,7 @@ import { upgradeOf } from '../timeline/versions.ts'
 import { trailOf } from '../trail/trail.ts'
 import { quotesOf, seenIn } from './clues/clues.ts'
 import { sourcesOf, wrongResponseOf } from './clues/sources.ts'
+import { strikesOf } from './clues/strikes.ts'
 import {
   activeFault,
   claims,
@@ -50,7 +51,8 @@ export function originOf(symptom: Symptom, observed: RunRecords): Origin {
   const kind = facts.map(kindOf).find((each) => each !== undefined) ?? 'unknown'
   const seen = seenIn(facts, records)
   const trail = trailOf(records)
-  const { messages, ...found } = { ...seen, ...(trail.length > 0 && { trail }) }
+  const strikes = strikesOf(records)
+  const { messages, ...found } = { ...seen, ...(trail.length > 0 && { trail }), ...(strikes.length > 0 && { strikes }) }
   const clues = { ...found, quoted: quotesOf(seen), sources: sourcesOf({ facts, seen, trail }, records) }
   const hasClues = Object.keys(found).length + clues.sources.length > 0
   const actor = actorOf(facts, trail, records)

@@ -3,7 +3,7 @@ import type { Address } from '../machine/listeners.ts'
 import type { Socket } from '../machine/socket.ts'
 import type { Process } from './process.ts'
 import { refuse } from './refusals.ts'
-import { StackTaker } from './stack-taker.ts'
+import { type Handle, StackTaker } from './stack-taker.ts'
 
 export interface Dialer {
   /** Gets the near end, when the connection begins to open. */
@@ -28,7 +28,7 @@ export function dial(self: Process, remote: Address, { attach, complete }: Diale
 }
 
 /** The caller must not change `bytes` afterwards. */
-export function send(self: Process, handle: { readonly bytesWritten: number }, socket: Socket, bytes: Buffer): void {
+export function send(self: Process, handle: Handle, socket: Socket, bytes: Buffer): void {
   const { machine } = self
   if (socket.isBetweenNodes) machine.pass('before-send')
   const delayUs = self.isDead ? 0 : self.budget?.onWrite(self, socket, bytes)

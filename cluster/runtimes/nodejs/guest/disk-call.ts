@@ -57,7 +57,8 @@ export function beginCall(self: Process, call: FileCall, { given, isBlocking }: 
   // A call on a file that does not exist fails anyway, unless it creates that file.
   const isMissing = open === undefined && call.kind !== 'write' && isOnDisk && files.find(path) === undefined
   const mayChange = call.kind !== 'name' || /^(open|unlink|rm)/.test(call.syscall ?? '')
-  const meeting = isOnDisk && mayChange ? meetingOf(self, isBlocking && !self.options.program?.go) : undefined
+  const holdsProcess = isBlocking && !self.options.program?.go
+  const meeting = isOnDisk && mayChange ? meetingOf(self, holdsProcess) : undefined
   const passage = call.kind === 'name' || isMissing ? unharmed : (meeting?.(call.kind, file) ?? unharmed)
   const takeEffect = (): unknown => {
     if (synced) disk.checkSync(synced, file, self)
@@ -68,8 +69,12 @@ export function beginCall(self: Process, call: FileCall, { given, isBlocking }: 
     if (call.kind === 'sync') taped?.synced()
     return result
   }
+  const fd = typeof target === 'number' ? target : undefined
+  const calling = { syscall: call.syscall ?? '', kind: call.kind, path, fd, throws: holdsProcess }
+  const watched = isOnDisk ? StackTaker.active?.calls.calling(self, calling) : undefined
   const complete = (): unknown => {
     try {
+      watched?.takeEffect()
       if (call.kind !== 'read' && call.kind !== 'name') pass(`before-${call.kind === 'truncate' ? 'write' : call.kind}`)
       if (target === '' && call.syscall !== 'mkdtemp') throw new FileError('ENOENT')
       disk.isSpared = isSpared || !isOnDisk
@@ -78,11 +83,17 @@ export function beginCall(self: Process, call: FileCall, { given, isBlocking }: 
       return result
     } catch (error) {
       endSync?.(true)
-      if (error instanceof FileError) taped?.failed(error.code)
-      if (error instanceof FileError) throw systemError(error, call, given)
+      if (error instanceof FileError) {
+        const failure = systemError(error, call, given)
+        taped?.failed(error.code)
+        watched?.fail(failure)
+        throw failure
+      }
       if (error instanceof Error && 'syscall' in error) throw error // A real file could not be read.
       self.failInternally(inspect(error))
       throw exited
+    } finally {
+      watched?.end()
     }
   }
   if (!isOnDisk) return { us: 0, complete }
@@ -94,7 +105,7 @@ export function beginCall(self: Process, call: FileCall, { given, isBlocking }: 
     us: disk.latencyUs(call.kind, path, isBlocking) + retryUs,
     ...(synced && !isBlocking && { stall: (done: () => void) => disk.afterSlowSync(file, done) }),
     ...(isStalled && { stall: (done: () => void) => void faults.untilRepair(done) }),
-    complete: StackTaker.active?.calling({ syscall: call.syscall ?? '', kind: call.kind, path }, complete) ?? complete,
+    complete,
   }
 }
 

@@ -128,7 +128,12 @@ export function write(self: Process, fd: number, asked: Uint8Array, given: Posit
   if (asked.length === 0 && at > entry.size) return 0
   passStep(self, 'write', file.path)
   const call = { call: 'write', file: entry.path, offset: at, askedBytes: asked.length } as const
-  const bytes = asked.length === 0 ? asked : asked.subarray(0, disk.check(call, entry.spaceAt(at, asked.length)))
+  const check = (): number | undefined => asked.length && disk.check(call, entry.spaceAt(at, asked.length))
+  const watch = asked.length > 0 ? StackTaker.active?.calls : undefined
+  const bytes = asked.subarray(
+    0,
+    watch ? watch.writing(self, { file: entry, offset: at, bytes: asked }, check) : check(),
+  )
   if (!(flags & O_EXCL)) files.shared.write(id, file.path, flags & O_APPEND ? 'append' : 'overwrite')
   disk.write(touched(self, entry), bytes, at)
   const tape = StackTaker.active?.disk
@@ -213,6 +218,7 @@ export function syncsWrites({ flags }: OpenFile): boolean {
 function resize(self: Process, file: { path: string; entry: File }, size: number): void {
   self.machine.disk.resize(touched(self, file.entry), size)
   StackTaker.active?.disk.called(self, file, { type: 'truncate', size })
+  StackTaker.active?.calls.truncating(self, file.entry, size)
 }
 
 /** Calls `use` with a descriptor, and closes it if it was opened for this. */

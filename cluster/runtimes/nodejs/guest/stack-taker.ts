@@ -6,12 +6,12 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type Net from 'node:net'
 import type { Clock } from '../../../base/clock.ts'
-import type { Act, Callback, Input, LastWork, Stack, Stacks } from '../../../interfaces/stacks.ts'
+import type { Act, Callback, Input, LastWork, Stack, Stacks, StruckCall } from '../../../interfaces/stacks.ts'
 import { type Instant, instantAt, type NodeTape } from '../../../interfaces/tape.ts'
 import { readable } from '../../../machine/processes/program-output.ts'
-import type { DiskCall } from '../machine/disk.ts'
 import type { Socket } from '../machine/socket.ts'
 import { ClientExchanges, type Turn } from './client-exchanges.ts'
+import { DiskStacks } from './disk-stacks.ts'
 import { DiskTape } from './disk-tape.ts'
 import { binding, builtin } from './internals.ts'
 import { Process } from './process.ts'
@@ -35,17 +35,17 @@ interface Write extends Call {
 /** What a program has read last. */
 type Handling = Input & Pick<Process, 'causes'>
 
-interface Sending {
-  /** The handle below a socket of `node:net`, with the number of bytes that it has written before. */
-  readonly handle: { readonly bytesWritten: number }
-  readonly socket: Socket
-  readonly bytes: number
+/** The handle below a socket of `node:net`, or a socket of a Go program. */
+export interface Handle {
+  readonly bytesWritten: number
+  /** The handler of Go's `net/http` whose response is being written. */
+  readonly responder?: Stack | undefined
 }
 
-interface Calling {
-  readonly syscall: string
-  readonly kind: DiskCall
-  readonly path: string
+interface Sending {
+  readonly handle: Handle
+  readonly socket: Socket
+  readonly bytes: number
 }
 
 export class StackTaker implements Stacks {
@@ -53,10 +53,9 @@ export class StackTaker implements Stacks {
   static active: StackTaker | undefined
 
   readonly disk: DiskTape
+  readonly calls: DiskStacks
   readonly #clock: Clock
   readonly #exchanges = new ClientExchanges()
-  /** The stack of the call on a file that takes effect now. */
-  #fileStack: Stack | undefined
   readonly #frames = new UserFrames()
   /** By the receiving end. */
   readonly #writes = new WeakMap<Socket, Write[]>()
@@ -69,14 +68,13 @@ export class StackTaker implements Stacks {
   readonly #responses = new Map<string, Stack | undefined>()
   readonly #deaths = new Map<string, LastWork>()
   readonly #lastInputs = new WeakMap<Process, Handling>()
-  /** By path: the stack that opened it. */
-  readonly #openers = new Map<string, Stack | undefined>()
   readonly #callbacks = new Map<string, Callback>()
   readonly #cleanups: (() => void)[] = []
 
   constructor(clock: Clock) {
     this.#clock = clock
-    this.disk = new DiskTape(clock, () => this.#fileStack ?? this.#frames.current())
+    this.calls = new DiskStacks(this.#frames)
+    this.disk = new DiskTape(clock, () => this.calls.current ?? this.#frames.current())
     StackTaker.active = this
     // Clients of HTTP write their requests in later callbacks, which have no frame of the program.
     for (const channel of ['http.client.request.created', 'undici:request:create'])
@@ -89,6 +87,7 @@ export class StackTaker implements Stacks {
 
   close(): void {
     StackTaker.active = undefined
+    this.calls.close()
     for (const cleanup of this.#cleanups.splice(0)) cleanup()
   }
 
@@ -109,6 +108,10 @@ export class StackTaker implements Stacks {
     return this.#deaths.get(`${node} ${timeUs}`)
   }
 
+  ofHit(hit: Parameters<Stacks['ofHit']>[0]): StruckCall | undefined {
+    return this.calls.ofHit(hit)
+  }
+
   callbackOf(act: Act): Callback | undefined {
     return this.#callbacks.get(keyOf(act))
   }
@@ -117,7 +120,8 @@ export class StackTaker implements Stacks {
   sending(self: Process, sending: Sending, send: () => void): () => void {
     const { socket, bytes } = sending
     const isClient = self.options.program === undefined
-    const current = this.#call()
+    const own = this.#call()
+    const current = { ...own, stack: own.stack ?? sending.handle.responder }
     const call = current.stack || isClient ? current : (this.#earlierCall(sending) ?? current)
     const { order } = instantAt(this.#clock.monotonicUs())
     return () => {
@@ -153,20 +157,14 @@ export class StackTaker implements Stacks {
     this.#responses.set(key, sameIn(stacks))
   }
 
-  /** Must be called when a call on the node's disk begins. Returns `run` in a form that may run later. */
-  calling<Result>({ syscall, kind, path }: Calling, run: () => Result): () => Result {
-    if (kind === 'name' && !/^(open|unlink|rm)/.test(syscall)) return run
-    // The later steps of `fs.writeFile` have no frame of the program.
-    const stack = this.#frames.current() ?? this.#openers.get(path)
-    if (kind === 'name' && syscall === 'open' && !Process.current?.options.program?.go) this.#openers.set(path, stack)
-    return () => {
-      this.#fileStack = stack
-      try {
-        return run()
-      } finally {
-        this.#fileStack = undefined
-      }
-    }
+  /** Must be called when a fault kills a node at a crash point. */
+  dying(node: string): void {
+    this.#deaths.getOrInsert(`${node} ${this.#clock.monotonicUs()}`, { call: this.calls.current })
+  }
+
+  /** That of the code which runs now. */
+  stack(): Stack | undefined {
+    return this.#frames.current()
   }
 
   /** Must be called within the callback in which a program exits by itself. */

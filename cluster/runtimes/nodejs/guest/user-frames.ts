@@ -48,6 +48,11 @@ export class UserFrames {
     return outside(() => stackOf(own.map((each) => (isTypeScript(each) ? each : this.#maps.original(each)))))
   }
 
+  /** Takes a position in the code that runs. Returns `undefined` unless that is the program's own. */
+  at(position: Position): SourceLine | undefined {
+    return this.#isOwnFile(position.file) ? stackOf([outside(() => this.#maps.original(position))])?.[0] : undefined
+  }
+
   #isOwnFile(file: string): boolean {
     const isOwn = this.#isOwn.get(file) ?? (/^(file:|\/)/.test(file) && !isInPackage(file) && !ownCode.test(file))
     this.#isOwn.set(file, isOwn)
@@ -88,17 +93,26 @@ function isTypeScript({ file }: Position): boolean {
 
 /** Begins below the function `above`. The program's own `Error.prepareStackTrace` is not called. */
 export function callSites(above: object = callSites): NodeJS.CallSite[] {
-  const { overrideStackTrace } = builtin<{ overrideStackTrace: Overrides }>('internal/errors')
-  const { stackTraceLimit } = Error
-  const holder: { stack?: NodeJS.CallSite[] } = {}
-  overrideStackTrace.set(holder, (_holder, sites) => sites)
-  Error.stackTraceLimit = depth
-  Error.captureStackTrace(holder, above as () => void)
-  Error.stackTraceLimit = stackTraceLimit
-  return holder.stack ?? []
+  return laterCallSites(above, depth)()
 }
 
-function positionOf(site: NodeJS.CallSite): Position {
+/** Most of the cost is in the returned function. */
+export function laterCallSites(above: object, count: number): () => NodeJS.CallSite[] {
+  const { stackTraceLimit } = Error
+  const holder: { stack?: NodeJS.CallSite[] } = {}
+  Error.stackTraceLimit = count
+  Error.captureStackTrace(holder, above as () => void)
+  Error.stackTraceLimit = stackTraceLimit
+  return () => {
+    builtin<{ overrideStackTrace: Overrides }>('internal/errors').overrideStackTrace.set(
+      holder,
+      (_holder, sites) => sites,
+    )
+    return holder.stack ?? []
+  }
+}
+
+export function positionOf(site: NodeJS.CallSite): Position {
   return {
     name: functionName(site.getFunctionName() ?? ''),
     file: pathOfUrl(site.getFileName() ?? ''),

@@ -1,6 +1,6 @@
 /** The changes to the standard library, which connect it to the files in `../overlay`. */
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { packageRoot } from '../../../../base/package-root.ts'
 
@@ -66,6 +66,9 @@ const edits: Readonly<Record<string, readonly Edit[]>> = {
   'runtime/mfinal.go': [skip('func SetFinalizer(obj any, finalizer any)')],
   'runtime/mcleanup.go': [skip('func AddCleanup[T, S any](ptr *T, cleanup func(S), arg S) Cleanup', 'Cleanup{}')],
 
+  // A response gets the stack of its handler.
+  'net/http/server.go': [begin('func (w *response) WriteHeader(code int)', 'noteResponse()')],
+
   // A stack grows slowly in WebAssembly, and each goroutine of net/http would need that.
   'runtime/stack.go': [
     ['var startingStackSize uint32 = fixedStack', 'var startingStackSize uint32 = 16 << 10'],
@@ -83,9 +86,9 @@ export function editedLibrary(source: string): Map<string, string> {
     join(source, file),
     own.reduce((text, edit) => edited(text, edit, file), readFileSync(join(source, file), 'utf8')),
   ])
-  const added = ['runtime', 'sync', 'syscall', 'time'].map((name): [string, string] => [
+  const added = ['net/http', 'runtime', 'sync', 'syscall', 'time'].map((name): [string, string] => [
     join(source, name, 'faultline.go'),
-    overlayFile(`${name}.go`),
+    overlayFile(`${basename(name)}.go`),
   ])
   return new Map([...changed, ...added])
 }

@@ -1,6 +1,7 @@
 /** What Linux keeps for one process besides its open files: its sockets and pipes, and the events that it has not seen yet. */
 import assert from 'node:assert/strict'
 import { constants } from 'node:os'
+import type { Stack } from '../../../../interfaces/stacks.ts'
 import type { Process } from '../../guest/process.ts'
 import type { Memory } from './memory.ts'
 
@@ -54,6 +55,8 @@ export class Kernel {
   readonly cleanups = new Set<() => void>()
   /** The goroutine that makes the current system call. */
   caller = 0
+  /** By goroutine: where its handler has begun a response. It lasts until the goroutine reads or closes a socket. */
+  readonly responders = new Map<number, Stack | undefined>()
   readonly #resume: () => void
   readonly #results = new Map<number, number>()
   readonly #events: { readonly kind: number; readonly target: Channel | number }[] = []

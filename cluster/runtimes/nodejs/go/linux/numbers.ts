@@ -98,6 +98,8 @@ export const callNumbers = {
   openat2: 437,
   faccessat2: 439,
   fchmodat2: 452,
+  /** See `../overlay/http.go`. */
+  respond: 1000,
 }
 
 export type CallName = keyof typeof callNumbers

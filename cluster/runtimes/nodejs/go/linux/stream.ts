@@ -1,4 +1,5 @@
 /** A socket of TCP, or a Unix socket, on the simulated network. */
+import type { Stack } from '../../../../interfaces/stacks.ts'
 import { dial, noteRead, send } from '../../guest/connections.ts'
 import type { Address, Binding } from '../../machine/listeners.ts'
 import type { Socket } from '../../machine/socket.ts'
@@ -39,6 +40,10 @@ export class Stream extends Channel {
 
   get remote(): Address | undefined {
     return this.#isConnected ? this.#socket?.remote : undefined
+  }
+
+  get responder(): Stack | undefined {
+    return this.#kernel.responders.get(this.#kernel.caller)
   }
 
   listen(binding: Binding): number {
@@ -87,6 +92,7 @@ export class Stream extends Channel {
   }
 
   read(into: Buffer): number {
+    this.#kernel.responders.delete(this.#kernel.caller)
     const socket = this.#socket
     if (socket === undefined) return failure('ENOTCONN')
     if (this.#unread.length === 0) {
@@ -136,7 +142,8 @@ export class Stream extends Channel {
   }
 
   close(): void {
-    const { cleanups, self } = this.#kernel
+    const { caller, cleanups, responders, self } = this.#kernel
+    responders.delete(caller)
     this.#stopListening?.()
     this.#stopListening = undefined
     for (const waiting of this.#backlog.splice(0)) waiting.#socket?.close(true)

@@ -3,6 +3,7 @@ import { constants } from 'node:os'
 import { hostnameOf } from '../../guest/dns.ts'
 import { exited, type Process } from '../../guest/process.ts'
 import { refuse } from '../../guest/refusals.ts'
+import { StackTaker } from '../../guest/stack-taker.ts'
 import { bootedUs, wallUs } from '../../guest/time.ts'
 import { descriptorCalls } from './descriptor-calls.ts'
 import { fileCalls } from './file-calls.ts'
@@ -76,6 +77,7 @@ const processCalls = {
     else kernel.raise(signal)
     return 0
   },
+  respond: ({ caller, responders }) => succeed(StackTaker.active && responders.set(caller, StackTaker.active.stack())),
   clone: refused('starts a child process'),
   clone3: refused('starts a child process'),
   execve: refused('starts a child process'),
