@@ -48,10 +48,15 @@ test('a failure names its disk event, and says that its plan passes without the 
   const plan = planOf('failed-sync-repeated')
   const system = { ...plan.system, name: join(import.meta.dirname, 'kv.yaml') }
   const { outcome } = await simulateToStore(checkedPlan({ ...plan, system }, { mode: 'sim' }))
-  const { clues, trail } = headlineOf(outcome)
+  const { clues, faults, trail } = headlineOf(outcome)
   expect(clues).toContainEqual({ text: 'The same plan passes without its disk faults (disk:sync).' })
-  expect(trailLines(trail).slice(1, 4)).toEqual([
-    expect.stringMatching(/gets EIO from the sync of \d+ bytes at [\d,]+ of log-\d+$/),
+  expect(faults).toContainEqual(expect.stringContaining('gets EIO from the sync'))
+  expect(
+    trailLines(trail)
+      .filter((line) => /EIO|loses power, and/.test(line))
+      .slice(0, 3),
+  ).toEqual([
+    expect.stringMatching(/gets EIO from the sync of \d+ bytes at [\d,]+ of log-\d+/),
     expect.stringContaining('logs: cannot sync the log, trying again'),
     expect.stringMatching(/loses power, and with it \d+ bytes at [\d,]+ of log-\d+, whose sync had failed/),
   ])

@@ -1,7 +1,18 @@
 /** Compares each cell and row of a trail with what the witness has seen. A `?` claims nothing, and is always right. */
 import { isDeepStrictEqual } from 'node:util'
 import { simulatedLines } from '../../controller/run/judge/log-errors.ts'
-import type { Cell, Copy, MessageRow, RequestSubject, Row, ValueSubject, View } from '../../results/store/trail.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import type { Clues } from '../../results/store/clues.ts'
+import type {
+  Cell,
+  Copy,
+  ListedFault,
+  MessageRow,
+  RequestSubject,
+  Row,
+  ValueSubject,
+  View,
+} from '../../results/store/trail.ts'
 import { acceptedBy, appendOf, bodyOf, countIn, logsIn, type Sought } from './formats.fixture.ts'
 import type { Seen, Step, Witnessed } from './witness.fixture.ts'
 
@@ -17,6 +28,58 @@ export function falsehoodsIn(view: View, sought: Sought, seen: Witnessed): strin
     ...(isTrueHeading ? [] : [JSON.stringify({ ...view, rows: undefined, copies: undefined })]),
     ...(view.type === 'value' ? view.copies.flatMap((copy) => falseCells(copy, view, sought, seen)) : []),
   ]
+}
+
+/** Returns the deaths, restarts, disk hits and changes of members between the rows that the trail neither shows nor counts. */
+export function gapsIn({ trail = [] }: Clues, { run }: Witnessed): string[] {
+  const rows = trail.flatMap((view) => view.rows)
+  const [first] = trail
+  const timesUs = rows.map(({ timeUs }) => timeUs)
+  const events = run.events
+    .filter(({ timeUs }) => Math.min(...timesUs) < timeUs && timeUs < Math.max(...timesUs))
+    .flatMap((event) => {
+      const hasLostNothing =
+        event.type === 'disk-hit' &&
+        event.effect === 'power-cut' &&
+        (event.keptBytes ?? 0) >= (event.askedBytes ?? Infinity)
+      const isOfLife = ['node-dead', 'node-started', 'disk-hit', 'member'].includes(event.type)
+      return isOfLife && !hasLostNothing && 'node' in event && event.timeUs > 0 ? event : []
+    })
+    .filter(({ node }) => first?.type !== 'crash' || !first.isAtStart || node === first.node)
+  const typeOf = (row: Row): string =>
+    row.type === 'event' ? row.event.type : row.type === 'start' ? 'node-started' : row.type
+  const kinds: Record<string, string> = {
+    'node-dead': 'death',
+    'node-started': 'restart',
+    'disk-hit': 'hit',
+    member: 'member',
+  }
+  const interludes = trail.flatMap((view) => (view.type === 'between' ? view.interludes : []))
+  const missing = events.filter(
+    ({ node, timeUs, type }) => !rows.some((row) => row.node === node && row.timeUs === timeUs && typeOf(row) === type),
+  )
+  return [...Map.groupBy(missing, ({ node, type }) => `${node} ${kinds[type]}`)].flatMap(([kind, same]) =>
+    interludes.some(({ count, node, type }) => `${node} ${type}` === kind && count >= same.length)
+      ? []
+      : same.map((event) => JSON.stringify(event)),
+  )
+}
+
+/** Returns the lines of the list of faults that the evidence or the events refute. */
+export function falseFaultsIn({ faults: list }: Clues, { run }: Witnessed): string[] {
+  if (list === undefined) return []
+  const { faults, hits, toUs, total } = list
+  const begun = run.evidence.filter(({ beganUs = Infinity }) => beganUs <= toUs)
+  const isListed = (fault: ListedFault, { beganUs, endedUs = Infinity, planned, resolved }: FaultEvidence): boolean =>
+    fault.name === planned.fault &&
+    fault.fromUs === beganUs &&
+    fault.target === resolved?.text &&
+    (fault.toUs === undefined ? endedUs > toUs : fault.toUs === endedUs)
+  return [
+    ...faults.filter((fault) => !begun.some((each) => isListed(fault, each))),
+    ...hits.filter((hit) => hit.timeUs > toUs || !run.events.some((event) => isDeepStrictEqual(event, hit))),
+    ...(total < faults.length || total > begun.length ? [{ total }] : []),
+  ].map((each) => JSON.stringify(each))
 }
 
 /** When something has certainly happened, and further times that a cell may name. */
@@ -142,7 +205,10 @@ function isTrueRow(row: Row, sought: Sought, seen: Witnessed): boolean {
     case 'received':
       return withId(row.messageId, seen).some((message) => isTrueMessage(row, message, sought, seen))
     case 'response':
-      return seen.messages.some(({ from, to, sentUs }) => from === node && to === 'clients' && sentUs === timeUs)
+      return (
+        seen.messages.some(({ from, to, sentUs }) => from === node && to === 'clients' && sentUs === timeUs) &&
+        seen.run.history.some((each) => each.type !== 'invoke' && each.timeUs === row.returnUs)
+      )
     case 'event':
       return events.some((event) => event.type === row.event.type && event.timeUs === timeUs)
     case 'disk-hit':

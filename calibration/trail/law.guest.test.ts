@@ -5,9 +5,10 @@ import { expect, test } from 'vitest'
 import { readPlan } from '../../controller/planning/inputs/read-plan.ts'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
+import type { Clues } from '../../results/store/clues.ts'
 import type { Copy, View } from '../../results/store/trail.ts'
 import type { Sought } from './formats.fixture.ts'
-import { falsehoodsIn } from './law.fixture.ts'
+import { falseFaultsIn, falsehoodsIn, gapsIn } from './law.fixture.ts'
 import { witnessed } from './machines.fixture.ts'
 import type { Witnessed } from './witness.fixture.ts'
 
@@ -45,6 +46,14 @@ function viewsOf({ run }: Witnessed): { view: View; sought: Sought }[] {
   })
 }
 
+function cluesOf({ run }: Witnessed): Clues[] {
+  return (run.outcome.problems ?? []).flatMap(({ origin }) => origin?.clues ?? [])
+}
+
+function falseLivesOf(seen: Witnessed): string[] {
+  return cluesOf(seen).flatMap((clues) => [...gapsIn(clues, seen), ...falseFaultsIn(clues, seen)])
+}
+
 /** Each copy of a view has one wrong time, or a dash in the place of a fact. */
 function mutantsOf(view: View): View[] {
   const ofRows = view.rows.map((row, at) => ({ ...view, rows: view.rows.with(at, { ...row, timeUs: row.timeUs + 1 }) }))
@@ -76,10 +85,25 @@ test.for<[string, () => Plan[]]>([
   const seen = await witnessed(inWorld(plans()[0]!, 0))
   const views = viewsOf(seen)
   expect(views.map(({ view }) => view.type)).toContain('value')
+  expect(falseLivesOf(seen)).toEqual([])
   for (const { view, sought } of views) {
     expect(falsehoodsIn(view, sought, seen)).toEqual([])
     expect(mutantsOf(view).filter((mutant) => falsehoodsIn(mutant, sought, seen).length === 0)).toEqual([])
   }
+})
+
+test('the faults and the lives of a failed sync are true and complete, and the law misses a removed row', {
+  tags: ['slow'],
+}, async () => {
+  const seen = await witnessed(inWorld(stored('calibration/pipelined/plans/failed-sync-repeated.json')[0]!, 0))
+  const clues = cluesOf(seen)[0]!
+  expect(clues.faults?.hits).not.toEqual([])
+  expect(falseLivesOf(seen)).toEqual([])
+  expect(viewsOf(seen).flatMap(({ view, sought }) => falsehoodsIn(view, sought, seen))).toEqual([])
+  const trail = clues.trail!.map((view) => ({ ...view, rows: view.rows.filter(({ type }) => type !== 'event') }))
+  expect(gapsIn({ ...clues, trail }, seen)).not.toEqual([])
+  const faults = clues.faults!.faults.map((fault) => ({ ...fault, fromUs: fault.fromUs + 1 }))
+  expect(falseFaultsIn({ ...clues, faults: { ...clues.faults!, faults } }, seen)).toHaveLength(faults.length)
 })
 
 test('an entry of a term with two leaders is not taken for its rival', { tags: ['slow'] }, async () => {
@@ -114,7 +138,7 @@ test('the trails of 200 failed runs are true', { tags: ['long'], timeout: 3_000_
     const seen = await witnessed(plan)
     const views = viewsOf(seen)
     const falsehoods = views.flatMap(({ view, sought }) => falsehoodsIn(view, sought, seen))
-    expect.soft(falsehoods, name).toEqual([])
+    expect.soft([...falsehoods, ...falseLivesOf(seen)], name).toEqual([])
     const tables = views.flatMap(({ view }) => (view.type === 'value' ? view : []))
     const cells = tables.flatMap(({ copies }) => copies).flatMap(({ node, ...others }) => Object.values(others))
     counts.failures += Number(views.length > 0)

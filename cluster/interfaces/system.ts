@@ -11,6 +11,7 @@ import type { Delivery, NodeId, Reply, Request, Response } from './operation.ts'
 import type { RaftFacts } from './raft-facts.ts'
 import type { Stack } from './stacks.ts'
 import type { SystemEvent } from './system-event.ts'
+import type { TracedCall } from './tape.ts'
 import type { NodeStacks } from './waiting.ts'
 
 export type { NodeId }
@@ -228,6 +229,8 @@ export interface System {
   messageCounts?(): MessageCounts | undefined
   /** Audits what the nodes have recorded about themselves. `startUs` becomes time 0. */
   audited?(startUs?: number): AuditResult
+  /** The calls on the files of the nodes that `strace` has shown. Also works after `stop`. */
+  traced?(): readonly TracedCall[]
   /** The mistakes in the setup that the nodes have shown, such as the lookup of an unknown host. Also works after `stop`. */
   setupWarnings?(): readonly string[]
   /** For a Raft library in the host, the optional functions that are not connected. Also works after `stop`. */

@@ -26,6 +26,8 @@ export interface Tape {
   }): ClientExchange | undefined
   /** In order. Absent unless the runtime has seen every call on the files of the nodes. */
   readonly disk?: readonly DiskStep[] | undefined
+  /** In order for each node. Only real processes have it, in runs with power cuts. */
+  readonly traced?: readonly TracedCall[] | undefined
 }
 
 export interface Ends {
@@ -52,8 +54,8 @@ export function since(startUs: number, { timeUs, order }: Instant): Instant {
   return { timeUs: timeUs - startUs, order }
 }
 
-/** The part of a tape that only a simulation has, on the simulation's clock. */
-export type NodeTape = Pick<Tape, 'exchangeOf' | 'disk'>
+/** The part of a tape that comes from the runtime, on the runtime's clock. */
+export type NodeTape = Pick<Tape, 'exchangeOf' | 'disk' | 'traced'>
 
 export interface TapedMessage {
   readonly id: number
@@ -116,6 +118,19 @@ export interface DiskState {
   readonly cause: 'start' | 'power-cut' | 'wipe' | 'corruption' | 'other'
   readonly files: readonly { readonly path: string; readonly inode: number; readonly bytes: Uint8Array }[]
 }
+
+/** What `strace` has shown of the files of a node. A call ran from `began` to `at`. */
+export type TracedCall = { readonly node: NodeId; readonly began: Instant; readonly at: Instant } & (
+  | { readonly type: 'write'; readonly path: string; readonly size: number; readonly bytes: Uint8Array }
+  | { readonly type: 'sync'; readonly path: string }
+  /** A file with this last component was renamed, truncated or removed. */
+  | { readonly type: 'change'; readonly name: string }
+  /** In this period, the node may have done anything to its files without a call on the tape. */
+  | { readonly type: 'gap' }
+)
+
+/** Of a long write, `bytes` are only the first ones. */
+export type TracedWrite = Extract<TracedCall, { type: 'write' }>
 
 /** A tape has no `disk` if its steps need more memory than this. */
 export const diskBytesAtMost = 256 * 2 ** 20

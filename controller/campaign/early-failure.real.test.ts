@@ -83,7 +83,7 @@ test('an anomaly is printed before its run ends, and the printed plan repeats th
     /^seed \S+ failed at \S+ s \(not yet repeated\): .*-7.*\n(0 runs, 1 failed.*\n)*seed \S+ +illegal/m,
   )
   expect(out).not.toContain('not stored')
-  expect(out).toMatch(/^ +[\d.]+ +n1 responds +\[.*store.cjs:\d+\]$/m)
+  expect(out).toMatch(/^ +[\d.]+ +n1 responds.* \[.*store.cjs:\d+\]$/m)
   expect(stored.outcome?.recovery?.servedMs).toBeDefined()
   const plan = readPlan(/repeat +npx faultline simulate --plan (\S+)/.exec(out)![1]!, { mode: 'sim', set: {} })
   expect((await runSimulated(plan)).digest).toBe(stored.environment.fingerprint)

@@ -52,7 +52,9 @@ export interface TestFailure {
   readonly test?: TestName & { readonly aim: string }
   /** The example and the cause. Further lines are the clues, and the end of a crashed node's log. */
   readonly details: string
-  /** The test, the code with a role, the store's new errors, and what the failure needs. */
+  /** A heading, and the faults that had hit the nodes. Empty if none had. */
+  readonly faults: readonly string[]
+  /** The code with a role, the store's new errors, and what the failure needs. */
   readonly clues: readonly string[]
   /** The hints of the audit about its messages, and the usual mistakes behind its broken rule. */
   readonly advice: readonly string[]

@@ -38,7 +38,7 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
       races: recording.races,
       inside: {
         traffic: run.traffic.recorder.traffic(originUs),
-        tape: run.traffic.tape(originUs),
+        tape: run.traffic.tape(originUs, () => ({ exchangeOf: () => undefined, traced: run.nodes.system.traced?.() })),
         logLines: recording.logLines,
         stackSamples: recording.stackSamples,
       },

@@ -112,6 +112,7 @@ function onHistoryClock(tape: NodeTape | undefined, startUs: number): NodeTape {
       at: since(startUs, step.at),
       ...(step.type === 'sync' && { began: since(startUs, step.began) }),
     })),
+    traced: tape?.traced?.map((call) => ({ ...call, began: since(startUs, call.began), at: since(startUs, call.at) })),
   }
 }
 

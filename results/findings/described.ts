@@ -1,5 +1,4 @@
 /** One finding as the screen of a campaign and `test --json` describe it. Its report begins with the same headline. */
-import { testLine } from '../headline/exposing-test.ts'
 import { headlineOf } from '../headline/headline.ts'
 import { trailLines } from '../headline/trail.ts'
 import { type ExposingTest, outcomes } from '../store/outcome.ts'
@@ -13,7 +12,8 @@ export interface Described {
   readonly sentences: string
   /** Absent if its run is gone, or had faults at fixed times. */
   readonly test: ExposingTest | undefined
-  /** These four are as in `Headline`. */
+  /** These five are as in `Headline`. */
+  readonly faults: readonly string[]
   readonly clues: readonly string[]
   readonly advice: readonly string[]
   readonly output: readonly string[]
@@ -25,14 +25,13 @@ export function described(row: FindingRow): Described {
   const [sentences = '', ...kept] = detailsOf(row).split('\n')
   const outcome = shownOutcome(row)
   const headline = outcome && headlineOf(outcome)
-  const { advice = [], output = [], trail = [] } = headline ?? {}
-  const calm = headline?.test ? undefined : calmTestOf(row)
-  const clues = [...(calm ? [testLine(calm)] : []), ...(headline?.clues.map(({ text }) => text) ?? kept)]
+  const { advice = [], faults = [], output = [], trail = [] } = headline ?? {}
   return {
     title: findingTitle(row),
     sentences,
-    test: headline?.test ?? calm,
-    clues,
+    test: headline?.test ?? calmTestOf(row),
+    faults,
+    clues: headline?.clues.map(({ text }) => text) ?? kept,
     advice,
     output,
     trail: trailLines(trail),

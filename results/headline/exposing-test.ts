@@ -6,12 +6,15 @@ import { plural } from '../format/figures.ts'
 import type { ExposingTest } from '../store/outcome.ts'
 
 /** `Test sleeper: a paused leader resumes in isolation, after its successor has acknowledged writes.` */
-export function testLine(test: ExposingTest): string {
+export function testLines(test: ExposingTest | undefined): string[] {
+  if (test === undefined) return []
   const { earlierTests } = test
   const aim = aimOf(test)
   const named = `Test ${testTitle(test)}${aim && `: ${aim}`}.`
-  if (earlierTests === undefined) return named
-  return `${named} It followed ${plural(earlierTests, 'other test')} on the same cluster, which may have done the damage.`
+  if (earlierTests === undefined) return [named]
+  return [
+    `${named} It followed ${plural(earlierTests, 'other test')} on the same cluster, which may have done the damage.`,
+  ]
 }
 
 /** Empty for a fault that the user has written, and for the steps of a handwritten plan. */

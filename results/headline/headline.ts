@@ -1,5 +1,5 @@
 /**
- * The top of every report: the title, the example, the cause, the clues, the advice and the trail. It is made from the stored
+ * The top of every report: the title, the test, the faults, the example, the cause, the clues, the advice and the trail. It is made from the stored
  * outcome alone, so the terminal, `test --json`, the pages and all summaries agree.
  */
 
@@ -10,8 +10,9 @@ import { isMembershipRule, logHeading, type Problem } from '../store/problems.ts
 import type { Trail } from '../store/trail.ts'
 import { adviceOf } from './advice.ts'
 import { type ClueLine, clueLines } from './clues.ts'
-import { testLine } from './exposing-test.ts'
+import { testLines } from './exposing-test.ts'
 import { payloadLines } from './payloads.ts'
+import { faultLines } from './trail.ts'
 
 export interface Headline {
   /** The name and the damage, short enough for a table cell: `Lost writes: 12 of 210 acknowledged appends (5.71 %)`. */
@@ -22,9 +23,10 @@ export interface Headline {
   readonly cause: string
   /** As in the outcome. */
   readonly isCircumstantial?: true
-  /** The first clue says this in words. */
   readonly test?: ExposingTest
-  /** The test, the code with a role, the store's new errors, and whether the failure needs payloads or a disk fault. */
+  /** A heading and the faults that had hit the nodes. Empty if none had, or the run has no trail. */
+  readonly faults: readonly string[]
+  /** The code with a role, the store's new errors, and whether the failure needs payloads or a disk fault. */
   readonly clues: readonly ClueLine[]
   /** The hints of the audit about its messages, and the usual mistakes behind its broken rule. */
   readonly advice: readonly string[]
@@ -64,6 +66,7 @@ export function headlineOf(judged: Judged | undefined): Headline {
       title: 'Unfinished run',
       example: 'The run ended before its history was checked.',
       cause: '',
+      faults: [],
       clues: [],
       advice: [],
       trail: [],
@@ -83,11 +86,8 @@ export function headlineOf(judged: Judged | undefined): Headline {
     cause: why,
     ...(judged.isCircumstantial && { isCircumstantial: true }),
     ...(problem?.test && { test: problem.test }),
-    clues: [
-      ...(problem?.test ? [{ text: testLine(problem.test) }] : []),
-      ...clueLines(judged.clues),
-      ...needLines(judged).map((text) => ({ text })),
-    ],
+    faults: faultLines(judged.clues?.faults),
+    clues: [...clueLines(judged.clues), ...needLines(judged).map((text) => ({ text }))],
     advice: adviceOf(judged),
     trail: judged.clues?.trail ?? [],
     output,
@@ -142,8 +142,9 @@ export function warningText(warning: Warning): string {
 }
 
 /** The lines of a headline between its title and its trail. */
-export function linesBelowTitle({ example, cause, clues, advice, output }: Headline): string[] {
-  return [example, cause, ...clues.map(({ text }) => `  ${text}`), ...advice, ...output].filter((line) => line !== '')
+export function linesBelowTitle({ test, faults, example, cause, clues, advice, output }: Headline): string[] {
+  const details = [example, cause, ...clues.map(({ text }) => `  ${text}`), ...advice, ...output]
+  return [...testLines(test), ...faults, ...details].filter((line) => line !== '')
 }
 
 /** The field `example` of a summary. The sentence that introduces a log stays in its first line. */
@@ -162,10 +163,10 @@ export interface StoredHeadline {
   readonly problemName?: string | undefined
 }
 
-/** A campaign stores and prints many of these, so they have no trail and no advice. */
+/** A campaign stores and prints many of these, so they have no faults, no trail and no advice. */
 export function storedHeadlineOf(judged: Judged): StoredHeadline {
-  const { title, example, cause, clues, output } = headlineOf(judged)
-  const lines = [...clues.map(({ text }) => text), ...output]
+  const { title, test, example, cause, clues, output } = headlineOf(judged)
+  const lines = [...testLines(test), ...clues.map(({ text }) => text), ...output]
   const textOf = (...sentences: string[]): string =>
     [sentences.filter((part) => part !== '').join(' '), ...lines].join('\n').trimEnd()
   const problemName = headlineProblem(judged)?.name

@@ -1,11 +1,13 @@
 /** Writes the trail of a failure, line by line, for the terminal and the pages. */
 
+import type { MemberState } from '../../cluster/interfaces/members.ts'
 import { ruleNamed } from '../../cluster/messages/audit/rules/rules.ts'
 import { count, duration, plural, inSeconds as time } from '../format/figures.ts'
 import { hitText } from '../store/describe-event.ts'
 import type {
   CallRow,
   Copy,
+  FaultList,
   Interlude,
   MessageRow,
   NodeEvent,
@@ -59,6 +61,23 @@ export function trailLines(trail: Trail): string[] {
   })
 }
 
+/** A heading, and one line for each fault and for the first hit of a disk fault. */
+export function faultLines(list: FaultList | undefined): string[] {
+  if (list === undefined) return []
+  const { faults, hits, total, toUs } = list
+  const lines = [
+    ...faults.map(({ effect, fromUs, name, target, toUs: endUs, unconfirmed }) => ({
+      fromUs,
+      when: `${time(fromUs)} ${endUs === undefined ? 'on' : `to ${time(endUs)}`}`,
+      text: [`${name}: ${target}`, effect, unconfirmed && `unconfirmed: ${unconfirmed}`].filter(Boolean).join('; '),
+    })),
+    ...hits.map((hit) => ({ fromUs: hit.timeUs, when: time(hit.timeUs), text: `${hit.node} ${hitText(hit)}` })),
+  ].sort((a, b) => a.fromUs - b.fromUs)
+  const width = Math.max(...lines.map(({ when }) => when.length))
+  const part = faults.length < total ? ` (${faults.length} of ${count(total)}; the report has all)` : ''
+  return [`Faults until ${time(toUs)}${part}:`, ...lines.map(({ text, when }) => `  ${when.padEnd(width)}  ${text}`)]
+}
+
 /** A message that took longer shows the time of its other end too. */
 const promptUs = 20_000
 
@@ -83,8 +102,8 @@ function headingOf(view: View): string {
       return view.isAtStart
         ? `${view.node} crashed during its start:`
         : `The last work of ${view.node} before its crash:`
-    case 'disk':
-      return 'What faults did to the disks:'
+    case 'lives':
+      return 'What faults did to the nodes:'
     case 'between':
       return `Between these rows, ${view.interludes.map(interludeText).join('; ')}.`
     case 'stall':
@@ -98,7 +117,12 @@ function headingOf(view: View): string {
 
 function interludeText({ count: times, node, path = 'files', timesUs, type }: Interlude): string {
   const what = {
+    death: 'died at',
     restart: 'restarted at',
+    pause: 'was paused or resumed at',
+    clock: 'had its clock changed at',
+    hit: 'had a disk fault at',
+    member: 'was removed, wiped or added at',
     truncation: `truncated ${path} at`,
     leader: 'had become leader by',
     transfer: 'handed the leadership over at',
@@ -108,10 +132,13 @@ function interludeText({ count: times, node, path = 'files', timesUs, type }: In
   return `${node} ${what} ${[first, ...omitted, ...later].join(', ')}`
 }
 
-/** The sentences above a trail have the times of the clients, so the heading gives both if they differ. */
+/** The sentences above a trail have the times of the clients, so the trail gives both if they differ. */
+function clientTime({ timeUs, returnUs = timeUs }: { timeUs: number; returnUs?: number | undefined }): string {
+  return time(returnUs) === time(timeUs) ? '' : ` (its client had that at ${time(returnUs)})`
+}
+
 function valueHeading({ entries, returnUs, toUs, value, write }: ValueSubject): string {
-  const [sent, received] = [time(write.timeUs), time(returnUs ?? write.timeUs)]
-  const at = `${write.node} at ${sent}${received === sent ? '' : ` (its client had that at ${received})`}`
+  const at = `${write.node} at ${time(write.timeUs)}${clientTime({ ...write, returnUs })}`
   const result = {
     ok: `acknowledged by ${at}`,
     fail: `refused by ${at}`,
@@ -215,7 +242,7 @@ function rowText(row: Row): string {
     case 'event':
       return eventText(row.event)
     case 'response':
-      return 'responds'
+      return `responds${clientTime(row)}`
     default:
       return `${row.type === 'log' ? 'logs: ' : ''}${row.text}`
   }
@@ -274,17 +301,26 @@ function hasValue(times: number): string {
   return `has the value${times > 1 ? ` ${times}×` : ''}`
 }
 
-function callText({ call, offset = 0, path, size = 0, text }: CallRow): string {
+function callText({ call, offset, path, size = 0, text }: CallRow): string {
   return {
     create: `creates ${path}`,
     read: `reads ${path}`,
-    write: `writes ${plural(size, 'byte')} at ${count(offset)} of ${path}: ${text}`,
+    write: `writes ${plural(size, 'byte')} ${offset === undefined ? 'to' : `at ${count(offset)} of`} ${path}: ${text}`,
     truncate: `truncates ${path} to ${plural(size, 'byte')}`,
     rename: `renames ${path} to ${text}`,
     remove: `removes ${path}`,
     sync: `syncs ${path === '.' ? 'its directory' : path}`,
     error: `gets ${text} on ${path}`,
   }[call]
+}
+
+const memberStates: Readonly<Record<MemberState, string>> = {
+  member: 'is a member',
+  leaving: 'may no longer be a member',
+  removed: 'is no longer a member',
+  wiped: 'is no member, and has no data',
+  joining: 'may be a new member',
+  learner: 'is a member without a vote',
 }
 
 function eventText(event: NodeEvent): string {
@@ -305,7 +341,7 @@ function eventText(event: NodeEvent): string {
     case 'clock-reset':
       return `has its clock corrected by ${signed(event.jumpedUs)}`
     case 'member':
-      return `has the member state "${event.state}"`
+      return `${memberStates[event.state]}${event.why && ` (${event.why})`}`
     case 'leadership-transferred':
       return `has handed the leadership to ${event.to}`
     default:

@@ -5,11 +5,13 @@ import type { Stack, StruckCall } from '../../cluster/interfaces/stacks.ts'
 import type { QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { Rejection } from '../../cluster/interfaces/wire.ts'
 import type { Answer, Range } from '../../cluster/messages/record/flows.ts'
-import type { Trail } from './trail.ts'
+import type { FaultList, Trail } from './trail.ts'
 
 export interface Clues {
   /** Absent if it has no rows, or was not recorded. */
   readonly trail?: Trail
+  /** Absent without a trail, or if no fault had hit. */
+  readonly faults?: FaultList
   readonly standstill?: Standstill
   readonly votes?: Votes
   readonly handling?: Handling

@@ -9,7 +9,7 @@ import type { DiskState, FileCall } from '../../cluster/interfaces/tape.ts'
 
 export type Trail = readonly View[]
 
-/** A heading, a line of the table of a value, and a row each take one line. */
+/** For the headings, the tables and the rows that the views choose. The lives of the nodes add further rows. */
 export const trailLinesAtMost = 20
 
 /** The rows are in order of time. */
@@ -22,17 +22,37 @@ export type Subject =
   | { readonly type: 'crash'; readonly node: string; readonly isAtStart: boolean; readonly isRunaway?: true }
   | { readonly type: 'storm'; readonly node: string }
   | { readonly type: 'stall'; readonly toUs: number }
-  /** The last disk fault or power cut that hit the files of the failure. */
-  | { readonly type: 'disk' }
+  /** No other view fits the failure. */
+  | { readonly type: 'lives' }
   /** It has no rows. */
   | { readonly type: 'between'; readonly interludes: readonly Interlude[] }
   /** The run has no messages, so the rows are operations and the lives of their nodes. */
   | { readonly type: 'unrecorded'; readonly hasPeers: boolean }
 
-/** The events of one kind at one node that lie between the rows of a trail. */
+/** The faults that had hit the nodes of a failure by `toUs`. */
+export interface FaultList {
+  readonly toUs: number
+  /** In order of time. They may be fewer than `total`. */
+  readonly faults: readonly ListedFault[]
+  readonly total: number
+  /** The first hit of each of the last disk faults. */
+  readonly hits: readonly Extract<SystemEvent, { type: 'disk-hit' }>[]
+}
+
+/** `target`, `effect` and `unconfirmed` are in the words of the fault. `toUs` is absent if it outlasted the failure. */
+export interface ListedFault {
+  readonly name: string
+  readonly fromUs: number
+  readonly toUs?: number
+  readonly target: string
+  readonly effect?: string
+  readonly unconfirmed?: string
+}
+
+/** The events of one kind at one node that lie between the rows of a trail, and have no row. */
 export interface Interlude {
   /** `leader`: it was first seen to lead a term. `transfer`: it has handed the leadership over. */
-  readonly type: 'restart' | 'truncation' | 'leader' | 'transfer'
+  readonly type: 'death' | 'restart' | 'pause' | 'clock' | 'hit' | 'member' | 'truncation' | 'leader' | 'transfer'
   readonly node: string
   readonly count: number
   /** All of them, or the first and the last ones. */
@@ -123,7 +143,8 @@ export type Row = { readonly timeUs: number; readonly node: string; readonly sta
       readonly unread?: readonly string[]
     }
   | { readonly type: 'event'; readonly event: NodeEvent }
-  | { readonly type: 'response' }
+  /** `returnUs` is when the client had it. */
+  | { readonly type: 'response'; readonly returnUs?: number }
   /** `text` is an operation with its result, or a line of the node's log. */
   | { readonly type: 'operation' | 'log'; readonly text: string }
 )
@@ -156,6 +177,7 @@ export interface CallRow {
   readonly path: string
   /** The bytes that were written, or that a truncation left. */
   readonly size?: number
+  /** Absent on real processes. */
   readonly offset?: number
   /** The start of the written bytes, the new name, or the call that failed with its code. */
   readonly text?: string

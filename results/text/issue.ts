@@ -15,6 +15,7 @@ import { confirmationText, sizeOf, symptomsText } from '../findings/rows.ts'
 import { count, moment, plural, share, timestamp } from '../format/figures.ts'
 import { visible } from '../format/html.ts'
 import { quoted } from '../format/shell.ts'
+import { testLines } from '../headline/exposing-test.ts'
 import { headlineOf } from '../headline/headline.ts'
 import { trailLines } from '../headline/trail.ts'
 import { brokeAt, failureOf } from '../store/messages.ts'
@@ -46,7 +47,7 @@ export function issueText(
   const { plan, environment, outcome, events } = run
   const { system } = plan
   const { anomaly } = outcome ?? {}
-  const { title, example, cause, clues, output, trail } = headlineOf(
+  const { title, test, example, cause, clues, output, trail } = headlineOf(
     outcome ?? (finding && { ...finding.example, outcome: finding.outcome }),
   )
   const endUs = endOfRun(run)
@@ -56,6 +57,7 @@ export function issueText(
   const violation = violationLines(outcome ?? {}).slice(1)
   return `${[
     `# ${escapeMarkdown(`[${parse(system.name).name}] ${title}`)}`,
+    ...testLines(test).map(escapeMarkdown),
     escapeMarkdown(example),
     ...(cause === '' ? [] : [escapeMarkdown(cause)]),
     ...[clues.map(({ text }) => text), trailLines(trail), output].flatMap((lines) =>

@@ -214,6 +214,7 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
   const lines = [
     ...explanationOf(shown).split('\n'),
     ...headlineOf(shown).advice,
+    ...headlineOf(shown).faults,
     ...trailLines(shown.clues?.trail ?? []),
     ...printedCode(run.dir, shown.clues),
   ]

@@ -1,4 +1,5 @@
 /** The plans of `faultline test`: those that failed before, the suite, and new seeds if the user gives them time. */
+
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { Campaign } from '../../campaign/campaign.ts'
 import type { EarlierFindings } from '../../campaign/earlier-findings.ts'
@@ -10,6 +11,7 @@ import {
   suiteRuns,
 } from '../../campaign/schedule/planned-runs.ts'
 import { parseSeed, seedText } from '../../planning/inputs/seed.ts'
+import { withoutFaultless } from '../../planning/suite/suite.ts'
 import type { PlannedRuns } from '../../run/parallel/planned-run.ts'
 import type { TestRuns } from '../../run/parallel/test-runs.ts'
 import { type CampaignOptions, planOptionsFrom } from '../options.ts'
@@ -29,11 +31,12 @@ export function plansOf(
   const { faults, for: forMs, workload } = options
   const firstSeed = seedText(parseSeed(options.firstSeed, true))
   const asked = planOptionsFrom({ ...options, seed: firstSeed })
-  const { seed: _seed, faults: _faults, workload: _workload, ...common } = asked
+  const { seed: _seed, faults: _faults, workload: _workload, ...common } = withoutFaultless(asked)
   const open = { firstSeed, forMs, common, workloads: workload ? [workload] : [], faultSets: faults ? [faults] : [] }
   const definition: CampaignDefinition = { campaign: 1, runs: [], open }
   const suite = suiteRuns({ ...asked, isSimulated: mode === 'sim' })
-  const search = mode === 'sim' ? simulatedRuns(asked, Number.POSITIVE_INFINITY) : campaignRuns(definition)
+  const search =
+    mode === 'sim' ? simulatedRuns(withoutFaultless(asked), Number.POSITIVE_INFINITY) : campaignRuns(definition)
   return { suite, search, forMs, firstSeed, definition }
 }
 

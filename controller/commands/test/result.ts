@@ -220,7 +220,7 @@ function again({ isWatched, system, typed }: Asked, purpose: string): NextStep[]
 }
 
 function failureOf(row: FindingRow): TestFailure {
-  const { advice, clues, test, title, trail } = described(row)
+  const { advice, clues, faults, test, title, trail } = described(row)
   const dir = shownDir(row)
   return {
     finding: row.signature,
@@ -228,6 +228,7 @@ function failureOf(row: FindingRow): TestFailure {
     outcome: row.outcome,
     title,
     ...(test && { test: { kind: test.kind, name: test.name, aim: aimOf(test) } }),
+    faults,
     details: detailsOf(row),
     clues,
     advice,

@@ -30,11 +30,11 @@ async function failureOf({ cwd, faultline }: ReturnType<typeof exampleWith>, fla
   const { stdout } = await faultline(`test ./raft.yaml --first-seed v6-1 --jobs 1 --json ${flags}`)
   const { failure, text }: TestResult = JSON.parse(stdout)
   const page = readFileSync(join(cwd, failure!.dir!, 'report.html'), 'utf8')
-  for (const line of [...failure!.clues, ...failure!.advice]) {
+  for (const line of [...failure!.faults, ...failure!.clues, ...failure!.advice]) {
     expect(text).toContain(line)
     expect(page).toContain(html`${line}`.markup)
   }
-  expect(text.split('\n').length).toBeLessThanOrEqual(40)
+  expect(text.split('\n').length).toBeLessThanOrEqual(60)
   return failure!
 }
 
@@ -46,9 +46,9 @@ test('a stall quotes the error that its node keeps logging', { timeout: 300_000 
     request.socket.destroy()
   } else if (request.url === '/vote')`,
   ])
-  const { clues } = await failureOf(project, '--for 5m --time 8 --faults partition:isolate-one')
-  expect(clues[0]).toMatch(/^Test /)
-  expect(clues[1]).toMatch(/^n\d logged at .*: Error: request entity too large$/)
+  const { clues, faults } = await failureOf(project, '--for 5m --time 8 --faults partition:isolate-one')
+  expect(faults.join('\n')).toMatch(/^Faults until .*\n.* partition: /s)
+  expect(clues[0]).toMatch(/^n\d logged at .*: Error: request entity too large$/)
 })
 
 test('a broken rule names its usual mistakes, and keeps the sender of the reply out of its headline', {

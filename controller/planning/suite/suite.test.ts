@@ -121,3 +121,7 @@ test.each<[Given, string]>([
 ])('an unknown name in %j is refused', (given, text) => {
   expect(() => suiteWith(given)).toThrow(text)
 })
+
+test.each(['long-run', 'stable-leader'])('--scenario %s leaves only that test', (name) => {
+  expect(suiteWith({ system: 'raft-kv', scenarios: [name] }).tests.map(testTitle)).toEqual([name])
+})

@@ -6,7 +6,7 @@
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { changes, isExtra, nameIn, parseFault, restartFaults } from '../../../nemesis/registry.ts'
 import { shownScenarioName } from '../../../results/analysis/coverage/scenario-texts.ts'
-import { longRun, stableLeader, type TestName } from '../../../results/analysis/coverage/suite-rows.ts'
+import { isFaultless, longRun, stableLeader, type TestName } from '../../../results/analysis/coverage/suite-rows.ts'
 import { keyRequestsOf } from '../../../workloads/clients/cues.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import type { PlanOptions } from '../inputs/options.ts'
@@ -61,11 +61,14 @@ const notNamed = 'not in --scenario'
 
 /** Throws a `UsageError` for invalid options. `--faults`, `--scenario`, `--workload` and `--nodes` narrow the suite. */
 export function suiteOf(given: PlanOptions): Suite {
-  const ranges = rangesOf(subjectOf(given), given, true)
+  const ranges = rangesOf(subjectOf(given), withoutFaultless(given), true)
   const basis = { ranges, workloads: mainWorkloads(ranges) }
   const scenarios = scenarioTests(basis)
   const workloads = [...workloadTests(basis), ...payloadTests(basis, scenarios)]
-  const faultless = [longRunTest(basis), stableLeaderTest(basis)]
+  const faultless = [longRunTest(basis), stableLeaderTest(basis)].map(
+    (test): Candidate =>
+      given.scenarios?.includes(test.name) === false ? { kind: test.kind, name: test.name, why: notNamed } : test,
+  )
   const all = [...scenarios, ...faultTests(basis), ...workloads, ...sizeTests(basis), ...faultless]
   const hasFailpoints = given.scenarios === undefined && scenarios.some((test) => 'sizes' in test && isTour(test))
   const candidates = hasFailpoints ? all.map(unlessReplaced) : all
@@ -74,6 +77,11 @@ export function suiteOf(given: PlanOptions): Suite {
     tests: candidates.filter((test) => 'sizes' in test),
     inapplicable: candidates.filter((test) => 'why' in test),
   }
+}
+
+/** The options for the planner, which knows only scenarios with faults. */
+export function withoutFaultless(given: PlanOptions): PlanOptions {
+  return given.scenarios ? { ...given, scenarios: given.scenarios.filter((name) => !isFaultless(name)) } : given
 }
 
 /** Whether this is the test that finds the failpoints. The tests that strike them follow from its result. */
@@ -193,13 +201,12 @@ function sizeTests({ ranges }: Basis): Candidate[] {
 
 /** It needs no fault, no cues and only one node. */
 function longRunTest({ ranges }: Basis): Candidate {
-  if (ranges.given.scenarios) return { ...longRun, why: notNamed }
   if (ranges.isExcluded(longRun.name)) return { ...longRun, why: 'vary excludes it' }
   return { ...longRun, setup: 'long-run', sizes: preferred(usualSizes(ranges), { needs: [] }, ranges).slice(0, 1) }
 }
 
 function stableLeaderTest({ ranges }: Basis): Candidate {
-  const why = ranges.given.scenarios ? notNamed : whyNoStableLeader(ranges)
+  const why = whyNoStableLeader(ranges)
   const sizes = preferred(usualSizes(ranges), { needs: [] }, ranges).filter((size) => size > 1)
   if (why !== undefined || sizes.length === 0) return { ...stableLeader, why: why ?? 'it needs several nodes' }
   return { ...stableLeader, setup: 'stable-leader', sizes: sizes.slice(0, 1) }

@@ -83,7 +83,9 @@ describe('a campaign with a known bug', { tags: ['long'] }, () => {
   test('stops at the first failure, prints its seed and cause, and stores it', { tags: ['long'] }, async () => {
     const { code, out } = await campaign
     expect(code).toBe(1)
-    expect(out).toMatch(/^ {2}Stale read from a deposed leader\n {2}.+\. Afterwards c\d .+\. .*n\d.* had been .+\.$/m)
+    expect(out).toMatch(
+      /^ {2}Stale read from a deposed leader\n( {2}Test .*\n)? {2}Faults until .*\n( {4}.*\n)+ {2}.+\. Afterwards c\d .+\. .*n\d.* had been .+\.$/m,
+    )
     const [, runs = '', seed = ''] = first.exec(out) ?? []
     expect(Number(runs)).toBe(Number(seed) - 6) // No run began after it.
     expect(readdirSync(join(cwd, root)).sort()).toEqual([expect.stringMatching(/^\d/), 'findings.json', 'latest'])

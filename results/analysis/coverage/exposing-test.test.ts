@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
-import { testLine } from '../../headline/exposing-test.ts'
+import { testLines } from '../../headline/exposing-test.ts'
 import { validRun } from '../../store/examples.fixture.ts'
 import { exposingTest } from './exposing-test.ts'
 
@@ -17,7 +17,7 @@ function lineAt(seconds: number | undefined, played = list) {
   const plan: Plan = { ...validRun().plan, scenarios: { failoverMs: 500, list: played } }
   const begun = played.map(({ id }, at) => ({ id, timeUs: 2e6 * (at + 1) }))
   const exposing = exposingTest(plan, begun, { timesUs: seconds === undefined ? [] : [seconds * 1e6] })
-  return exposing && testLine(exposing)
+  return testLines(exposing)[0]
 }
 
 test.each([

@@ -50,6 +50,11 @@ export const notRunReasons = {
   waiting: 'its turn had not come',
 } as const
 
+/** `faultline test` takes the names of these tests in `--scenario`, but no other run can play them. */
+export function isFaultless(name: string): boolean {
+  return name === longRun.name || name === stableLeader.name
+}
+
 /** A suite in which a larger share is not reached decides nothing. */
 const mostUnreached = 1 / 5
 

@@ -28,6 +28,7 @@ import {
 import { fateOf, otherKeyOf } from '../records/values.ts'
 import { leadersAt, type Reign, twoLeaders } from '../timeline/reigns.ts'
 import { upgradeOf } from '../timeline/versions.ts'
+import { faultListOf } from '../trail/faults.ts'
 import { trailOf } from '../trail/trail.ts'
 import { quotesOf, seenIn } from './clues/clues.ts'
 import { sourcesOf, wrongResponseOf } from './clues/sources.ts'
@@ -51,8 +52,14 @@ export function originOf(symptom: Symptom, observed: RunRecords): Origin {
   const kind = facts.map(kindOf).find((each) => each !== undefined) ?? 'unknown'
   const seen = seenIn(facts, records)
   const trail = trailOf(records)
+  const faults = faultListOf(trail, records)
   const strikes = strikesOf(records)
-  const { messages, ...found } = { ...seen, ...(trail.length > 0 && { trail }), ...(strikes.length > 0 && { strikes }) }
+  const { messages, ...found } = {
+    ...seen,
+    ...(trail.length > 0 && { trail }),
+    ...(faults && { faults }),
+    ...(strikes.length > 0 && { strikes }),
+  }
   const clues = { ...found, quoted: quotesOf(seen), sources: sourcesOf({ facts, seen, trail }, records) }
   const hasClues = Object.keys(found).length + clues.sources.length > 0
   const actor = actorOf(facts, trail, records)

@@ -1,7 +1,6 @@
-/** The restarts, truncations and changes of the leader that lie between the rows of a trail, and have no row of their own. */
-import type { Interlude, Row, Trail } from '../../store/trail.ts'
+/** Sums up the events between the rows of a trail that have no row: truncations, new leaders, and those without room. */
+import type { Interlude, NodeEvent, Row, Trail } from '../../store/trail.ts'
 import { electionsOf } from '../timeline/reigns.ts'
-import { ofNode } from '../timeline/timeline.ts'
 import { Files } from './evidence/files.ts'
 import type { RunData } from './evidence/messages.ts'
 import { pathText } from './evidence/rows.ts'
@@ -10,14 +9,27 @@ type Event = Pick<Interlude, 'node' | 'path' | 'type'> & { readonly timeUs: numb
 
 const timesAtMost = 3
 
-export function interludesOf(trail: Trail, data: RunData): Interlude[] {
+const interludeTypes: Readonly<Record<NodeEvent['type'], Interlude['type']>> = {
+  'node-dead': 'death',
+  'node-started': 'restart',
+  'node-paused': 'pause',
+  'node-resumed': 'pause',
+  'node-wiped': 'member',
+  member: 'member',
+  'clock-set': 'clock',
+  'clock-reset': 'clock',
+  'leadership-transferred': 'transfer',
+}
+
+export function interludesOf(trail: Trail, omitted: readonly Row[], data: RunData): Interlude[] {
   const rows = trail.flatMap((view) => view.rows)
   const timesUs = [...rows, ...trail.flatMap((view) => (view.type === 'value' ? view.write : []))].map(
     ({ timeUs }) => timeUs,
   )
   const [fromUs, toUs] = [Math.min(...timesUs), Math.max(...timesUs)]
-  const missing = eventsOf(data)
+  const missing = [...leadersOf(data), ...truncationsOf(data)]
     .filter((event) => fromUs < event.timeUs && event.timeUs < toUs && !rows.some((row) => shows(row, event)))
+    .concat(omitted.map((row) => ({ ...row, type: row.type === 'event' ? interludeTypes[row.event.type] : 'hit' })))
     .sort((a, b) => a.timeUs - b.timeUs)
   return [...Map.groupBy(missing, ({ node, type }) => `${node} ${type}`).values()].flatMap(([first, ...later]) => {
     if (first === undefined) return []
@@ -30,23 +42,11 @@ export function interludesOf(trail: Trail, data: RunData): Interlude[] {
   })
 }
 
-function eventsOf(data: RunData): Event[] {
-  const { dead, events, messages, reigns } = data
+function leadersOf({ messages, reigns }: RunData): Event[] {
   const firsts = messages.firstsOfLeaders({ timeUs: Infinity, order: 0 })
   const leaders =
     firsts.length > 0 ? firsts.map(({ from: node, sent: { timeUs } }) => ({ node, timeUs })) : electionsOf(reigns)
-  const starts = events.filter((each) => each.type === 'node-started')
-  const as =
-    (type: Event['type']) =>
-    ({ node, timeUs }: Omit<Event, 'type'>): Event => ({ type, node, timeUs })
-  return [
-    ...starts
-      .filter(({ node, timeUs }) => ofNode(dead, node).some(({ fromUs }) => fromUs <= timeUs))
-      .map(as('restart')),
-    ...events.filter((each) => each.type === 'leadership-transferred').map(as('transfer')),
-    ...leaders.map(as('leader')),
-    ...truncationsOf(data),
-  ]
+  return leaders.map(({ node, timeUs }) => ({ type: 'leader', node, timeUs }))
 }
 
 /** Emptying a file is the usual way to write it again, so only cuts that keep a part count. */
@@ -65,5 +65,5 @@ function truncationsOf({ messages, nodes }: RunData): Event[] {
 function shows(row: Row, { node, timeUs, type }: Event): boolean {
   if (row.node !== node || row.timeUs !== timeUs) return false
   if (type === 'leader') return row.type === 'sent' && row.remark?.type === 'first-of-term'
-  return type === 'truncation' ? row.type === 'call' && row.call === 'truncate' : ['event', 'start'].includes(row.type)
+  return row.type === 'call' && row.call === 'truncate'
 }

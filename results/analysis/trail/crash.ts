@@ -35,11 +35,9 @@ export function crashView(node: string, data: RunData): Draft {
 }
 
 function startRows(node: string, life: { from: Instant; to: Instant }, data: RunData): Draft['rows'] {
-  const earlier = eventRows(data, node, { to: life.from })
-  const deaths = earlier.filter(isDeath)
+  const death = eventRows(data, node, { to: life.from }).find(isDeath)
   const start = lastStartOf(data, node, life.to)
-  if (start === undefined)
-    return [...earlier.slice(0, 3), ...(deaths[0] ? messageRows(node, { to: deaths[0].at }, data).slice(0, 5) : [])]
+  if (start === undefined) return death ? messageRows(node, { to: death.at }, data).slice(0, 5) : []
   const last = stepsOf(data, node, life.to).at(-1)
   const failed = last?.type === 'error' ? last : undefined
   const file = failed ?? start.read.at(-1)
@@ -63,10 +61,6 @@ function startRows(node: string, life: { from: Instant; to: Instant }, data: Run
       writes.find(({ at }) => compare(at, change.at) > 0) ?? change,
     ]),
   ]
-  // Later processes may have died before they touched the file.
-  const death =
-    deaths.findLast(({ at }) => at.timeUs >= (older.findLast(({ type }) => type !== 'sync')?.at.timeUs ?? Infinity)) ??
-    deaths[0]
   const lastWork = changes
     .filter(({ at }) => compare(at, start.at) < 0)
     .slice(-4)
@@ -74,13 +68,11 @@ function startRows(node: string, life: { from: Instant; to: Instant }, data: Run
   return [
     startRow(start),
     failed && callRow(failed),
-    death,
-    deaths[0],
     ...[...shown, ...lastWork].map((each) => changeRow(each)),
-    deaths[0] &&
+    death &&
       receivedRow(
         data,
-        data.messages.inputsOf(node, { to: deaths[0].at }).findLast(({ isHeartbeat }) => !isHeartbeat),
+        data.messages.inputsOf(node, { to: death.at }).findLast(({ isHeartbeat }) => !isHeartbeat),
       ),
   ]
 }
@@ -95,11 +87,7 @@ function inputRows(node: string, life: Window, data: RunData): Draft['rows'] {
     ...messageRows(node, life, data),
     ...changes.slice(-3).map((each) => changeRow(each)),
     start?.read[0] && startRow(start),
-    ...eventRows(data, node, life)
-      .filter(({ at }) => at.timeUs < life.to.timeUs)
-      .slice(0, 1),
     ...inherited.map((each) => changeRow(each)),
-    start && inherited[0] && eventRows(data, node, { to: start.at }).find(isDeath),
   ]
 }
 

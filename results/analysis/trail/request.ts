@@ -14,7 +14,7 @@ import {
   type RunData,
   sortOf,
 } from './evidence/messages.ts'
-import { type Draft, eventRows, leaderRow, type Placed, receivedRow, sentRow } from './evidence/rows.ts'
+import { type Draft, leaderRow, type Placed, receivedRow, sentRow } from './evidence/rows.ts'
 import type { Service } from './evidence/service.ts'
 
 export function requestView(service: Service, data: RunData): Draft {
@@ -53,7 +53,6 @@ export function requestView(service: Service, data: RunData): Draft {
   const votes = newer
     ? messages.inputsOf(newer.from, { to: newer.sent }).filter((each) => isGrant(each) && each.term === newer.term)
     : []
-  const clock = data.clocks.findLast((each) => each.node === node && each.fromUs <= to.timeUs && to.timeUs < each.toUs)
   const rows = [
     relay ? sentRow(data, relay.reply) : responseRow(service),
     ...lateRequestRows(node, { ...process, term: said?.term }, data),
@@ -61,11 +60,6 @@ export function requestView(service: Service, data: RunData): Draft {
     leaderRow(data, newer),
     ...otherRepliesOf(inputs.at(-1), service, data).map((each) => receivedRow(data, each)),
     sentRow(data, said && { ...said, stack: undefined }),
-    ...eventRows(data, node, {
-      from: meanwhile.length > 0 ? from : (heard[0]?.received ?? process.from),
-      to,
-    }).slice(0, 2),
-    ...(clock ? eventRows(data, node, { from: before(clock.timeUs), to: before(clock.timeUs) }) : []),
     sentRow(
       data,
       sent.slice(-20).findLast((each) => !each.raft && !(usesRaft && isReply(each)) && isOwn(each)),
@@ -144,8 +138,8 @@ function otherRepliesOf(
   return first.flatMap((each) => messages.replyTo(each) ?? [])
 }
 
-function responseRow({ isOfClient, node, stack, to }: Service): Placed | undefined {
+function responseRow({ isOfClient, node, returnUs, stack, to }: Service): Placed | undefined {
   return isOfClient
     ? undefined
-    : { at: to, row: { type: 'response', timeUs: to.timeUs, node, ...(stack && { stack }) } }
+    : { at: to, row: { type: 'response', timeUs: to.timeUs, node, returnUs, ...(stack && { stack }) } }
 }

@@ -14,7 +14,7 @@ import {
   lastOfEach,
   type RunData,
 } from './evidence/messages.ts'
-import { type Draft, eventRows, isDeath, lastInputRow, leaderRow, receivedRow, sentRow } from './evidence/rows.ts'
+import { type Draft, lastInputRow, leaderRow, receivedRow, sentRow } from './evidence/rows.ts'
 
 export function ruleView({ node, lines = [], name, rule, term, timeUs }: BrokenInvariant, data: RunData): Draft {
   const { messages } = data
@@ -111,14 +111,10 @@ function logRows(first: TapedMessage | undefined, to: Instant, data: RunData): D
 
 /** What the node found on its disk, if it restarted between the first and the last message of the proof. */
 function restartRows(node: string, window: { from: Instant; to: Instant }, data: RunData): Draft['rows'] {
-  const events = eventRows(data, node, window)
-  const death = events.findLast(isDeath)
   const start = lastStartOf(data, node, window.to)
-  if (death === undefined || start === undefined) return [death, ...events.slice(0, 2)]
+  if (start === undefined || !isWithin(start.at, window)) return []
   const changes = changesOf(data, node, start.at)
-  const harms = changes.filter(
-    ({ type, at }) => (type === 'damage' || type === 'error') && at.timeUs >= window.from.timeUs,
-  )
+  const harms = changes.filter(({ type, at }) => type === 'damage' && at.timeUs >= window.from.timeUs)
   const lasts = start.read.flatMap(
     (file) => changesOfFile(changes, file).findLast(({ type }) => type === 'write' || type === 'truncate') ?? [],
   )
@@ -127,7 +123,5 @@ function restartRows(node: string, window: { from: Instant; to: Instant }, data:
     kindOfFile,
   ).reverse()
   const latest = [...harms.slice(0, 2), ...changes.slice(-2), ...ofKinds.slice(0, 3)]
-  // An earlier process may have made the last write.
-  const writerDeath = ofKinds[0] && eventRows(data, node, { from: ofKinds[0].at, to: window.to }).findLast(isDeath)
-  return [death, startRow(start), ...latest.map((each) => changeRow(each)), writerDeath]
+  return [startRow(start), ...latest.map((each) => changeRow(each))]
 }

@@ -16,7 +16,7 @@ import {
   sortOf,
 } from './evidence/messages.ts'
 import { quoteBodies } from './evidence/quote.ts'
-import { type Draft, eventRows, isDeath, leaderRow, sentRow } from './evidence/rows.ts'
+import { type Draft, leaderRow, sentRow } from './evidence/rows.ts'
 
 type Repetition = readonly [TapedMessage, ...TapedMessage[]]
 
@@ -126,13 +126,10 @@ export function repetitionRow(repetition: Repetition, data: RunData): Draft['row
 
 /** Where the state of a node comes from: its last restart, its last disk error, and its last write to each kind of file. */
 function stateRows(node: string, { onset, end }: { onset: Instant; end: Instant }, data: RunData): Draft['rows'] {
-  const events = eventRows(data, node, { from: after(0), to: end })
-  const death = events.find(isDeath)
-  const start = death && lastStartOf(data, node, end)
+  const start = lastStartOf(data, node, end)
   const changes = changesOf(data, node, onset).filter(
     ({ type, at }) => at.timeUs > 0 && (type === 'write' || type === 'error' || type === 'damage'),
   )
   const lasts = lastOfEach(changes, (each) => `${each.type} ${kindOfFile(each)}`).slice(-3)
-  const interruption = eventRows(data, node, { from: onset, to: end }).findLast(isDeath)
-  return [start && startRow(start), death, events[0], interruption, ...lasts.reverse().map((each) => changeRow(each))]
+  return [start && start.at.timeUs > 0 ? startRow(start) : undefined, ...lasts.reverse().map((each) => changeRow(each))]
 }

@@ -1,6 +1,6 @@
 /** The view of a storm of messages: the most frequent ones, and their last rounds at the node that sent the requests. */
 import { after, compare, isReceipt, isReply, type RunData, sortOf } from './evidence/messages.ts'
-import { type Draft, eventRows, receivedRow, sentRow } from './evidence/rows.ts'
+import { type Draft, receivedRow, sentRow } from './evidence/rows.ts'
 import { repetitionRow } from './stall.ts'
 
 /** A storm has ended the run, so it makes up most of the last messages. */
@@ -28,7 +28,6 @@ export function stormView(stopped: string, data: RunData): Draft {
   const rows = [
     ...frequent.slice(0, 4).map(([first, ...others]) => first && repetitionRow([first, ...others], data)),
     ...(delivered.length >= lastRows ? delivered : rounds).slice(0, lastRows),
-    ...ends.flatMap((node) => eventRows(data, node, { from: after(0), to }).slice(0, 3)),
   ]
   return { subject: { type: 'storm', node: stopped }, rows }
 }

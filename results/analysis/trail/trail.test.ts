@@ -1,9 +1,10 @@
 /** The trail of one lost write on hand-made tapes. `calibration/trail/` compares trails with whole simulations. */
 import { expect, test } from 'vitest'
 import { addSecret } from '../../../cluster/base/secrets.ts'
-import { instantAt, type Tape, type TapedMessage } from '../../../cluster/interfaces/tape.ts'
+import { instantAt, type Tape, type TapedMessage, type TracedCall } from '../../../cluster/interfaces/tape.ts'
 import { trailLines } from '../../headline/trail.ts'
 import type { Records } from '../records/records.ts'
+import type { RunData } from './evidence/messages.ts'
 import { quoteBodies, quoteBytes } from './evidence/quote.ts'
 import { eventRows } from './evidence/rows.ts'
 import { trailOf } from './trail.ts'
@@ -29,10 +30,14 @@ interface Changes {
   /** The body of a message to n3 after the write. */
   readonly noise?: unknown
   readonly isComplete?: boolean
+  readonly traced?: readonly TracedCall[]
 }
 
 /** n1 sends three writes to n2 alone, and n3 then misses the last one. */
-function trailWith({ value = 400503, encode = (each) => each, noise = {}, isComplete = true }: Changes, more = {}) {
+function trailWith(
+  { value = 400503, encode = (each) => each, noise = {}, isComplete = true, traced }: Changes,
+  more = {},
+) {
   const values = [100501, 200502, value]
   const writes = values.map((each, at) => operation(1000 * (at + 1), 'n1', 'write', each))
   const copies = values.map((each, at) => message(1000 * (at + 1) + 100, 'n2', { key: 'k1', value: encode(each) }))
@@ -42,9 +47,19 @@ function trailWith({ value = 400503, encode = (each) => each, noise = {}, isComp
     entriesOf: () => [],
     keep: () => undefined,
     exchangeOf: () => undefined,
+    traced,
   }
   const core = [3000, 5000].map((callUs) => ({ process: callUs, callUs }))
-  const timeline = { events: [], dead: [], starting: [], clocks: [], reigns: [], nodes: ['n1', 'n2', 'n3'] }
+  const timeline = {
+    events: [],
+    disks: [],
+    responses: [],
+    dead: [],
+    starting: [],
+    clocks: [],
+    reigns: [],
+    nodes: ['n1', 'n2', 'n3'],
+  }
   const failure = { type: 'anomaly', kind: 'stale read', timesUs: [5900], lastUs: 5900, core, example: core }
   const operations = [...writes, operation(5000, 'n3', 'read')]
   const focus = { wrong: 1, source: 0, value }
@@ -64,6 +79,34 @@ test.each<[string, Changes, string, string]>([
   ['is a piece and equals a fraction', { value: '0.6 ', noise: { load: 0.6 } }, '0.003', '-'],
 ])('a value that %s is received only where that is certain', (_title, changes, atN2, atN3) => {
   expect(trailLines(trailWith(changes)).slice(2, 5)).toEqual(['  n1  client', `  n2  ${atN2}`, `  n3  ${atN3}`])
+})
+
+/** A call of n2 that takes 50 µs, unless it is a gap. */
+function call(timeUs: number, effect: object, toUs = timeUs + 50): TracedCall {
+  return { node: 'n2', path: 'log', began: instantAt(timeUs), at: instantAt(toUs), ...effect } as TracedCall
+}
+
+const written = call(3300, { type: 'write', size: 8, bytes: Buffer.from('k1=400503') })
+const sync = call(4600, { type: 'sync' })
+
+test.each<[string, TracedCall[], string]>([
+  ['syncs it', [written, sync], '0.003 0.005'],
+  ['never syncs', [written], '0.003 -'],
+  ['began its sync too early', [written, call(3310, { type: 'sync' }, 4000)], '0.003 -'],
+  ['syncs another file', [written, call(4600, { type: 'sync', path: 'vote' })], '0.003 -'],
+  ['has truncated the file before its sync', [written, call(4000, { type: 'change', name: 'log' }), sync], '0.003 ?'],
+  ['was not traced in between', [written, sync, call(3400, { type: 'gap' }, 4000)], '0.003 ?'],
+  ['made a long write before', [call(3200, { type: 'write', size: 9000, bytes: Buffer.from('x') }), written], '? ?'],
+])('on real processes, a node that %s has only certain times', (_title, traced, cells) => {
+  const [, names, , atN2] = trailLines(trailWith({ traced })).map((line) => line.trim().split(/ +/))
+  expect([names?.join(' '), atN2?.slice(2).join(' ')]).toEqual(['received written synced', cells])
+})
+
+test('a response has the time of its client too, if that differs', () => {
+  const lineAt = (returnUs: number) =>
+    trailLines([{ type: 'lives', rows: [{ type: 'response', node: 'n2', timeUs: 7_554_400, returnUs }] }])[1]
+  expect(lineAt(7_554_450)).toBe('  7.554  n2 responds')
+  expect(lineAt(7_554_900)).toBe('  7.554  n2 responds (its client had that at 7.555)')
 })
 
 test('without a wrong operation, the trail shows the requests of the example and follows no value', () => {
@@ -114,7 +157,7 @@ test('a storm that was not recorded is not explained by earlier messages', () =>
 test('a power cut of a dead node is no second death', () => {
   const death = (timeUs: number) => ({ type: 'node-dead', node: 'n1', how: 'power cut', wanted: true, timeUs })
   const events = [death(1000), death(2000), { type: 'node-started', node: 'n1', timeUs: 3000 }, death(4000)]
-  const rows = eventRows({ events } as unknown as Records, 'n1', { to: instantAt(5000) }).map(({ row }) => row)
+  const rows = eventRows({ events } as unknown as RunData, 'n1', { to: instantAt(5000) }).map(({ row }) => row)
   const [, ...lines] = trailLines([{ type: 'crash', node: 'n1', isAtStart: false, rows: rows.reverse() }])
   expect(lines.map((line) => line.match(/n1 (dies|is still down|starts)/)?.[1])).toEqual([
     'dies',

@@ -1,6 +1,6 @@
 /**
- * Builds the trail of a failure. Each view chooses its rows by identity: this value, this request, this file. A fault
- * appears only if it touched one of those, and never because it was near in time.
+ * Builds the trail of a failure. Each view chooses its rows by identity: this value, this request, this file. `lives.ts` then
+ * adds what happened to the nodes between those rows.
  */
 
 import type { Matched } from 'porcupine-ts/formats'
@@ -11,13 +11,13 @@ import { stallOf } from '../records/stalls.ts'
 import { recordedOf } from '../records/values.ts'
 import { interludesOf } from './between.ts'
 import { crashView } from './crash.ts'
-import { withDiskView } from './disk.ts'
 import { wordOf, writesOf } from './evidence/finder.ts'
 import { after, before, compare, Messages, type RunData } from './evidence/messages.ts'
 import { printable } from './evidence/quote.ts'
 import { reloadRows } from './evidence/reloads.ts'
-import { type Draft, eventRows, type Placed } from './evidence/rows.ts'
+import { type Draft, eventRows, isDeath, type Placed } from './evidence/rows.ts'
 import { type Service, serviceOf } from './evidence/service.ts'
+import { type Fitted, withLives } from './lives.ts'
 import { requestView } from './request.ts'
 import { ruleView } from './rule.ts'
 import { stallView } from './stall.ts'
@@ -30,8 +30,11 @@ export function trailOf(records: Records): Trail {
   if (tape === undefined) return []
   const data = { ...records, messages: new Messages(tape) }
   const isRecorded = tape.messages.length > 0 || tape.disk !== undefined
-  const views = fitted(withDiskView(isRecorded ? viewsOf(data) : [unrecordedView(records)], data))
-  const interludes = interludesOf(views, data)
+  const merged = withLives(fitted(isRecorded ? viewsOf(data) : unrecordedViews(data)), data)
+  const views = merged.views
+    .map(({ subject, rows }) => ({ ...subject, rows: inOrder(rows) }))
+    .filter(({ type, rows }) => rows.length > 0 || type === 'value' || type === 'request' || type === 'unrecorded')
+  const interludes = interludesOf(views, merged.omitted, data)
   const trail: Trail = interludes.length > 0 ? [...views, { type: 'between', interludes, rows: [] }] : views
   const cells = trail.flatMap((view) =>
     view.type === 'value' ? view.copies.flatMap((copy) => [copy.received, copy.confirmed, copy.sawCommit]) : [],
@@ -52,7 +55,8 @@ function viewsOf(data: RunData): Draft[] {
       : stall
         ? [stallView(stall, data)]
         : anomalyViews(data)
-  return broken ? [ruleView(broken, data), ...own] : own
+  if (broken) return [ruleView(broken, data), ...own]
+  return own.length > 0 ? own : [{ subject: { type: 'lives' }, rows: [] }]
 }
 
 function anomalyViews(data: RunData): Draft[] {
@@ -100,25 +104,24 @@ function wasReplicated({ copies, leader, write }: ValueSubject): boolean {
   return write.result === 'ok' && holders.length > copies.length / 2
 }
 
-/** Without messages, only the operations and the lives of their nodes are known. */
-function unrecordedView(records: Records): Draft {
-  const { crashed, example, lastUs, nodes } = records
+/** Without messages, only the operations are known, and the writes and syncs that `strace` has seen. */
+function unrecordedViews(data: RunData): Draft[] {
+  const { crashed, example, lastUs, messages, nodes } = data
   const operations = example.flatMap(({ node, text, callUs, returnUs: timeUs = callUs }): Placed[] =>
     node ? [{ at: after(timeUs), row: { type: 'operation', node, timeUs, text: printable(text, 130) } }] : [],
   )
-  const window = { from: operations[0]?.at, to: after(lastUs) }
-  const involved = new Set(
-    [crashed ?? [], stallOf(records)?.lagging ?? [], operations.map(({ row }) => row.node)].flat(),
+  const death = crashed === undefined ? undefined : eventRows(data, crashed, { to: after(lastUs) }).find(isDeath)
+  const ofValues = (messages.tape.traced ? anomalyViews(data) : []).filter(
+    ({ subject }) => subject.type === 'value' && subject.copies.some(({ written }) => typeof written === 'object'),
   )
-  const rows = [
-    ...operations.slice(-6),
-    ...[...involved].flatMap((node) => eventRows(records, node, window).slice(0, 3)),
+  return [
+    ...ofValues,
+    { subject: { type: 'unrecorded', hasPeers: nodes.length > 1 }, rows: [...operations.slice(-6), death] },
   ]
-  return { subject: { type: 'unrecorded', hasPeers: nodes.length > 1 }, rows }
 }
 
 /** The views take turns to add their next row, until the screen is full. No fact is shown twice. */
-function fitted(drafts: readonly Draft[]): Trail {
+function fitted(drafts: readonly Draft[]): Fitted[] {
   // One line is for the events between the rows.
   const room = trailLinesAtMost - 1 - drafts.reduce((sum, { subject }) => sum + linesOf(subject), 0)
   // A large cluster has long tables.
@@ -144,13 +147,13 @@ function fitted(drafts: readonly Draft[]): Trail {
       shown.push(next)
     }
   }
-  const isDamage = ({ row }: Placed): number => Number(row.type === 'damage')
-  return views
-    .map(({ subject, shown }) => ({
-      ...subject,
-      rows: shown.sort((a, b) => compare(a.at, b.at) || isDamage(a) - isDamage(b)).map(({ row }) => row),
-    }))
-    .filter(({ type, rows }) => rows.length > 0 || type === 'value' || type === 'request' || type === 'unrecorded')
+  return views.map(({ subject, shown }) => ({ subject, rows: shown }))
+}
+
+/** A fault changes the files of a node after its death. */
+function inOrder(rows: readonly Placed[]): Row[] {
+  const rankOf = ({ row }: Placed): number => ['disk-hit', 'log', 'event', 'damage'].indexOf(row.type)
+  return rows.toSorted((a, b) => compare(a.at, b.at) || rankOf(a) - rankOf(b)).map(({ row }) => row)
 }
 
 function linesOf(subject: Subject): number {
@@ -159,6 +162,7 @@ function linesOf(subject: Subject): number {
 
 function identityOf(row: Row): string {
   if ('messageId' in row) return String(row.messageId)
-  const isStart = row.type === 'start' || (row.type === 'event' && row.event.type === 'node-started')
-  return isStart ? `${row.node} ${row.timeUs}` : JSON.stringify({ ...row, stack: undefined, removesValue: undefined })
+  return row.type === 'start'
+    ? `${row.node} ${row.timeUs}`
+    : JSON.stringify({ ...row, stack: undefined, removesValue: undefined })
 }

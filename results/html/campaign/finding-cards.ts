@@ -19,6 +19,7 @@ import {
 import { failureNamed } from '../../findings/signatures.ts'
 import { count, plural } from '../../format/figures.ts'
 import { type Html, html, type Part } from '../../format/html.ts'
+import { testLines } from '../../headline/exposing-test.ts'
 import { headlineOf } from '../../headline/headline.ts'
 import { lookOf } from '../../store/outcome.ts'
 import { timeText } from '../../text/campaign/of-campaign.ts'
@@ -32,7 +33,8 @@ export function findingCard(finding: ShownFinding, { root, links }: Place): Html
   const { row } = finding
   const steps = nextSteps(row, root).slice(0, row.status === 'not seen' ? undefined : 1)
   const stored = hasDirectory(root, shownName(row)) ? { ...row, newestDir: join(root, shownName(row)) } : undefined
-  const clues = headlineOf(stored && shownOutcome(stored)).clues.map(({ text }) => text)
+  const headline = headlineOf(stored && shownOutcome(stored))
+  const clues = [...testLines(headline.test), ...headline.clues.map(({ text }) => text)]
   const facts = definitions({
     name: html`<code>${row.signature}</code>${issueText(row)}`,
     ...standingFacts(finding, links),

@@ -49,7 +49,7 @@ ${commandsNote(root)}`
 
 function story(row: FindingRow, excerpt: Excerpt | undefined, report: string | undefined): Html {
   const [first = '', ...lines] = detailsOf(row).split('\n')
-  const headline = excerpt ?? { example: first, cause: '', clues: [], advice: [], trail: [], output: lines }
+  const headline = excerpt ?? { example: first, cause: '', faults: [], clues: [], advice: [], trail: [], output: lines }
   return html`${leadOf(headline)}${quotesOf(headline, report)}`
 }
 

@@ -47,6 +47,8 @@ interface StoredProblem {
 
 /** Releases up to 0.6.0 had no trail, but the last input of a node, and sources of the type `write`. */
 interface StoredClues {
+  /** Releases up to 0.10.0 had a view of the type `disk`, with only the disk hits. */
+  readonly trail?: readonly { readonly type: string }[]
   readonly lastInput?: { readonly node: string; readonly timeUs: number; readonly act: keyof typeof acts }
   /** Releases up to 0.9.0 quoted one line of the logs. */
   readonly logged?: QuotedLine & { readonly count: number }
@@ -149,7 +151,8 @@ function migratedOrigin({ clues, facts, stories: [story] = [], ...origin }: NonN
 
 function migratedClues({ lastInput: _lastInput, logged, sources, ...clues }: StoredClues): StoredClues {
   const errors = logged && { errors: [{ ...logged, type: 'log' }] }
-  return { ...clues, ...errors, sources: sources.filter((source) => source.type !== 'write') }
+  const trail = clues.trail?.map((view) => (view.type === 'disk' ? { ...view, type: 'lives' } : view))
+  return { ...clues, ...errors, ...(trail && { trail }), sources: sources.filter((source) => source.type !== 'write') }
 }
 
 const moment = (timeUs: number): string => `${(timeUs / 1e6).toFixed(3)} s`

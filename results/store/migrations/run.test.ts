@@ -31,6 +31,7 @@ test('an outcome of 0.1.0 keeps its words, and gets the facts of today', () => {
   expect(headlineOf(outcome)).toEqual({
     title: 'Lost writes: 1,201 of 2,102 acknowledged appends (57.1 %)',
     example: sentence,
+    faults: [],
     advice: [],
     output: [],
     clues: [],

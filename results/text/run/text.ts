@@ -252,7 +252,8 @@ function durationsText({ name, count: all, medianMs, p99Ms, maxMs }: Durations):
   return `${name}: median ${median}, 99th percentile ${p99}, maximum ${max}, of ${plural(all, 'value')}`
 }
 
-function faultLine({ evidence, plan }: LoadedRun, faults: FaultCounts): string {
+function faultLine(run: LoadedRun, faults: FaultCounts): string {
+  const { evidence, plan } = run
   const unreached = unreachedKinds(plan, evidence).join(', ')
   if (faults.planned === 0) return unreached === '' ? 'none planned' : `the run ended before any ${unreached}`
   if (evidence.length === 0) return `${count(faults.planned)} planned; it is not known which of them took effect`
@@ -268,7 +269,10 @@ function faultLine({ evidence, plan }: LoadedRun, faults: FaultCounts): string {
     .map(([label, group]) => `; ${label}: ${group.map(({ planned }) => `${planned.id} ${planned.fault}`).join(', ')}`)
     .join('')
   const notTried = skipped.length === 0 ? '' : `; skipped: ${skipped.join(', ')}`
-  return `${count(faults.planned)} planned, ${count(faults.begun)} begun, ${effectsText(evidence, (effects) => `${count(effects)} took effect`)}${withoutEffect}${notTried}${unreached && `; the run ended before it got to ${unreached}`}`
+  // A failure ends a run, and a strike at a failpoint skips the rest of its route.
+  const hasMetAim = hasFailed(run) || evidence.some(({ effect, planned }) => planned.target.failpoint && effect)
+  const rest = hasMetAim || unreached === '' ? '' : `; the run ended before it got to ${unreached}`
+  return `${count(faults.planned)} planned, ${count(faults.begun)} begun, ${effectsText(evidence, (effects) => `${count(effects)} took effect`)}${withoutEffect}${notTried}${rest}`
 }
 
 function recoveryText({ outcome, evidence, operations }: LoadedRun): string {

@@ -95,6 +95,24 @@ describe.skipIf(!hasPython || whyNoPower() !== undefined)(
     }
     const create = 'def create(path): fd = os.open(path, os.O_RDWR | os.O_CREAT); os.write(fd, b"new"); return fd'
 
+    test('leaves the bytes and the order of the writes and syncs on its tape', async () => {
+      const { disk, run } = newDisk()
+      await run(
+        'fd = os.open("log", os.O_RDWR | os.O_CREAT); os.writev(fd, [b"a", b"b"]); os.write(1, b"x\\n"); os.fsync(fd)\n' +
+          'os.write(os.open("log", os.O_RDWR | os.O_DSYNC), b"c" * 5000); os.ftruncate(fd, 1)',
+      )
+      const calls = disk.tape.callsOf('n1').filter((call) => call.type !== 'change' || call.name === 'log')
+      expect(calls).toMatchObject([
+        { type: 'write', path: 'log', size: 2, bytes: Buffer.from('ab') },
+        { type: 'sync', path: 'log' },
+        { type: 'write', path: 'log', size: 5000, bytes: Buffer.from('c'.repeat(4096)) },
+        { type: 'sync', path: 'log' },
+        { type: 'change', name: 'log' },
+      ])
+      const timesUs = calls.flatMap(({ at, began }) => [began.timeUs, at.timeUs])
+      expect(timesUs).toEqual(timesUs.toSorted((a, b) => a - b))
+    })
+
     test('keeps what was synced and loses the rest, also if the node was restarted in between', async () => {
       const { begin, disk, read, run } = newDisk()
       const ways = Object.entries({ ...durable, ...volatile })

@@ -11,6 +11,7 @@
  * | `unsynced-data.ts` | keeps a later state of each file, and says why a disk could hold it      |
  * | `file-copy.ts`     | copies a file, and rolls it back                                         |
  * | `worker.ts`        | runs the last three in a thread                                          |
+ * | `call-tape.ts`     | keeps the writes and syncs, for the trail of a failure                   |
  *
  * In a run that also has disk faults or crash points, the lines come from their `strace`: see `../tracer/traced-disk.ts`.
  */
@@ -25,6 +26,7 @@ import { entriesIn, filesIn, identityOf, type NodeEntry, withFile } from '../nod
 import { sharedMappingsOf, writableFilesOf } from '../tracer/proc-files.ts'
 import type { SyncWatcher, Trace } from '../tracer/traced-disk.ts'
 import { Appends, type CallEnd } from './appends.ts'
+import { CallTape } from './call-tape.ts'
 import { Descriptors } from './descriptors.ts'
 import { whyUntraceable } from './open-files.ts'
 import { calls, type FileEvent, TraceReader } from './strace.ts'
@@ -42,6 +44,7 @@ const comparedBytes = 2 ** 20
 
 export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   readonly calls = calls
+  readonly tape: CallTape
   /** Called when the node asks for io_uring, which it does not get, and when it has synced a file. */
   onCall: (call: 'io_uring_setup' | 'sync') => void = () => undefined
   readonly #directory: string
@@ -50,9 +53,11 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   /** Exists only in runs with power cuts. */
   #worker: DiskWorker | undefined
   #appends: Appends | undefined
-  readonly #descriptors = new Descriptors((path, { hasPlainWrites }) =>
-    this.#record({ type: 'synced', path, ...(hasPlainWrites && { whyAssumed: 'up to its last write with O_DSYNC' }) }),
-  )
+  readonly #descriptors = new Descriptors((path, { hasPlainWrites }) => {
+    if (hasPlainWrites) this.tape.gap()
+    else this.tape.syncedByWrite(path)
+    this.#record({ type: 'synced', path, ...(hasPlainWrites && { whyAssumed: 'up to its last write with O_DSYNC' }) })
+  })
   /** The real path of the directory, once there is a worker. */
   #top = ''
   /** Whether the node has ever synced in a way that a filtered trace hides: by a call that names no file, or asynchronously. */
@@ -77,6 +82,7 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
     this.#directory = directory
     this.#clock = clock
     this.#random = random
+    this.tape = new CallTape(directory, clock)
   }
 
   /**
@@ -123,12 +129,13 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
       onEnd = resolve
     })
     this.#openTraces.add(ended)
+    const beganUs = this.#clock.monotonicUs()
     return {
-      read: (line) => reader.read(line),
+      read: (line) => reader.read(this.tape.untimed(line)),
       end: (pids = []) => {
         reader.end({ isAlive: pids.length > 0 })
         this.#openTraces.delete(ended)
-        if (only) this.#recordHidden(only)
+        if (only && this.#recordHidden(only)) this.tape.gap(beganUs)
         for (const pid of pids) this.#lookAt(pid)
         if (this.#openTraces.size === 0) this.#settle()
         if (pids.length === 0) this.#appends?.processExited()
@@ -143,6 +150,7 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
     const endAppend = this.#openTraces.size === 1 ? this.#appends?.begin(call, thread) : this.#appends?.forget()
     const endUse = this.#descriptors.begin(call, thread)
     return (whole) => {
+      this.tape.returned(whole)
       endAppend?.(whole)
       endUse(whole)
     }
@@ -151,12 +159,13 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   /** Finds what a process has opened unseen. */
   #lookAt(pid: number): void {
     const why = whyUntraceable(pid)
-    if (why !== undefined) return this.#record({ type: 'untraceable', why })
+    if (why !== undefined) return this.#onTraced({ type: 'untraceable', why })
     for (const file of writableFilesOf(pid)) this.#descriptors.found(file)
     for (const { path } of sharedMappingsOf(pid)) this.#worker?.record({ type: 'mapped', path })
   }
 
   #onTraced(event: FileEvent): void {
+    this.tape.record(event)
     if (event.type === 'synced') this.onCall('sync')
     const isOfAll = event.type === 'mapping-synced' || (event.type === 'synced' && event.path === undefined)
     this.#mayHideSyncs ||= isOfAll || event.type === 'untraceable'
@@ -170,15 +179,21 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
     this.#worker?.record(event)
   }
 
-  /** A filtered trace has shown all syncs of the files that had their names from its beginning. Others may be synced. */
-  #recordHidden(shown: readonly NodeEntry[]): void {
+  /**
+   * A filtered trace has shown all syncs of the files that had their names from its beginning. Others may be synced. Returns
+   * whether it may have hidden any.
+   */
+  #recordHidden(shown: readonly NodeEntry[]): boolean {
     const assumed = { type: 'synced', whyAssumed: 'up to the end of a fault that hid its syncs' } as const
     // The filter compares the path in `open` as it is written, so it can hide the flags of a descriptor.
-    if (this.#mayHideSyncs || this.#descriptors.hasSynchronous) return this.#record(assumed)
-    const identities = new Map(shown.map((file) => [file.name, identityOf(file)]))
-    for (const file of entriesIn(this.#directory)) {
-      if (identities.get(file.name) !== identityOf(file)) this.#record({ ...assumed, path: join(this.#top, file.name) })
+    if (this.#mayHideSyncs || this.#descriptors.hasSynchronous) {
+      this.#record(assumed)
+      return true
     }
+    const identities = new Map(shown.map((file) => [file.name, identityOf(file)]))
+    const hidden = entriesIn(this.#directory).filter((file) => identities.get(file.name) !== identityOf(file))
+    for (const { name } of hidden) this.#record({ ...assumed, path: join(this.#top, name) })
+    return hidden.length > 0
   }
 
   #settle(): void {
@@ -188,6 +203,7 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
 
   endGap(pids: readonly number[]): void {
     this.#startWorker()
+    this.tape.gap()
     // The gap ends afterwards, so it covers the descriptors that are closed during the look.
     for (const pid of pids) this.#lookAt(pid)
     this.#record({

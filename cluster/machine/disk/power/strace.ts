@@ -1,7 +1,7 @@
 /** Starts a program under `strace`, and turns the lines of `strace` into events about the program's files. */
 import { execaSync } from '../../../base/lazy-packages.ts'
 import { descriptorsIn, stringsIn } from '../tracer/calls.ts'
-import { callsOf, outputOptions, streams, withoutIoUring } from '../tracer/options.ts'
+import { callsOf, outputOptions, streams, tapeOptions, withoutIoUring } from '../tracer/options.ts'
 import type { CallEnd } from './appends.ts'
 
 /** A `path` is absolute, as the kernel knows it. `from` and `to` are as the program gave them, so they may be relative. */
@@ -35,7 +35,7 @@ export const calls = [...new Set([...syncing, ...opening, ...resizing])]
 
 /** The words before a command. With `--seccomp-bpf`, `strace` would miss the calls that the filter of a confined node stops. */
 export const tracer = [
-  ...['strace', '-e', `trace=${calls.join()}`, ...outputOptions, ...withoutIoUring],
+  ...['strace', '-e', `trace=${calls.join()}`, ...outputOptions, ...tapeOptions, ...withoutIoUring],
   // The standard error of `strace` goes to the tester, and that of the program to its log.
   ...['sh', '-c', 'exec "$@" 2>&1', 'sh'],
 ]

@@ -35,6 +35,7 @@ test.for([
   [`fdatasync(${file}`, undefined],
   [`write(${file}, ""..., 20`, { fd: 3, bytes: 20 }],
   [`writev(${file}, [{iov_base=""..., iov_len=5}, {iov_base=""..., iov_len=7}], 2`, { fd: 3, bytes: 12 }],
+  [`1700000000.000001 write(${file}, "${hex('ab')}", 2`, { fd: 3, bytes: 2 }],
   [`pwrite64(${file}, ""..., 20, 100`, { fd: 3, bytes: 20, offset: 100 }],
   [`unlinkat(AT_FDCWD<${hex('/d')}>, "${hex('a')}", 0`, undefined],
   [`openat(AT_FDCWD<${hex('/d')}>, "${hex('a')}", O_RDWR|O_CREAT, 0666) = ${file}\n`, undefined],

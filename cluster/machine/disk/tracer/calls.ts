@@ -81,7 +81,7 @@ export class CallReader {
   }
 
   #begin(isWhole: boolean): void {
-    const [, thread = '', name, text = ''] = /^(?:\[pid +(\d+)\] )?(\w+)\((.*)/.exec(this.#line) ?? []
+    const [, thread = '', name, text = ''] = /^(?:\[pid +(\d+)\] )?(?:[\d.]+ )?(\w+)\((.*)/.exec(this.#line) ?? []
     if (name === undefined || !(isWhole || heldForms.some((form) => form.test(`${name}(${text}`)))) return
     this.#hasBegun = true
     const call = { name, thread, text }
@@ -118,7 +118,7 @@ export interface Write {
 
 /** Reads the arguments of `write(3<…>, ""..., 20` and its variants. Returns `undefined` if they are incomplete. */
 export function writeOf(call: string): Write | undefined {
-  const [, fd, data = '', count, offset] = /^\w+\((\d+)[^,]*, (""\.*|\[.*\]), (\d+)(?:, (\d+))?/.exec(call) ?? []
+  const [, fd, data = '', count, offset] = /^\w+\((\d+)[^,]*, ("[^"]*"\.*|\[.*\]), (\d+)(?:, (\d+))?/.exec(call) ?? []
   if (fd === undefined || data.includes('...]')) return undefined
   const lengths = data.startsWith('[') ? Array.from(data.matchAll(/iov_len=(\d+)/g), ([, each]) => each) : [count]
   const bytes = lengths.reduce((sum, length) => sum + Number(length), 0)
@@ -149,6 +149,13 @@ export function targetOf(call: string): Descriptor | undefined {
 /** The strings among the arguments of a call, such as the names in a rename. */
 export function stringsIn(call: string): string[] {
   return Array.from(call.matchAll(/"((?:\\x..)*)"/g), ([, hex = '']) => decode(hex))
+}
+
+/** The bytes of a write, as far as `strace` has printed them without a hole. */
+export function bytesIn(call: string): Buffer {
+  const [printed = ''] = call.split('"...', 1)
+  const strings = printed.split('"').filter((_part, at) => at % 2 === 1)
+  return Buffer.from(strings.join('').replaceAll('\\x', ''), 'hex')
 }
 
 /** Decodes `\x2f\x61`. */

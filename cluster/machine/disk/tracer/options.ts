@@ -119,6 +119,9 @@ export const outputOptions = [
   'abbrev=!io_submit,writev,pwritev,pwritev2',
 ]
 
+/** For `../power/call-tape.ts`, after `outputOptions`: when each call began, how long it took, and the first bytes of a write. */
+export const tapeOptions = ['-ttt', '-T', '-s', '4096']
+
 /** Syncs through io_uring are invisible. Programs fall back to ordinary calls if the kernel seems to lack it. */
 export const withoutIoUring = ['-e', 'inject=io_uring_setup:error=ENOSYS']
 
@@ -143,7 +146,7 @@ export function straceOptions(job: TracerJob): string[] {
   return [
     ...outputOptions,
     ...['-e', `trace=${[...new Set([...broken, ...seen, ...held, ...watched, ...stepped])].join()}`],
-    ...(watched.length > 0 ? withoutIoUring : []),
+    ...(watched.length > 0 ? [...tapeOptions, ...withoutIoUring] : []),
     ...steps.flatMap(({ kind, names }) => inject(names, stepDelays[kind])),
     ...inject(broken, error, delay),
     ...inject(held, hold),

@@ -25,6 +25,7 @@ import {
 } from '../../../../results/findings/rows.ts'
 import { count, plural, shortened } from '../../../../results/format/figures.ts'
 import { visible } from '../../../../results/format/html.ts'
+import { testLines } from '../../../../results/headline/exposing-test.ts'
 import { siteFiles } from '../../../../results/html/campaign/files.ts'
 import { briefBlindSpotLines } from '../../../../results/text/campaign/blind-spots.ts'
 import { tallyText } from '../../../../results/text/campaign/campaign-markdown.ts'
@@ -65,8 +66,8 @@ interface Line {
 }
 
 const maxLines = 25
-/** With the trail and the code of the first finding. */
-const maxLinesOfFailure = 40
+/** With the faults, the trail and the code of the first finding. */
+const maxLinesOfFailure = 60
 /** With the line that begins a campaign, a pass has twelve. */
 const maxLinesOfPass = 11
 const maxBlindSpots = 3
@@ -196,9 +197,9 @@ function linesWithFindings(closing: Screen, layout: Layout): Line[] {
  * The trail, the code, and the end of a crashed node's log, as far as they have room. The trail is never cut.
  */
 function evidenceLines(row: FindingRow, { showsCode }: View, room: number): string[] {
-  const { output, trail } = described(row)
+  const { faults, output, trail } = described(row)
   const clues = cluesOf(row)
-  const left = Math.max(0, room - trail.length)
+  const left = Math.max(0, room - faults.length - trail.length)
   const code = printedCode(shownDir(row), clues, showsCode, left)
   const logRoom = left - code.length
   // A stack says more than the log that repeats it.
@@ -369,9 +370,11 @@ function detailLines(
   { evidence, factsOf }: View & { evidence: readonly string[] },
 ): Line[] {
   const others = otherTexts(row)
-  const { advice, clues, sentences, title } = described(row)
+  const { advice, clues, faults, sentences, test, title } = described(row)
   return [
     title,
+    ...testLines(test),
+    ...(evidence.length > 0 ? faults : []),
     // The output of a program is the whole error of a setup.
     ...(row.outcome === 'harness'
       ? [layout.cut(detailsOf(row), detailsLength)]

@@ -18,8 +18,9 @@
  * - round: generated rounds of leaders and partitions
  */
 
-import { lookUp, setting } from '../../../../cluster/base/usage.ts'
+import { lookUp, setting, UsageError } from '../../../../cluster/base/usage.ts'
 import { shownScenarioName } from '../../../../results/analysis/coverage/scenario-texts.ts'
+import { isFaultless } from '../../../../results/analysis/coverage/suite-rows.ts'
 import { aftermathScenarios } from './aftermath-scenarios.ts'
 import { backlogScenarios } from './backlog-scenarios.ts'
 import { basicScenarios } from './basic-scenarios.ts'
@@ -73,6 +74,12 @@ export type OwnScenarios = Readonly<Record<string, Scenario>>
 
 /** Throws a `UsageError` for an unknown name. With `faults`, the error says that one of those would also do. */
 export function scenarioNamed(name: string, own?: OwnScenarios, faults?: Readonly<Record<string, unknown>>): Scenario {
+  if (isFaultless(name))
+    throw new UsageError({
+      given: `the test ${name}`,
+      expected: 'a scenario, as only the suite has that test',
+      type: `npx faultline test --scenario ${name}`,
+    })
   const shown = shownScenarioName(name)
   const known = { ...own, ...scenariosByShownName }
   if (faults && !Object.hasOwn(known, shown))

@@ -7,7 +7,7 @@
  */
 import type { Json, Matched } from 'porcupine-ts/formats'
 import { writtenBy } from '../../records/values.ts'
-import type { RunData } from './messages.ts'
+import { type RunData, writesOn } from './messages.ts'
 
 export interface Finder {
   countIn(content: string | Uint8Array | undefined): number
@@ -103,7 +103,7 @@ function isLonely(own: Written, others: readonly Written[], { lastUs, messages: 
     readingsOf(content).some((text) => text.match(/(?<![\da-f.])\d{3,6}(?![\da-f])/g)?.some(isNeighbour))
   return (
     !tape.messages.some(({ sent, json }) => isSince(sent) && hasNeighbour(json)) &&
-    !tape.disk?.some((step) => step.type === 'write' && isSince(step.at) && hasNeighbour(step.bytes))
+    !writesOn(tape).some(({ at, bytes }) => isSince(at) && hasNeighbour(bytes))
   )
 }
 
@@ -139,7 +139,7 @@ function leadsOf(
     inMessages: tape.messages.flatMap(({ sent, json, raft }) =>
       isOpen(sent) && (raft || !hasRaft) ? leadsIn(json) : [],
     ),
-    inFiles: (tape.disk ?? []).flatMap((step) => (step.type === 'write' && isOpen(step.at) ? leadsIn(step.bytes) : [])),
+    inFiles: writesOn(tape).flatMap(({ at, bytes }) => (isOpen(at) ? leadsIn(bytes) : [])),
   }
 }
 

@@ -1,5 +1,5 @@
 /** Questions about the messages of a tape. */
-import type { Instant, Tape, TapedMessage } from '../../../../cluster/interfaces/tape.ts'
+import type { FileCall, Instant, Tape, TapedMessage, TracedWrite } from '../../../../cluster/interfaces/tape.ts'
 import { entryCount } from '../../../../cluster/messages/raft/facts.ts'
 import type { Records } from '../../records/records.ts'
 
@@ -66,6 +66,11 @@ export class Messages {
     const request = this.requestOf(reply)?.raft
     return reply.raft?.index ?? (request?.index === undefined ? undefined : request.index + entryCount(request))
   }
+}
+
+/** The writes to the files of all nodes, as far as a simulation or `strace` has seen them. */
+export function writesOn({ disk = [], traced = [] }: Tape): (TracedWrite | Extract<FileCall, { type: 'write' }>)[] {
+  return [...disk, ...traced].filter((step) => step.type === 'write')
 }
 
 /** Includes both ends. */

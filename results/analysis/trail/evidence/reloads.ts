@@ -4,7 +4,7 @@ import { kindOfFile } from '../../../store/trail.ts'
 import { lastStartOf, type Start, startRow, stepsOf } from './files.ts'
 import type { Finder } from './finder.ts'
 import { isKind, isWithin, lastOfEach, type RunData } from './messages.ts'
-import { callRow, type Draft, eventRows, receivedRow } from './rows.ts'
+import { callRow, type Draft, receivedRow } from './rows.ts'
 
 interface Period {
   readonly node: string
@@ -18,13 +18,10 @@ export function reloadRows(period: Period, data: RunData): Draft['rows'] {
   const { countIn, node, to } = period
   const last = lastStartOf(data, node, to)
   const start = isWithin(last?.at, period) ? last : undefined
-  const restart = eventRows(data, node, period).find(
-    ({ row }) => row.type === 'event' && row.event.type === 'node-started',
-  )
   const snapshots = data.messages.inputsOf(node, period).filter((each) => isKind(each, 'snapshot'))
   const shown = [snapshots.find(({ json }) => countIn?.(json)), ...snapshots.slice(-2)]
   return [
-    start ? startRow(start, countIn) : restart,
+    start && startRow(start, countIn),
     ...shown.map((each) => {
       const times = countIn?.(each?.json)
       return receivedRow(data, each, times ? { remark: { type: 'has-value', times } } : {})

@@ -1,8 +1,7 @@
 /** Turns what the tape and the events have recorded into the rows of a trail. */
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
-import type { FileCall, Instant, TapedMessage } from '../../../../cluster/interfaces/tape.ts'
+import type { FileCall, Instant, TapedMessage, TracedWrite } from '../../../../cluster/interfaces/tape.ts'
 import type { CallRow, MessageRow, NodeEvent, Row, Subject } from '../../../store/trail.ts'
-import type { Records } from '../../records/records.ts'
 import { mentions } from './finder.ts'
 import { after, before, type RunData, type Window } from './messages.ts'
 import { printable, quoteBriefly, quoteBytes, quoteMessage } from './quote.ts'
@@ -53,8 +52,9 @@ export function leaderRow(data: RunData, first: TapedMessage | undefined): Place
   return sentRow(data, first && { ...first, stack: undefined }, isFirst ? { remark: { type: 'first-of-term' } } : {})
 }
 
-export function callRow(call: FileCall, extras: Pick<CallRow, 'removesValue'> = {}): Placed {
-  const { at, node, path, stack, type } = call
+export function callRow(call: FileCall | TracedWrite, extras: Pick<CallRow, 'removesValue'> = {}): Placed {
+  const { at, node, path, type } = call
+  const stack = 'stack' in call && call.stack
   const content = { call: type, path: pathText(path), ...detailsOf(call), ...extras }
   return { at, row: { type: 'call', timeUs: at.timeUs, node, ...content, ...(stack && { stack }) } }
 }
@@ -64,15 +64,23 @@ export function pathText(path: string): string {
 }
 
 /** What the tester did to a node or saw of its process, the latest first. */
-export function eventRows({ events }: Pick<Records, 'events'>, node: string, { from, to }: Window): Placed[] {
+export function eventRows({ events, messages }: RunData, node: string, { from, to }: Window): Placed[] {
   const fromUs = from?.timeUs ?? -Infinity
-  return events
-    .filter((each) => 'node' in each && each.node === node && fromUs <= each.timeUs && each.timeUs <= to.timeUs)
+  const own = events.filter((each) => 'node' in each && each.node === node && each.type !== 'trace')
+  const deathsUs = own.flatMap(({ timeUs, type }) => (type === 'node-dead' ? timeUs : []))
+  return own
+    .filter(({ timeUs }) => fromUs <= timeUs && timeUs <= to.timeUs)
     .flatMap((each): Placed[] => {
       const { timeUs, type } = each
-      const event = nodeEventOf(each, events)
+      if (each.type === 'disk-hit') {
+        const call = messages.tape.disk?.find(
+          (step) => step.at.timeUs === timeUs && step.node === node && (step.type === 'error' || step.type === 'write'),
+        )
+        return [{ at: (each.call && call?.at) ?? after(timeUs), row: { ...each, file: pathText(each.file) } }]
+      }
+      const event = nodeEventOf(each, own)
       // Events have no order on the tape. A node works before it stops, and after it starts.
-      const at = type === 'node-dead' || type === 'node-paused' ? after(timeUs) : before(timeUs)
+      const at = type === 'node-paused' || deathsUs.includes(timeUs) ? after(timeUs) : before(timeUs)
       return event ? [{ at, row: { type: 'event', timeUs, node, event } }] : []
     })
     .reverse()
@@ -99,9 +107,10 @@ function contentOf(
   }
 }
 
-function detailsOf(call: FileCall): Pick<CallRow, 'offset' | 'size' | 'text'> {
+function detailsOf(call: FileCall | TracedWrite): Pick<CallRow, 'offset' | 'size' | 'text'> {
   switch (call.type) {
     case 'write':
+      if ('size' in call) return { size: call.size, text: quoteBytes(call.bytes) }
       return { offset: call.offset, size: call.bytes.length, text: quoteBytes(call.bytes) }
     case 'truncate':
       return { size: call.size }
@@ -131,7 +140,7 @@ function nodeEventOf(event: SystemEvent, all: readonly SystemEvent[]): NodeEvent
       }
     }
     case 'member':
-      return { ...event, why: '' }
+      return { ...event, why: printable(event.why, 80) }
     case 'node-started':
     case 'node-wiped':
     case 'node-paused':

@@ -13,6 +13,8 @@ export interface Service {
   readonly node: string
   readonly from: Instant
   readonly to: Instant
+  /** When the client had the response. */
+  readonly returnUs: number
   readonly isOfClient: boolean
   readonly stack?: Stack | undefined
   /** Present if another node has passed the request on to this one. */
@@ -31,13 +33,21 @@ export function serviceOf(operation: Matched, data: RunData): Service | undefine
   if (node === undefined || completion === undefined) return undefined
   const exchange = data.messages.tape.exchangeOf({ node, callUs, returnUs: completion.timeUs })
   const { received: from = before(callUs), responded: to = after(completion.timeUs), stack } = exchange ?? {}
-  const own: Service = { f, key, node, from, to, stack, isOfClient: exchange === undefined }
+  const own: Service = {
+    f,
+    key,
+    node,
+    from,
+    to,
+    returnUs: completion.timeUs,
+    stack,
+    isOfClient: exchange === undefined,
+  }
   const relay = relayOf(operation, own, data)
   if (relay === undefined) return own
   const { request, reply } = relay
   return {
-    f,
-    key,
+    ...own,
     node: request.to,
     from: request.received,
     to: reply.sent,

@@ -6,6 +6,7 @@ import { stepsOf } from '../evidence/files.ts'
 import type { Finder } from '../evidence/finder.ts'
 import { compare, isKind, isReply, isWithin, lastOfEach, type RunData, termAt } from '../evidence/messages.ts'
 import { type OnDisk, onDisk } from './on-disk.ts'
+import { tracedCells } from './traced.ts'
 
 export interface Sought {
   readonly finder: Finder
@@ -56,11 +57,16 @@ export function travelOf(sought: Sought, data: RunData): Travel {
 
 export function copiesOf(travel: Travel, data: RunData): Copy[] {
   const { from, to } = travel.window
+  const stored = data.messages.tape.traced
+    ? tracedCells(travel, data)
+    : new Map(data.nodes.map((node) => [node, diskCells(node, travel, data)]))
   const copies = data.nodes.toSorted().map((node) => {
-    const received = receivedBy(node, travel, data)
+    const seen = receivedBy(node, travel, data)
+    // A node that has stored the value got it somehow, for example in an earlier attempt of the client.
+    const received = seen === 'never' && typeof stored.get(node)?.written === 'object' ? 'unknown' : seen
     const sinceUs = received === 'client' ? from.timeUs : typeof received === 'object' ? received.timeUs : Infinity
     const death = data.dead.find((each) => each.node === node && sinceUs <= each.timeUs && each.timeUs <= to.timeUs)
-    const copy: Copy = { node, received, ...diskCells(node, travel, data), ...logCells(node, travel, data) }
+    const copy: Copy = { node, received, ...stored.get(node), ...logCells(node, travel, data) }
     const isAtRisk = death !== undefined && !(typeof copy.synced === 'object' && copy.synced.timeUs <= death.timeUs)
     return { copy, isAtRisk, died: cellOf(death, received !== 'unknown') }
   })
@@ -84,9 +90,8 @@ function receivedBy(node: string, travel: Travel, data: RunData): Copy['received
     if (each.raft) return isKind(each, 'snapshot') || (!isReadable && entryCount(each.raft) > 0)
     return !isReadable || each.json === undefined || finder.countIn(each.json) > 0
   }
-  // A node that has stored or sent the value got it somehow, for example in an earlier attempt of the client.
-  const hasHadIt = travel.disks.get(node)?.writes[0] ?? [...carriers].find(({ from }) => from === node)
-  return cellOf(undefined, isComplete(travel, data, { to: node }) && !inputs.some(mayHide) && hasHadIt === undefined)
+  const hasSentIt = [...carriers].some(({ from }) => from === node)
+  return cellOf(undefined, isComplete(travel, data, { to: node }) && !inputs.some(mayHide) && !hasSentIt)
 }
 
 function diskCells(node: string, { disks, finder, window }: Travel, data: RunData): Partial<Copy> {
@@ -184,7 +189,7 @@ function logCells(node: string, travel: Travel, data: RunData): Partial<Copy> {
 }
 
 function isComplete({ window }: Travel, { messages }: RunData, only: Ends): boolean {
-  return messages.tape.isComplete(window.from.timeUs, window.to.timeUs, only)
+  return messages.tape.messages.length > 0 && messages.tape.isComplete(window.from.timeUs, window.to.timeUs, only)
 }
 
 function cellOf(event: { readonly timeUs: number } | undefined, isSure: boolean): Cell {

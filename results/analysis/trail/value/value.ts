@@ -7,7 +7,7 @@ import { finderOf, type Written } from '../evidence/finder.ts'
 import { before, compare, isGrant, isKind, isWithin, type RunData, termAt } from '../evidence/messages.ts'
 import { printable, quoteEntry } from '../evidence/quote.ts'
 import { reloadRows } from '../evidence/reloads.ts'
-import { callRow, type Draft, eventRows, lastInputRow, leaderRow, receivedRow, sentRow } from '../evidence/rows.ts'
+import { callRow, type Draft, lastInputRow, leaderRow, receivedRow, sentRow } from '../evidence/rows.ts'
 import { type Service, serviceOf } from '../evidence/service.ts'
 import { copiesOf, type Travel, travelOf } from './copies.ts'
 
@@ -51,7 +51,6 @@ export function valueView(
     ...reloadRows({ ...travel.window, node: wrong.node, countIn: finder.countIn }, data),
     ...repetitions(travel, data),
     ...holders.flatMap((copy) => shorterLog(copy, travel, data)),
-    ...memberChanges(travel, data),
     ...removals(travel).slice(2),
   ]
   return { subject, rows }
@@ -136,13 +135,4 @@ function shorterLog({ node, confirmed }: Copy, { entries: [entry], window }: Tra
       sent.find((each) => isKind(each, 'vote', 'pre-vote') && (each.raft?.index ?? Infinity) < entry.index),
     ),
   ]
-}
-
-/** The members decide how many copies are a majority, so each node's last change belongs to the table. */
-function memberChanges({ window: { to } }: Travel, data: RunData): Rows {
-  return data.nodes.map((node) =>
-    eventRows(data, node, { to }).find(
-      ({ row }) => row.type === 'event' && (row.event.type === 'member' || row.event.type === 'node-wiped'),
-    ),
-  )
 }
