@@ -1,7 +1,9 @@
 /** Runs one case through the command line, as a user would, and compares the result with what it must be. */
+
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
+import { outcomeJson } from '../results/headline/outcome-file.ts'
 import { readSmallFiles } from '../results/store/load.ts'
 import { type OutcomeName, outcomes } from '../results/store/outcome.ts'
 import { latest } from '../results/store/run.ts'
@@ -38,10 +40,10 @@ export async function runCase(
   }
   const stored = exitCode !== undefined && exitCode <= 3 ? readSmallFiles(join(root, latest)).outcome : undefined
   if (stored === undefined) return { outcome: 'harness', cause: stderr, mistake: `exit ${exitCode}`, root }
-  const { cause, invariant, outcome, verdict } = stored
+  const { cause, invariant, outcome, verdict } = outcomeJson(stored)
   const checked = await faultline('check', latest, '--brief')
   const isFinding = outcomes[outcome].exitCode === 1
-  const isKnown = knownCrash !== undefined && stored.problems.every(({ name }) => name.includes(knownCrash))
+  const isKnown = knownCrash !== undefined && stored.failures.every(({ name }) => name.includes(knownCrash))
   const [mistake] = [
     ...(outcome === 'harness' ? ['the tester failed'] : []),
     ...(isCorrect && isFinding && !isKnown ? ['a false alarm'] : []),

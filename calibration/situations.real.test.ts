@@ -8,6 +8,7 @@ import { runSimulated } from '../controller/run/simulate/simulate.ts'
 import { storedPlan } from '../controller/tests/fixtures/stored-plans.ts'
 import type { Plan } from '../nemesis/plan/plan.ts'
 import { scenarioAims } from '../results/analysis/coverage/scenario-aims.ts'
+import { outcomeJson } from '../results/headline/outcome-file.ts'
 
 const library = ['--system', join(import.meta.dirname, 'library/kv.yaml')]
 const builtIn = ['--audit']
@@ -35,7 +36,7 @@ const cases = Object.entries(stores).flatMap(([name, store]) =>
 )
 
 test.for(cases)('$scenario shows its situation at once, with $name', async ({ store, scenario }) => {
-  const { audited, cause, outcome } = await play(store, scenario)
+  const { audited, cause, outcome } = outcomeJson(await play(store, scenario))
   expect([outcome, audited?.plays?.s1], cause).toEqual(['valid', true])
 })
 

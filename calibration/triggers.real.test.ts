@@ -1,4 +1,5 @@
 /** Scenarios wait for held messages. A hold that misses its message on some store silently disables them there. */
+
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../cluster/base/random.ts'
@@ -7,6 +8,7 @@ import { checkedPlan } from '../controller/planning/inputs/read-plan.ts'
 import { Script } from '../controller/planning/planner/scenarios/script.ts'
 import { runSimulated } from '../controller/run/simulate/simulate.ts'
 import type { Step } from '../nemesis/plan/scenario.ts'
+import { summaryText } from '../results/headline/words.ts'
 
 interface Store {
   /** A built-in system, or a definition in this folder. */
@@ -57,7 +59,7 @@ test.for(stores)(title, { tags: ['long'] }, async (store) => {
   })
   const expected = Object.keys(heldMessages).filter((message) => !['any', ...lacks].includes(message))
   expect([...caught].sort()).toEqual(expected.sort())
-  expect(outcome.outcome, outcome.cause).toBe('valid')
+  expect(outcome.outcome, summaryText(outcome)).toBe('valid')
 })
 
 /** Brings about each message once. Only one hold is active at a time, because the oldest one would hide the others. */

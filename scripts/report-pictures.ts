@@ -1,4 +1,5 @@
 /** Takes all pictures of the README and the manual, after the commands that they show: `npm run pictures`. It needs Chromium. */
+
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,6 +9,7 @@ import type { Page } from 'playwright-core'
 import { keptCodeOf } from '../controller/run/simulate/kept-code/excerpts.ts'
 import { launchBrowser, reportReady, watchedPage } from '../results/html/browser/browser.fixture.ts'
 import { serving } from '../results/html/server/serving.fixture.ts'
+import { cluesIn } from '../results/store/failure.ts'
 import { readRun } from '../results/store/load.ts'
 import { ManualPage } from './manual-page.ts'
 
@@ -105,7 +107,7 @@ function checkQuotes(text: string, run: string): void {
 
 async function walkThrough(page: Page, run: string, dir: string): Promise<void> {
   const { messages = [], outcome } = readRun(run)
-  const { node, timeUs = 0 } = outcome?.clues?.sources[0] ?? {}
+  const { node, timeUs = 0 } = cluesIn(outcome)?.sources[0] ?? {}
   const appends = messages.filter(({ raft }) => raft?.entries !== undefined)
   const held = appends.findLast(({ from, sentUs }) => from === node && sentUs < timeUs)
   const replacing = appends.find(

@@ -18,7 +18,7 @@ describe.skipIf(!hasGo || !hasLibraries)("hashicorp/raft (needs go, and Debian's
       const seeded = { ...plan, seed: String(seed) }
       const run = await runSimulated(seeded)
       if (run.outcome.outcome !== 'invariant') continue
-      expect(run.outcome.problems.map(({ name }) => name)).toEqual(['leader-append-only'])
+      expect(run.outcome.failures.map(({ name }) => name)).toEqual(['leader-append-only'])
       const again = await runSimulated(seeded, { inNewProcess: true })
       return expect([differences(run, again), again.digest]).toEqual([[], run.digest])
     }

@@ -2,6 +2,7 @@
  * The optional parts of the host for Raft libraries, each with a correct library and a broken one.
  * @module-tag slow
  */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
@@ -10,6 +11,7 @@ import { projectWith } from '../../cluster/definitions/project/project.fixture.t
 import type { PlanOptions } from '../../controller/planning/inputs/options.ts'
 import { planOf } from '../../controller/planning/planner/planner.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
+import { summaryText } from '../../results/headline/words.ts'
 
 const repository = join(import.meta.dirname, '../..')
 const core = readFileSync(join(repository, 'docs/example/host/core.mts'), 'utf8')
@@ -46,7 +48,7 @@ test.for([
   ['appends to its log', '', 'power:all', 'valid'],
 ] as const)('a library that %s is judged correctly', async ([, variant, fault, expected]) => {
   const outcome = await simulate(project(`return hostedRaft(host, { ${variant} })`), { faults: [fault] })
-  expect(outcome.outcome, outcome.cause).toBe(expected)
+  expect(outcome.outcome, summaryText(outcome)).toBe(expected)
   expect(outcome.faults.tookEffect).toBeGreaterThan(0)
   expect(outcome.untestedInHost).toBeUndefined()
 })
@@ -57,13 +59,13 @@ test.for([
 ] as const)('a library that removes members %s is judged correctly', async ([, variant, expected]) => {
   const options = { scenarios: ['purge'], durationMs: 8000, recoveryMs: 3000 }
   const outcome = await simulate(project(`return hostedRaft(host, { ${variant} })`), options)
-  expect(outcome.outcome, outcome.cause).toBe(expected)
+  expect(outcome.outcome, summaryText(outcome)).toBe(expected)
 })
 
 test('a change that the library ignores is not confirmed', async () => {
   const create = 'const node = hostedRaft(host); node.members.remove = () => {}; return node'
   const outcome = await simulate(project(create), { faults: ['membership:remove'], durationMs: 5000 })
-  expect(outcome.outcome, outcome.cause).toBe('vacuous')
+  expect(outcome.outcome, summaryText(outcome)).toBe('vacuous')
 })
 
 test.for([
@@ -73,7 +75,7 @@ test.for([
 ] as const)('a pass names the absent %s', async ([name, fields, definition, title]) => {
   const directory = project(`return { ...hostedRaft(host), ${fields} }`, definition)
   const outcome = await simulate(directory, { faults: [], durationMs: 2000 })
-  expect(outcome.untestedInHost, outcome.cause).toEqual([name])
+  expect(outcome.untestedInHost, summaryText(outcome)).toEqual([name])
   expect(outcome.notes.join()).toContain(`The library's ${title} were not tested.`)
 })
 
@@ -92,7 +94,7 @@ test.for(['kill:all', 'power:all', 'disk-step:power', 'disk:full'])('a compacted
     faultLengthMs: 1000,
     calmMs: 2000,
   })
-  expect(outcome.outcome, outcome.cause).toBe('valid')
+  expect(outcome.outcome, summaryText(outcome)).toBe('valid')
   expect(outcome.faults.tookEffect).toBeGreaterThan(0)
 })
 

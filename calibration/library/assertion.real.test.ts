@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
+import { outcomeJson } from '../../results/headline/outcome-file.ts'
 import { applyEdits } from '../edits.ts'
 
 /** The example of `docs/your-system.md`. */
@@ -25,7 +26,7 @@ test('an assertion turns a bug that harms no client into a finding', { tags: ['l
   }
   expect((await outcomeOf(import.meta.dirname, 'same-term-clears-vote')).outcome).toBe('valid')
   expect((await outcomeOf(copy, 'none')).outcome).toBe('valid')
-  expect(await outcomeOf(copy, 'same-term-clears-vote')).toMatchObject({
+  expect(outcomeJson(await outcomeOf(copy, 'same-term-clears-vote'))).toMatchObject({
     outcome: 'node-crash',
     cause: expect.stringContaining('a vote changed within its term'),
   })

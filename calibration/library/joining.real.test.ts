@@ -1,9 +1,11 @@
 /** Nodes that join by themselves, in simulation. The seed fixes each outcome. */
+
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { storedPlan } from '../../controller/tests/fixtures/stored-plans.ts'
+import { summaryText } from '../../results/headline/words.ts'
 
 async function simulated(words: string) {
   const system = join(import.meta.dirname, 'joining.yaml')
@@ -19,7 +21,7 @@ test.each([
 ])('membership:%s leads through %j, and breaks no rule', { tags: ['long'] }, async (change, expected) => {
   const { events, outcome } = await simulated(`${changes} --faults membership:${change}`)
   const states = events.flatMap((event) => (event.type === 'member' ? event.state : []))
-  expect([outcome.outcome, states.slice(0, expected.length)], outcome.cause).toEqual(['valid', expected])
+  expect([outcome.outcome, states.slice(0, expected.length)], summaryText(outcome)).toEqual(['valid', expected])
 })
 
 test('a predecessor that a late request has added again does not keep the new node out', {

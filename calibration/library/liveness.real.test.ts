@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
+import { outcomeJson } from '../../results/headline/outcome-file.ts'
 
 const system = join(import.meta.dirname, 'kv.yaml')
 
@@ -12,7 +13,7 @@ test.for([
   ['no-pre-vote', '--scenario returnee --nodes 3 --time 9', 'needless election'],
 ] as const)('%s breaks a promise that the correct store keeps', { tags: ['long'] }, async ([bug, flags, kind]) => {
   const outcomeWith = (name: string) => outcomeOf(system, `--set bug=${name} ${flags}`)
-  expect(await outcomeWith(bug)).toMatchObject({ outcome: 'illegal', anomaly: { class: kind } })
+  expect(outcomeJson(await outcomeWith(bug))).toMatchObject({ outcome: 'illegal', anomaly: { class: kind } })
   const { outcome, warnings } = await outcomeWith('none')
   expect([outcome, warnings]).toEqual(['valid', undefined])
 })
@@ -27,7 +28,7 @@ test('a store that needs four of five nodes fails without any promise', { tags: 
   edit('kv.yaml', /^promises:.*/m, '')
   edit('store/configuration.ts', /Math.floor/, 'Math.ceil')
   const flags = '--scenario exile --nodes 5 --time 18'
-  expect(await outcomeOf(join(copy, 'kv.yaml'), flags)).toMatchObject({
+  expect(outcomeJson(await outcomeOf(join(copy, 'kv.yaml'), flags))).toMatchObject({
     outcome: 'illegal',
     anomaly: { class: 'no progress' },
   })

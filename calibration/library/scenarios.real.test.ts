@@ -4,6 +4,7 @@ import { plansOfCommand } from '../../controller/planning/planner/commands.fixtu
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { storedPlan } from '../../controller/tests/fixtures/stored-plans.ts'
 import { withRetries } from '../../nemesis/plan/plan.ts'
+import { summaryText } from '../../results/headline/words.ts'
 
 const system = join(import.meta.dirname, 'kv.yaml')
 const flags = '--seed v6-plain-1 --clients 3 --with rate=10 --set snapshotEvery=10'
@@ -55,6 +56,6 @@ test('an append that was applied twice is shown as repeated', { tags: ['long'] }
   const more = '--workload append --faults kill:all --time 8 --with opsPerKey=100 --set bug=sessions-not-in-snapshot'
   const [plan] = plansOfCommand(['simulate', '--system', system, ...`${flags} ${more}`.split(' ')])
   const { outcome } = await runSimulated(withRetries(plan!, { repeatShare: 0.5 }))
-  expect(outcome.cause).toMatch(/double apply.* was sent again with the same client id and serial/)
+  expect(summaryText(outcome)).toMatch(/double apply.* was sent again with the same client id and serial/)
   expect(outcome.repeatedWrites).toBeGreaterThan(0)
 })

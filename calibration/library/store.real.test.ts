@@ -4,6 +4,7 @@ import { execaNode } from 'execa'
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
+import { summaryText } from '../../results/headline/words.ts'
 import { allBugs, bugs, furtherBugs, furtherMemberBugs, heldOutBugs, loadBugs, memberBugs } from './bugs.ts'
 
 const bench = join(import.meta.dirname, '../../scripts/bench/library.ts')
@@ -30,7 +31,7 @@ test('the correct store survives the loss of its leader', { tags: ['long'] }, as
   const system = join(import.meta.dirname, 'kv.yaml')
   const [plan] = plansOfCommand(['simulate', '--system', system, '--seed', 'v6-plain-1', ...flags.split(' ')])
   const { outcome } = await runSimulated(plan!)
-  expect(outcome.outcome, outcome.cause).toBe('valid')
+  expect(outcome.outcome, summaryText(outcome)).toBe('valid')
 })
 
 test('the benchmark finds a bug with the same faults', { tags: ['long'] }, async () => {

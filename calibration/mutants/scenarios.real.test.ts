@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { endingSoon } from '../../controller/run/session/end-policy.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
+import { outcomeJson } from '../../results/headline/outcome-file.ts'
 import { definition } from '../false-fixes/project.ts'
 import { mutantsOf, sets, writeMutant } from './mutants.ts'
 import { stores } from './stores.ts'
@@ -17,7 +18,7 @@ async function outcomeOf(scenario: string, write: (project: string) => void) {
   write(project)
   const flags = `--seed v6-plain-1 --nodes 3 --clients 3 --with rate=10 --time 12 --scenario ${scenario}`
   const [plan] = plansOfCommand(['simulate', '--system', join(project, definition), ...flags.split(' ')])
-  const { outcome, cause } = (await runSimulated(endingSoon(plan!))).outcome
+  const { outcome, cause } = outcomeJson((await runSimulated(endingSoon(plan!))).outcome)
   return `${outcome}: ${cause}`
 }
 

@@ -12,6 +12,7 @@ import { endingSoon } from '../../controller/run/session/end-policy.ts'
 import { probers } from '../../controller/run/simulate/probers.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { type Plan, withEnd, withPayloads } from '../../nemesis/plan/plan.ts'
+import { outcomeJson } from '../../results/headline/outcome-file.ts'
 
 const system = join(import.meta.dirname, 'kv.yaml')
 const planWith = (systemOptions: Record<string, string>): Plan =>
@@ -25,7 +26,7 @@ test.for([
   ['1kB', /no values above 800 bytes \(a write failed with status 413/],
   ['ascii', /^Runs write no values outside ASCII \([^(]*\)\.$/],
 ] as const)('a correct store that takes %s passes, with a note', async ([takes, note]) => {
-  const { cause, notes, outcome, warnings } = await outcomeOf(planWith({ takes }))
+  const { cause, notes, outcome, warnings } = outcomeJson(await outcomeOf(planWith({ takes })))
   expect([outcome, warnings], cause).toEqual(['valid', undefined])
   expect(notes).toContainEqual(expect.stringMatching(note))
 })
@@ -39,12 +40,12 @@ test.for([
   ['skipped-entry', /^lost acknowledged write|^(stale|non-monotonic) read/],
 ] as const)('payloads show the bug %s', async ([bug, cause]) => {
   const outcome = await outcomeOf(planWith({ bug }))
-  expect(outcome).toMatchObject({ outcome: 'illegal', cause: expect.stringMatching(cause) })
-  expect(outcome.problems.map(({ name }) => name)).not.toContain('phantom')
+  expect(outcomeJson(outcome)).toMatchObject({ outcome: 'illegal', cause: expect.stringMatching(cause) })
+  expect(outcome.failures.map(({ name }) => name)).not.toContain('phantom')
 })
 
 test('a backlog that the follower refuses stalls the cluster', { tags: ['long'] }, async () => {
-  expect((await outcomeOf(planWith({ bug: 'whole-backlog' }))).anomaly?.class).toBe('no progress')
+  expect(outcomeJson(await outcomeOf(planWith({ bug: 'whole-backlog' }))).anomaly?.class).toBe('no progress')
 })
 
 test('the suite builds that backlog before its large values are used up', { tags: ['long'] }, async () => {
@@ -52,7 +53,7 @@ test('the suite builds that backlog before its large values are used up', { tags
   const suite = suiteOf({ system, seed, isSimulated: true, systemOptions: { bug: 'whole-backlog' } })
   const firstRound = suite.tests.filter((each) => !declaredBy(each).needsSnapshots)
   const run = runsFor(suite, firstRound, seed).find(({ tests }) => tests.some(({ name }) => name === 'short-backlog'))
-  expect((await outcomeOf(endingSoon(run!.plan))).anomaly?.class).toBe('no progress')
+  expect(outcomeJson(await outcomeOf(endingSoon(run!.plan))).anomaly?.class).toBe('no progress')
 })
 
 test('numbers hide such a bug, and need no probe', async () => {

@@ -9,6 +9,7 @@ import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { withEnd } from '../../nemesis/plan/plan.ts'
 import { stableLeader } from '../../results/analysis/coverage/suite-rows.ts'
 import { explanationOf } from '../../results/headline/headline.ts'
+import { outcomeJson } from '../../results/headline/outcome-file.ts'
 
 const restartOfAll = '--nodes 3 --clients 3 --faults kill:all --scenario none --fault-length 1 --calm 20 --time 5'
 const longKill = '--plain --nodes 3 --clients 3 --with rate=5 --faults kill:leader --scenario none --fault-length 20'
@@ -35,7 +36,7 @@ const cases = [
 for (const [options, problem, tag] of cases) {
   test(`${options} ${problem ? `fails with ${problem}` : 'passes'}`, { tags: [tag] }, async () => {
     const outcome = await outcomeOf(options)
-    const names = outcome.problems.map(({ name }) => name)
+    const names = outcome.failures.map(({ name }) => name)
     expect(problem ? names : outcome.outcome, explanationOf(outcome)).toEqual(problem ? [problem] : 'valid')
   })
 }
@@ -47,7 +48,7 @@ test.each(['--audit', '--no-audit'])(
     const [plan] = plansOf(`kv.yaml --set traits=spares --nodes 5 --faults none --time 2 --seed v6-plain-1 ${flag}`)
     const examination = [{ task: 'followers-away', fault: 'kill', draw: 0, nodes: ['n2', 'n3'] }] as const
     const { outcome } = await runSimulated(withEnd({ ...plan!, examination }, { hasBriefWaits: true }))
-    expect(outcome.problems).toEqual([])
+    expect(outcome.failures).toEqual([])
     expect(outcome.examinations?.[0]?.absences[0]?.excuse?.text).toContain('n4, n5 never exchanged a message of Raft')
   },
 )
@@ -62,7 +63,7 @@ test.each([
   const outcome = await outcomeOfTest(stableLeader.name, { traits })
   expect(outcome.examinations?.[0]?.busy).toBeDefined()
   if (failure === undefined) return expect(outcome.outcome, explanationOf(outcome)).toBe('valid')
-  expect(outcome.problems).toMatchObject([{ cause: expect.stringMatching(failure), test: stableLeader }])
+  expect(outcomeJson(outcome).problems).toMatchObject([{ cause: expect.stringMatching(failure), test: stableLeader }])
 })
 
 // The calls of this store time out after 500 ms. Its elections begin after half of `electionMs` at the earliest.

@@ -1,4 +1,3 @@
-/** Each way to run wild gives its own failure, and each wasteful habit of a correct store passes. */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +8,9 @@ import { planOf } from '../../controller/planning/planner/planner.ts'
 import { simulateToStore } from '../../controller/run/simulate/explain.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
+import { outcomeJson } from '../../results/headline/outcome-file.ts'
+import { summaryText } from '../../results/headline/words.ts'
+import { cluesIn } from '../../results/store/failure.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-runaway-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
@@ -74,11 +76,15 @@ describe('a store that runs wild', () => {
       )
       expect(failuresOf(system, outcome).map(({ signature }) => signature)).toEqual([`store/runaway/${name}`])
       if (name.startsWith('message')) {
-        expect(outcome.clues?.trail?.at(-1)?.type).toBe('storm')
-        expect(outcome.clues?.trail?.at(-1)?.rows.some(({ stack, type }) => type === 'sent' && stack)).toBe(true)
+        expect(cluesIn(outcome)?.trail?.at(-1)?.type).toBe('storm')
+        expect(
+          cluesIn(outcome)
+            ?.trail?.at(-1)
+            ?.rows.some(({ stack, type }) => type === 'sent' && stack),
+        ).toBe(true)
       }
-      expect(outcome.cause).toMatch(new RegExp(cause))
-      expect(outcome.cause).toContain('No fault was active')
+      expect(summaryText(outcome)).toMatch(new RegExp(cause))
+      expect(summaryText(outcome)).toContain('No fault was active')
     })
   }
 
@@ -87,7 +93,7 @@ describe('a store that runs wild', () => {
     const options = { system: join(copy({ code }), 'store.yaml'), faults: ['pause:n3'], faultLengthMs: 6000 }
     const { outcome } = await runSimulated(planFor({ ...options, systemOptions: { bug: 'timers' } }))
     expect(outcome.outcome).toBe('illegal')
-    expect(outcome.problems?.at(-1)).toMatchObject({
+    expect(outcomeJson(outcome).problems.at(-1)).toMatchObject({
       outcome: 'runaway',
       cause: expect.stringContaining('Active faults: pause (n3)'),
     })
@@ -96,7 +102,7 @@ describe('a store that runs wild', () => {
   test('in a loop that has begun to wait for a fault fails if the loop outlasts it', { tags: ['long'] }, async () => {
     const systemOptions = { habit: 'asks-again', bug: 'asks-for-ever' }
     const { outcome } = await runSimulated(planFor({ ...longPause, systemOptions }))
-    expect(outcome.cause).toMatch(/^n2 kept sending `POST \/lease` to n3.* went on when no fault was active/)
+    expect(summaryText(outcome)).toMatch(/^n2 kept sending `POST \/lease` to n3.* went on when no fault was active/)
   })
 
   test('against an isolated peer fails, although no request leaves the node', { tags: ['slow'] }, async () => {
@@ -104,7 +110,9 @@ describe('a store that runs wild', () => {
       text.replace("isWild('flood') ? 500 : 1", 'process.uptime() > 4 && backup === backups[0] ? 900 : 1')
     const options = { system: join(copy({ code }), 'store.yaml'), faults: ['partition:n2'], faultLengthMs: 6000 }
     const { outcome } = await runSimulated(planFor(options))
-    expect(outcome.cause).toMatch(/^n1 kept sending requests for new connections to n2.*Active faults: partition/)
+    expect(summaryText(outcome)).toMatch(
+      /^n1 kept sending requests for new connections to n2.*Active faults: partition/,
+    )
   })
 
   test('is not blamed for a slow start in the file of its known loop', { tags: ['long'] }, async () => {
@@ -119,13 +127,16 @@ describe('a store that runs wild', () => {
   test('in its first callback fails too, and is no error in the setup', { tags: ['slow'] }, async () => {
     const directory = copy({ code: (text) => `${text}for (;;) setTimeout(poll, 1)\n` })
     const { outcome } = await runSimulated(planFor({ system: join(directory, 'store.yaml') }))
-    expect([outcome.outcome, outcome.cause]).toEqual(['runaway', expect.stringContaining('kept scheduling callbacks')])
+    expect([outcome.outcome, summaryText(outcome)]).toEqual([
+      'runaway',
+      expect.stringContaining('kept scheduling callbacks'),
+    ])
   })
 
   test('is told from an ordinary store also with a tenth of the budget', { tags: ['long'] }, async () => {
     const small = join(copy({ fields: 'workBudget: 0.1' }), 'store.yaml')
     const { outcome } = await runSimulated(planFor({ system: small, faults: ['kill', 'partition', 'pause'] }))
-    expect(outcome.outcome, outcome.cause).toBe('valid')
+    expect(outcome.outcome, summaryText(outcome)).toBe('valid')
   })
 
   test('gets as much work as `workBudget` says', { tags: ['slow'] }, async () => {
@@ -202,7 +213,7 @@ describe('the advice of a report raises its limit', () => {
       const system = join(copy({ code: (text) => `${text}${allocate}\n`, fields }), 'store.yaml')
       return (await simulateToStore(planFor({ system, durationMs: 2000 }))).outcome
     }
-    const { cause } = await outcomeWith('')
+    const { cause } = outcomeJson(await outcomeWith(''))
     expect(cause).toContain('kept allocating memory. The limit is 1,200 MB of new memory in one callback')
     expect((await outcomeWith(/set `(.*?)` in the definition/.exec(cause)?.[1] ?? '')).outcome).toBe('valid')
   })
@@ -215,7 +226,7 @@ describe('the advice of a report raises its limit', () => {
       writeFileSync(join(directory, name), `${readFileSync(system, 'utf8')}${fields}\n`)
       const long = systemOptions.bug === 'leak-buffers' && { durationMs: 20_000 }
       const plan = planFor({ system: join(directory, name), systemOptions, ...long })
-      return (await runSimulated(plan)).outcome.cause
+      return summaryText((await runSimulated(plan)).outcome)
     }
     const before = await causeWith('before.yaml', 'workBudget: 0.1')
     const [, variable, value] = /set the variable `(\w+)=(.*?)`/.exec(before) ?? []
@@ -256,7 +267,7 @@ describe('a correct store passes', () => {
     test(`with the habit ${habit} and ${JSON.stringify(options)}`, { tags: tag ? [tag] : [] }, async () => {
       if (habit === 'large-saves') vi.stubEnv('FAULTLINE_LOOP_LIMIT', '3')
       const { outcome } = await simulateToStore(planFor({ ...options, systemOptions: { habit } }))
-      expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual(['valid', true])
+      expect([outcome.outcome, outcome.faults.tookEffect > 0], summaryText(outcome)).toEqual(['valid', true])
       if (note === undefined) return
       expect(outcome.notes.join('\n')).toContain(note)
       expect(outcome.simulationHints).toContainEqual({ name: 'retry-loop', text: expect.stringContaining(note) })

@@ -9,7 +9,7 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import { within } from '../../results/analysis/raft/shown-log.ts'
 import { raftData } from '../../results/analysis/raft/sources.ts'
 import { type RaftState, raftStates } from '../../results/analysis/raft/states.ts'
-import { failureTimes } from '../../results/store/messages.ts'
+import { failureTimes } from '../../results/headline/moments.ts'
 import { TracedNode } from './traced-node.ts'
 
 export interface TracedRun extends SimulatedRun {
@@ -33,7 +33,8 @@ export async function tracedRun(plan: Plan): Promise<TracedRun> {
     traces.length = 0
     const { recorder, wire } = new RunWire(systemNamed(plan.system.name))
     const run = await simulateHere({ ...plan, isAudited: false }, { wire })
-    for (const timeUs of failureTimes(outcome, run.events, 0)) recorder.keepAround('failure', run.startUs + timeUs)
+    for (const timeUs of failureTimes({ outcome, events: run.events }, 0))
+      recorder.keepAround('failure', run.startUs + timeUs)
     for (const { timeUs, type } of run.events) if (type !== 'trace') recorder.keepAround('event', run.startUs + timeUs)
     return {
       ...run,

@@ -37,7 +37,7 @@ function inWorld(plan: Plan, roll: number): Plan {
 }
 
 function viewsOf({ run }: Witnessed): { view: View; sought: Sought }[] {
-  return (run.outcome.problems ?? []).flatMap(({ anomaly, origin }) => {
+  return (run.outcome.failures ?? []).flatMap(({ anomaly, origin }) => {
     const trail = origin?.clues?.trail ?? []
     return trail.map((view) => {
       const table = [view, ...trail].find((each) => each.type === 'value')
@@ -47,7 +47,7 @@ function viewsOf({ run }: Witnessed): { view: View; sought: Sought }[] {
 }
 
 function cluesOf({ run }: Witnessed): Clues[] {
-  return (run.outcome.problems ?? []).flatMap(({ origin }) => origin?.clues ?? [])
+  return run.outcome.failures.flatMap(({ origin }) => origin?.clues ?? [])
 }
 
 function falseLivesOf(seen: Witnessed): string[] {

@@ -9,7 +9,6 @@ import { RunWire } from '../../controller/run/wire.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { headlineOf } from '../../results/headline/headline.ts'
 import { trailLines } from '../../results/headline/trail.ts'
-import { explain } from '../../results/headline/why.ts'
 import { Witness } from './witness.fixture.ts'
 
 export interface Recorded {
@@ -41,8 +40,8 @@ export async function recorded(plan: Plan): Promise<Recorded> {
 
 /** Of each failure of the run: the example, the cause, the clues, and the line about the events between the rows. */
 export function sentencesOf({ run: { outcome } }: Recorded): string[] {
-  const texts = outcome.problems.flatMap((problem) => {
-    const { cause, clues, example, trail } = headlineOf({ ...problem, ...explain(problem) })
+  const texts = outcome.failures.flatMap(({ id }) => {
+    const { cause, clues, example, trail } = headlineOf(outcome, id)
     const between = trailLines(trail.filter(({ type }) => type === 'between'))
     // The text after the time of an error is the store's own.
     const own = clues.map(({ text }) => text.replace(/(?<= s( \([^)]*\))?): .*/, ''))

@@ -4,8 +4,11 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { makeRun } from '../../results/catalog/runs.fixture.ts'
 import { readFindings } from '../../results/findings/store.ts'
+import { outcomeJson } from '../../results/headline/outcome-file.ts'
+import { summaryText } from '../../results/headline/words.ts'
 import { pagesFrom } from '../../results/html/campaign/site.fixture.ts'
 import { StoreError } from '../../results/store/disk.ts'
+import { changedOutcome } from '../../results/store/examples.fixture.ts'
 import { DamagedRunError, listRuns, readRun } from '../../results/store/load.ts'
 import { files } from '../../results/store/run.ts'
 import { judgeInterrupted, readJudged } from '../run/judge/judge-interrupted.ts'
@@ -71,7 +74,11 @@ test('a run whose controller was killed is judged from its history', { tags: ['l
   expect(judgeInterrupted(dir)).toBe(true)
   // A node that the tester had killed did not crash.
   const notes = ['the run was interrupted before the recovery']
-  expect(readRun(dir).outcome).toMatchObject({ outcome: outcome?.outcome, cause: outcome?.cause, notes })
+  expect(outcomeJson(readRun(dir).outcome!)).toMatchObject({
+    outcome: outcome?.outcome,
+    cause: summaryText(outcome!),
+    notes,
+  })
   expect(readdirSync(dir)).toContain(files.page)
 })
 
@@ -137,7 +144,10 @@ test('junit.xml has a failure while the first run is in progress, and after its 
 async function timeoutsOfSlowSystem(common: { opTimeoutMs?: number }) {
   const timeouts: { ms: number; isInCommand: boolean | undefined }[] = []
   const sample = await simulate(simulatedRuns({ durationMs: 1000, faults: [], seed: '1' }, 1).at(0))
-  const vacuous = { ...sample.outcome, outcome: 'vacuous', counts: { ...sample.outcome.counts, info: 900 } } as const
+  const vacuous = changedOutcome(sample.outcome, {
+    outcome: 'vacuous',
+    counts: { ...sample.outcome.counts, info: 900 },
+  })
   const doRuns = async ({ next, onFinished }: RunsOptions): Promise<void> => {
     while (timeouts.length < 30) {
       const { id, plan, repeat } = next() ?? expect.unreachable()

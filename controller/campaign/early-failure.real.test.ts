@@ -68,7 +68,7 @@ async function campaignWith(bugs: string, options: Partial<CampaignOptions> = {}
     await runParts(campaign, { planned: simulatedRuns(optionsWith(bugs), 1) })
     const exitCode = endCampaign(campaign)
     const stored = readWithoutHistory(join(root, 'latest'))
-    const types = stored.outcome?.problems.map(({ type }) => type)
+    const types = stored.outcome?.failures.map(({ type }) => type)
     return { exitCode, stored, types, out: log.mock.calls.join('\n') }
   } finally {
     log.mockRestore()

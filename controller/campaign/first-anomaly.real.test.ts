@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { readFindings } from '../../results/findings/store.ts'
+import { outcomeJson } from '../../results/headline/outcome-file.ts'
 import { planOf } from '../planning/planner/planner.ts'
 import { realProber } from '../run/probe-cluster.ts'
 import { closeIdleProcesses, runSimulated } from '../run/simulate/simulate.ts'
@@ -99,7 +100,7 @@ test('real processes show the misread refusal too', { tags: ['slow'] }, async ()
 test('a malformed response is an anomaly that quotes it', { tags: ['slow'] }, async () => {
   const judged = async (quirk: string) => (await runSimulated(planOf(optionsOf(quirk)))).outcome
   expect((await judged('none')).outcome).toBe('valid')
-  expect(await judged('garbles')).toMatchObject({
+  expect(outcomeJson(await judged('garbles'))).toMatchObject({
     outcome: 'illegal',
     anomaly: { class: 'malformed response', sentence: expect.stringContaining('status 200 {"value":{"index":9}}') },
   })

@@ -8,10 +8,12 @@ import { masked } from '../../cluster/base/secrets.ts'
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
+import { writeOutcome } from '../../results/headline/outcome-file.ts'
+import { summaryText } from '../../results/headline/words.ts'
 import { writeReport } from '../../results/html/write-report.ts'
 import { readSmallFiles } from '../../results/store/load.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
-import { DamagedRunError, StoreError, writeOutcome } from '../../results/store/store.ts'
+import { DamagedRunError, StoreError } from '../../results/store/store.ts'
 import { systemNamed } from '../planning/inputs/parts.ts'
 import { misreadNotes } from '../run/judge/notes.ts'
 import type { ProbeFacts } from '../run/probe/facts.ts'
@@ -39,8 +41,8 @@ export class ResponseTests {
 
   /** Whether the judge has found misread responses in the run itself, and no failure of the store. Starts no node. */
   isMisread({ outcome, plan }: Judged): boolean {
-    if (!outcome.misreadResponses || outcome.problems.length > 0) return false
-    const text = masked(`${withheld(plan)}\nIn that run, ${outcome.cause}`)
+    if (!outcome.misreadResponses || outcome.failures.length > 0) return false
+    const text = masked(`${withheld(plan)}\nIn that run, ${summaryText(outcome)}`)
     this.mistake ??= { text, exitCode: outcomes.harness.exitCode }
     return true
   }
@@ -49,9 +51,9 @@ export class ResponseTests {
   async discredits({ plan, outcome, run }: Judged, mode: Mode): Promise<boolean> {
     // The judge has already left out the anomalies that depend on these responses.
     if (outcome.misreadResponses) return false
-    const { problems } = outcome
-    const hasAnomaly = problems.some(({ type }) => type === 'anomaly')
-    const hasRivals = problems.some(({ name }) => name === 'election-safety')
+    const { failures } = outcome
+    const hasAnomaly = failures.some(({ type }) => type === 'anomaly')
+    const hasRivals = failures.some(({ name }) => name === 'election-safety')
     if (!(hasAnomaly || hasRivals) || !isTestable(plan.system.name)) return false
     const earlier = this.#facts.get(plan.workload.name)
     const facts =
@@ -62,13 +64,13 @@ export class ResponseTests {
     const misread = ofLeaders ?? (hasAnomaly ? firstMisread(responses) : undefined)
     if (misread === undefined) return false
     if (run?.dir !== undefined) noteSuspicion(run.dir, misread)
-    const others = problems.filter(({ type }) => type !== (ofLeaders ? 'rule' : 'anomaly'))
+    const others = failures.filter(({ type }) => type !== (ofLeaders ? 'rule' : 'anomaly'))
     const text = masked(
       [
         withheld(plan, misread),
         misread.text,
         'If the definition is right, `npx faultline run` with the same system and settings reports the bug of the store.',
-        ...others.map(({ cause }) => `The run also showed this failure of the store: ${cause}`),
+        ...others.map((each) => `The run also showed this failure of the store: ${summaryText(each)}`),
       ].join('\n'),
     )
     this.mistake ??= { text, exitCode: outcomes[others[0]?.outcome ?? 'harness'].exitCode }
@@ -89,7 +91,7 @@ function noteSuspicion(dir: string, { isEvident, text }: Finding): void {
   try {
     const { outcome, plan } = readSmallFiles(dir)
     if (outcome === undefined) return
-    const superseded = misreadNotes(plan, outcome.problems)
+    const superseded = misreadNotes(plan, outcome.failures)
     writeOutcome(dir, { ...outcome, notes: [note, ...outcome.notes.filter((each) => !superseded.includes(each))] })
     writeReport(dir)
   } catch (error) {

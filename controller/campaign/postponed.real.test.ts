@@ -1,9 +1,11 @@
 /** @module-tag slow */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { projectWith } from '../../cluster/definitions/project/project.fixture.ts'
 import { readFindings } from '../../results/findings/store.ts'
+import { cluesIn } from '../../results/store/failure.ts'
 import { listRuns, readWithoutHistory } from '../../results/store/load.ts'
 import type { DoRuns } from '../run/parallel/do-runs.ts'
 import { simulate } from '../run/parallel/finished-run.ts'
@@ -55,7 +57,7 @@ test('a failed run is explained after the task that precedes its storing', async
   const { crash, root, summary } = await campaignWith({ failsAgain: true })
   expect([crash, summary.exitCode]).toEqual([undefined, 1])
   expect(listRuns(root)).toEqual([readFindings(root)[0]?.example.run])
-  expect(readWithoutHistory(join(root, 'latest')).outcome?.clues?.sources).not.toEqual([])
+  expect(cluesIn(readWithoutHistory(join(root, 'latest')).outcome)?.sources).not.toEqual([])
 })
 
 test('a failure that does not repeat then is no finding, and no pass', async () => {

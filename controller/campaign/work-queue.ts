@@ -4,13 +4,12 @@
  */
 
 import { findingNamed } from '../../results/findings/causes.ts'
-import { described } from '../../results/findings/described.ts'
 import type { Example, Finding } from '../../results/findings/finding.ts'
 import { exampleIn, isSeen } from '../../results/findings/findings.ts'
 import { findingOf } from '../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../results/findings/life-cycle.ts'
 import { hasName } from '../../results/findings/relation.ts'
-import { rowOf } from '../../results/findings/rows.ts'
+import { headlineOfRow, rowOf } from '../../results/findings/rows.ts'
 import { shownBy, showsOtherCode } from '../../results/findings/shown-run.ts'
 import { StoreError } from '../../results/store/disk.ts'
 import { outcomes } from '../../results/store/outcome.ts'
@@ -133,7 +132,7 @@ export class WorkQueue {
   /** The reproducer may have another test than the one that was in progress when the failure showed. */
   #blame(finding: Finding, example: Example): void {
     const { failedRuns, options, results } = this.#campaign
-    const { test } = described(rowOf(finding, options.root, example))
+    const { test } = headlineOfRow(rowOf(finding, options.root, example))
     const first = failedRuns.firstOf(finding)
     if (test && first) for (const suite of results.order.suites) suite.blame?.(first.run.id, test)
   }

@@ -9,6 +9,7 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { systems } from '../../cluster/systems/index.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { builtInFaults as faults } from '../../nemesis/registry.ts'
+import { writeOutcome } from '../../results/headline/outcome-file.ts'
 import { exampleEnvironment, examplePlan, illegalRun, validRun } from '../../results/store/examples.fixture.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
 import { createRun } from '../../results/store/store.ts'
@@ -414,7 +415,7 @@ describe('report', () => {
     for (const event of run.history) history.add(event)
     history.close()
     written.writeEvidence(run.evidence)
-    if (run.outcome) written.writeOutcome(run.outcome)
+    if (run.outcome) writeOutcome(written.dir, run.outcome)
     return written.dir
   }
 })

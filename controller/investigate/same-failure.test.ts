@@ -1,14 +1,15 @@
 /** Campaigns, `shrink` and `verify` agree with `isSame` on which failures are the same. */
+
 import { expect, test } from 'vitest'
-import { type RunFailure, withProblemNamed } from '../../results/findings/failures.ts'
+import { failureIdOf, type RunFailure } from '../../results/findings/failures.ts'
 import type { Finding } from '../../results/findings/finding.ts'
 import { seenFindings } from '../../results/findings/findings.ts'
 import { findingOf } from '../../results/findings/grouping.ts'
 import { isSame, type Layer } from '../../results/findings/relation.ts'
 import { failureNamed } from '../../results/findings/signatures.ts'
 import { reproduces, shows, soughtOf } from '../../results/findings/wanted.ts'
-import { validRun } from '../../results/store/examples.fixture.ts'
-import type { Problem } from '../../results/store/problems.ts'
+import { examplePlan, failedWith, validRun } from '../../results/store/examples.fixture.ts'
+import type { Failure } from '../../results/store/failure.ts'
 import { type FinishedRun, finishedRun } from '../run/parallel/finished-run.ts'
 import { judged } from './verify/judged.ts'
 
@@ -68,17 +69,17 @@ test('all stale reads are the same failure', () => {
 })
 
 test('of several stale reads, the example has the role in the name', () => {
-  const read = (kind: 'follower' | 'new-leader'): Problem => ({
+  const read = (kind: 'follower' | 'new-leader'): Failure => ({
     type: 'anomaly',
     outcome: 'illegal',
     name: 'stale read',
-    cause: kind,
+    id: kind,
     count: 1,
     timesUs: [1],
     anomaly: { key: 'k', sentence: kind, class: 'stale read', core: [], confirmed: true },
     origin: { kind, facts: [] },
   })
-  const both = { ...outcome!, outcome: 'illegal', problems: [read('follower'), read('new-leader')] } as const
+  const both = failedWith(outcome, read('follower'), read('new-leader'))
   const name = 'kv/illegal/stale-read-from-new-leader'
-  expect(withProblemNamed('kv', both, name).cause).toBe('new-leader')
+  expect(failureIdOf(name, { outcome: both, plan: { ...examplePlan, label: 'kv' } })).toBe('new-leader')
 })

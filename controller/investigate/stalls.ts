@@ -62,7 +62,7 @@ export function mayHaveStalled(failure: Wanted, { outcome }: FinishedRun): boole
 /** A hurried try without the other failures that a longer wait might have prevented. */
 export function withoutHasteFailures(finished: FinishedRun, { stall }: Pick<Hurry, 'stall'>): FinishedRun {
   // The final reads of a set may miss elements that were still on their way. A confirmed anomaly needs no such assumption.
-  const areProven = finished.outcome.problems.every(({ anomaly, stall: kind }) => kind || anomaly?.confirmed !== false)
+  const areProven = finished.outcome.failures.every(({ anomaly, stall: kind }) => kind || anomaly?.confirmed !== false)
   const isCertain = (failure: RunFailure): boolean =>
     !isStall(failure) && (areProven || [undefined, 'crash', 'rule'].includes(failure.layer))
   const all = finished.run.failures
@@ -99,7 +99,7 @@ function majorityWaitsMs(outcome: Outcome): number[] {
 function recoveryWaitsMs(outcome: Outcome): number[] {
   const { examinations: livenessResults = [], recovery } = outcome
   if (recovery === undefined) return []
-  if (outcome.problems.some(({ type }) => type === 'recovery')) return [recovery.boundMs]
+  if (outcome.failures.some(({ type }) => type === 'recovery')) return [recovery.boundMs]
   const livenessCheckMs = livenessResults.map((each) =>
     [...each.absences, each.idle ?? [], each.busy ?? []]
       .flat()

@@ -1,6 +1,7 @@
 /** Trials for tests and benchmarks, which start no processes. */
+
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import { validRun } from '../../results/store/examples.fixture.ts'
+import { changedOutcome, validRun } from '../../results/store/examples.fixture.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { doRunsHere } from '../run/parallel/do-runs.ts'
 import { type FinishedRun, finishedRun } from '../run/parallel/finished-run.ts'
@@ -16,7 +17,7 @@ export function trialsWith(outcomeOf: (plan: Plan) => OutcomeName): Trials & Req
     signal: new AbortController().signal,
     async doRuns({ next, onFinished }) {
       for (let run = next(); run !== undefined; run = next())
-        onFinished(finishedRun(run, { ...outcome, outcome: outcomeOf(run.plan) }, { seconds: 1 }))
+        onFinished(finishedRun(run, changedOutcome(outcome, { outcome: outcomeOf(run.plan) }), { seconds: 1 }))
     },
   }
 }

@@ -1,7 +1,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import { opsAtMost, pageData } from '../../results/html/run/data.ts'
-import { validRun } from '../../results/store/examples.fixture.ts'
+import { failedWith, validRun } from '../../results/store/examples.fixture.ts'
 import { matchedOperations } from '../../results/store/operations.ts'
 import { historyLimits, limitReached } from './history-limits.ts'
 import { decideKeyValue } from './judge/key-value.ts'
@@ -32,11 +32,11 @@ test('the anomaly of a long run is found in a later batch, and its page keeps al
   expect(verdict).toMatchObject({
     verdict: 'illegal',
     counts: { ok: length },
-    anomaly: { key: 'k1200', confirmed: true },
+    failures: [{ anomaly: { key: 'k1200', confirmed: true } }],
   })
 
   const run = validRun({ ops: 10 })
-  const outcome = { ...run.outcome!, ...verdict, outcome: 'illegal' } as const
+  const outcome = failedWith(run.outcome, ...verdict.failures!)
   const { ops, core } = pageData({ ...run, history, operations, outcome }, history.length)
   expect(core).toContain(2 * wrongOp)
   expect(ops.length).toBeLessThanOrEqual(opsAtMost)

@@ -14,7 +14,7 @@ import { Participants } from '../../cluster/messages/raft/participants.ts'
 import { RaftReader } from '../../cluster/messages/raft/reader.ts'
 import { MessageRecorder, type Taping } from '../../cluster/messages/record/recorder.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import { failureTimes } from '../../results/store/messages.ts'
+import { failureTimes } from '../../results/headline/moments.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { endOfRun } from '../../results/store/run.ts'
 import type { SessionResult } from './judge/session-result.ts'
@@ -85,7 +85,7 @@ export class RunWire {
   messagesOf(outcome: Outcome, result: SessionResult, startUs: number, { keepsMessages }: Keeping = {}): NodeMessage[] {
     const isQuoted = outcome.readings?.some(({ lines }) => lines.some(({ messageId }) => messageId !== undefined))
     if (outcome.outcome === 'valid' && !isQuoted && !keepsMessages) return []
-    for (const timeUs of failureTimes(outcome, result.events, endOfRun(result)))
+    for (const timeUs of failureTimes({ outcome, events: result.events }, endOfRun(result)))
       this.recorder.keepAround('failure', startUs + timeUs)
     for (const { timeUs } of outcome.readings?.flatMap(({ lines }) => lines) ?? [])
       this.recorder.keepAround('violation', startUs + timeUs)

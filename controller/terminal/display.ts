@@ -5,10 +5,11 @@ import pc from 'picocolors'
 import { wasPrinted } from '../../cluster/base/warnings.ts'
 import { outcomeWord } from '../../results/format/figures.ts'
 import { framesOf } from '../../results/headline/code.ts'
-import { explanationOf, type Judged } from '../../results/headline/headline.ts'
+import { explanationOf } from '../../results/headline/headline.ts'
 import { mainPlace } from '../../results/headline/places.ts'
 import type { Clues } from '../../results/store/clues.ts'
-import { lookOf, type OutcomeName, outcomes } from '../../results/store/outcome.ts'
+import { cluesIn } from '../../results/store/failure.ts'
+import { lookOf, type Outcome, type OutcomeName, outcomes } from '../../results/store/outcome.ts'
 import { type Paragraph, paragraphText } from '../../results/text/run/text.ts'
 import { printWorkflowCommand } from './streams.ts'
 
@@ -149,9 +150,9 @@ function placeOf(clues: Clues | undefined): { file: string; line: number } | und
 }
 
 /** Marks the build if the run did not pass, or has a warning. */
-export function annotateRun(judged: Judged): void {
+export function annotateRun(judged: Outcome): void {
   const { outcome } = judged
   const { tone } = lookOf(outcome)
   if (tone !== 'good' || judged.warnings)
-    annotate(tone === 'bad' ? 'error' : 'warning', outcomeWord(outcome), explanationOf(judged), judged.clues)
+    annotate(tone === 'bad' ? 'error' : 'warning', outcomeWord(outcome), explanationOf(judged), cluesIn(judged))
 }

@@ -1,4 +1,5 @@
 /** A user's project whose runs are scripted. Its commands, files and fingerprints are the real ones. */
+
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Command } from 'commander'
@@ -9,9 +10,16 @@ import { asOneCommand } from '../../cluster/base/scratch.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { collectingWarnings } from '../../cluster/base/warnings.ts'
 import { freshRoot } from '../../results/catalog/runs.fixture.ts'
-import { exampleEnvironment, illegalRun, validRun } from '../../results/store/examples.fixture.ts'
+import { writeOutcome } from '../../results/headline/outcome-file.ts'
+import {
+  crashNamed,
+  exampleEnvironment,
+  failedWith,
+  illegalRun,
+  validRun,
+} from '../../results/store/examples.fixture.ts'
+import type { Failure } from '../../results/store/failure.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
-import type { Problem } from '../../results/store/problems.ts'
 import { createRun, defaultRoot } from '../../results/store/store.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { inCampaign } from '../campaign/campaign-directory.ts'
@@ -30,13 +38,11 @@ import type { PlannedRun } from '../run/parallel/planned-run.ts'
 
 const { outcome: valid } = validRun({ ops: 200 }) as { outcome: Outcome }
 const { outcome: illegal } = illegalRun({ ops: 200 }) as { outcome: Outcome }
-const crash = (name: string): Problem[] => [
-  { type: 'crash', outcome: 'node-crash', name, cause: `n1 died of ${name}.`, count: 1, timesUs: [10e6] },
-]
+const crash = (name: string): Failure[] => [crashNamed(name, 10e6)]
 
 /** The bugs of the store, by the names of their findings. */
-export const bugs: Readonly<Record<string, readonly Problem[]>> = {
-  'kv/illegal/stale-read': illegal.problems,
+export const bugs: Readonly<Record<string, readonly Failure[]>> = {
+  'kv/illegal/stale-read': illegal.failures,
   'kv/node-crash/torn-log': crash('torn log'),
   'kv/node-crash/null-leader': crash('null leader'),
 }
@@ -150,18 +156,18 @@ export class ScriptedProject {
   #finished(planned: PlannedRun): FinishedRun {
     const { plan } = planned
     const name = String(++this.#runs).padStart(6, '0')
-    const problems = Object.entries(bugs).flatMap(([bug, own]) =>
+    const failures = Object.entries(bugs).flatMap(([bug, own]) =>
       this.#random.chance(this.shares[bug] ?? 0) ? own : [],
     )
     const code = { codeFingerprint: codeFingerprintOf(plan.system, 'real') ?? '' }
-    const [worst] = problems
+    const [worst] = failures
     if (worst === undefined) return finishedRun(planned, valid, { seconds: trySeconds, ...code })
-    const outcome = { ...(worst.anomaly ? illegal : valid), outcome: worst.outcome, cause: worst.cause, problems }
+    const outcome = failedWith(worst.anomaly ? illegal : valid, ...failures)
     const environment = { ...exampleEnvironment, startedAt: new Date().toISOString(), ...code }
     const stored = createRun(defaultRoot, name, { plan, environment })
     stored.historyWriter({ workload: 'register', model: 'register' }).close()
     stored.writeEvidence([])
-    stored.writeOutcome(outcome)
+    writeOutcome(stored.dir, outcome)
     return finishedRun(planned, outcome, { seconds: trySeconds, dir: stored.dir, ...code })
   }
 

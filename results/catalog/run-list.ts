@@ -14,6 +14,7 @@ import { labelOf } from '../findings/signatures.ts'
 import { readFindingsIfWhole } from '../findings/store.ts'
 import { count, duration, outcomeWord } from '../format/figures.ts'
 import { headlineOf } from '../headline/headline.ts'
+import { summaryText } from '../headline/words.ts'
 import type { Counts } from '../store/counts.ts'
 import { invokedCount } from '../store/counts.ts'
 import { reasonOf } from '../store/disk.ts'
@@ -277,7 +278,8 @@ function damagedRow(dir: string, error: unknown, hasReport: boolean): RunRow {
 function rowOf(dir: string, hasReport: boolean, known: readonly Finding[]): RunRow {
   const { plan, environment, outcome } = readSmallFiles(dir)
   const { system, workload, clients, seed, durationMs } = plan
-  const { anomaly, counts, faults } = outcome ?? {}
+  const { counts, faults } = outcome ?? {}
+  const anomaly = outcome?.failures[0]?.anomaly
   const evidence = readEvidence(dir)
   const failures = outcome ? failuresOf(labelOf(plan), outcome) : []
   // A failure at a node of unknown role is also listed under a finding with a role that is gone.
@@ -287,7 +289,7 @@ function rowOf(dir: string, hasReport: boolean, known: readonly Finding[]): RunR
     name: basename(dir),
     state: outcome === undefined ? 'open' : 'judged',
     ...(outcome === undefined || outcome.outcome === 'valid' ? {} : { title: headlineOf(outcome).title }),
-    cause: outcome?.cause ?? 'no outcome yet',
+    cause: outcome ? summaryText(outcome) : 'no outcome yet',
     ...(outcome === undefined ? {} : { outcome: outcome.outcome }),
     ...(anomaly?.class === undefined ? {} : { class: anomaly.class }),
     ...(findings.size > 0 && { findings: [...findings] }),

@@ -1,10 +1,12 @@
 /** Creates directories with many small runs, for tests of lists. */
+
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import { exampleEnvironment, examplePlan, validRun } from '../store/examples.fixture.ts'
+import { writeOutcome } from '../headline/outcome-file.ts'
+import { changedOutcome, exampleEnvironment, examplePlan, validRun } from '../store/examples.fixture.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
 import type { Environment } from '../store/run.ts'
 import { createRun } from '../store/store.ts'
@@ -41,7 +43,7 @@ export function makeRun(root: string, fields: RunFields): ReturnType<typeof crea
     stored.writeEvidence(
       planOf({ ...fields, unbegun: [] }).faults.map((planned) => ({ planned, beganUs: 1, effect: 'hit' })),
     )
-    stored.writeOutcome(outcomeOf(fields, fields.outcome))
+    writeOutcome(stored.dir, outcomeOf(fields, fields.outcome))
   }
   return stored
 }
@@ -84,5 +86,5 @@ function environmentOf({ startedAt = exampleEnvironment.startedAt, mode = 'real'
 function outcomeOf({ cause = 'because', ok = 10 }: RunFields, outcome: OutcomeName): Outcome {
   const base = validRun({ ops: 10 }).outcome
   if (base === undefined) throw new Error('the example has an outcome')
-  return { ...base, outcome, cause, counts: { ok, fail: 2, info: 1, keys: 3 } }
+  return { ...changedOutcome(base, { outcome, cause }), counts: { ok, fail: 2, info: 1, keys: 3 } }
 }

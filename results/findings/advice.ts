@@ -1,14 +1,16 @@
 /** The title of a finding, and the commands to run next. The terminal, the summaries and the pages share them. */
+
 import { rules } from '../../cluster/messages/audit/rules/rules.ts'
 import { shortenedAtWord } from '../format/figures.ts'
 import { commandOn, quoted } from '../format/shell.ts'
-import { nameOf, outcomeTitles, ruleTitle } from '../headline/headline.ts'
+import { nameOf } from '../headline/headline.ts'
+import { outcomeTitles, ruleTitle } from '../headline/words.ts'
+import { isMembershipRule, word } from '../store/failure.ts'
 import { isDeathOutcome, outcomes } from '../store/outcome.ts'
-import { isMembershipRule } from '../store/problems.ts'
 import { defaultRoot } from '../store/run.ts'
 import type { Example, Finding, FindingStatus, Sighting } from './finding.ts'
 import type { TestedSystem } from './rows.ts'
-import { failureNamed, originalSignatureOf, word } from './signatures.ts'
+import { failureNamed, originalSignatureOf } from './signatures.ts'
 import { stallTitles } from './stalls.ts'
 
 type Named = Pick<Finding, 'signature' | 'outcome'>

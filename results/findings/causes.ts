@@ -4,7 +4,7 @@
  */
 
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
-import { type Failure, failureNamed, signatureOf } from './signatures.ts'
+import { failureNamed, type Signature, signatureOf } from './signatures.ts'
 
 export const worstFirst: readonly OutcomeName[] = [
   'illegal',
@@ -17,7 +17,7 @@ export const worstFirst: readonly OutcomeName[] = [
   'unknown',
 ]
 
-export function isWorse(one: Pick<Failure, 'outcome'>, other: Pick<Failure, 'outcome'>): boolean {
+export function isWorse(one: Pick<Signature, 'outcome'>, other: Pick<Signature, 'outcome'>): boolean {
   return worstFirst.indexOf(one.outcome) < worstFirst.indexOf(other.outcome)
 }
 
@@ -31,7 +31,7 @@ export function causeOf(signature: string): string {
  * The worst outcome that the cause of a failure can have. A broken invariant stays hidden from clients in some runs, and
  * gives wrong responses in others. A failure of the tester never becomes one of the system.
  */
-export function worstOutcomeOf({ cause, outcome }: Failure): OutcomeName {
+export function worstOutcomeOf({ cause, outcome }: Signature): OutcomeName {
   return cause !== '' && outcomes[outcome].exitCode === 1 ? 'illegal' : outcome
 }
 

@@ -155,7 +155,7 @@ export interface Pass {
 }
 
 /** The run that shows a finding best. */
-export interface Example extends Pick<StoredHeadline, 'details' | 'problemName'> {
+export interface Example extends Omit<StoredHeadline, 'title' | 'cause'> {
   readonly mode: 'real' | 'sim'
   readonly title?: string
   /** The whole headline of the run as one paragraph. */
@@ -195,7 +195,7 @@ export interface RunSize {
  * One run of a campaign, as its summary lists it. Most of these runs are simulated and leave no directory, so this is not
  * the row of a stored run.
  */
-export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemName'> {
+export interface CampaignRun extends Omit<StoredHeadline, 'title' | 'cause'> {
   /** Unique in the campaign. */
   readonly id: string
   /** Absent if it is unknown. */

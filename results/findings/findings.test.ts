@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { illegalRun, stuckRun } from '../store/examples.fixture.ts'
+import { anomalyFailure, ruleFailure } from '../store/failure.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Trait } from '../store/traits.ts'
 import { commonIn } from './figures.ts'
@@ -14,29 +15,31 @@ import { isOpen, rowOf } from './rows.ts'
 import { symptomSignatureOf } from './signatures.ts'
 import { readFindings, record } from './store.ts'
 
-const anomaly = illegalRun().outcome!.anomaly!
-const invariant = { name: 'log-matching' }
-const rule = { name: 'election-safety', isFromEvents: true }
+const { anomaly: example } = illegalRun().outcome!.failures[0]!
+const anomaly = (kind: string) => anomalyFailure({ ...example!, class: kind })
+const broken = { node: 'n1', term: 1, timeUs: 1, sentence: '' }
+const [staleRead, audited] = [anomaly('stale read'), ruleFailure({ ...broken, name: 'log-matching' })]
+const rule = ruleFailure({ ...broken, name: 'election-safety', isFromEvents: true })
 
 test.each([
-  ['etcd', { outcome: 'illegal', anomaly, invariant: rule }, 'etcd/illegal/stale-read'],
-  ['etcd', { outcome: 'invariant', invariant: rule }, 'etcd/invariant/election-safety'],
-  ['raft-kv', { outcome: 'illegal', invariant: rule, invariants: [rule, invariant] }, 'raft-kv/illegal/log-matching'],
-  ['raft-kv', { outcome: 'illegal', anomaly }, 'raft-kv/illegal/stale-read'],
-  ['raft-kv', { outcome: 'illegal', anomaly, invariant }, 'raft-kv/illegal/log-matching'],
-  ['etcd', { outcome: 'illegal', anomaly: { ...anomaly, class: 'non-monotonic read' } }, 'etcd/illegal/stale-read'],
-  ['etcd', { outcome: 'illegal', anomaly: { ...anomaly, class: 'skipped entry' } }, 'etcd/illegal/lost-write'],
-  ['../My Store.yaml', { outcome: 'stuck' }, 'my-store/stuck'],
+  ['etcd', 'illegal', [staleRead, rule], 'etcd/illegal/stale-read'],
+  ['etcd', 'invariant', [rule], 'etcd/invariant/election-safety'],
+  ['raft-kv', 'illegal', [rule, audited], 'raft-kv/illegal/log-matching'],
+  ['raft-kv', 'illegal', [staleRead], 'raft-kv/illegal/stale-read'],
+  ['raft-kv', 'illegal', [staleRead, audited], 'raft-kv/illegal/log-matching'],
+  ['etcd', 'illegal', [anomaly('non-monotonic read')], 'etcd/illegal/stale-read'],
+  ['etcd', 'illegal', [anomaly('skipped entry')], 'etcd/illegal/lost-write'],
+  ['../My Store.yaml', 'stuck', [], 'my-store/stuck'],
 ] as const)(
   'for %s a signature consists of system, outcome, and invariant or kind of anomaly',
-  (system, facts, text) => {
-    expect(symptomSignatureOf(system, facts)).toBe(text)
+  (system, outcome, failures, text) => {
+    expect(symptomSignatureOf(system, { outcome, failures })).toBe(text)
   },
 )
 
 test('a signature does not depend on the cause, which names keys and times', () => {
   const { outcome } = stuckRun()
-  expect(symptomSignatureOf('a', outcome!)).toBe(symptomSignatureOf('a', { outcome: 'stuck' }))
+  expect(symptomSignatureOf('a', outcome!)).toBe(symptomSignatureOf('a', { outcome: 'stuck', failures: [] }))
 })
 
 /** A campaign of 100 runs that saw these failures. */

@@ -146,8 +146,16 @@ function namedAfterWorst({ cause, members }: Group, stored: Finding | undefined)
 /** Describes a failure whose run is not stored yet. */
 export function exampleIn(run: CampaignRun, { headline }: RunFailure): Example {
   const { repeat, mode = 'real' } = run
-  const { title, cause, details, problemName } = headline ?? run
-  return { mode, ...(title && { title }), cause, details, problemName, ...(repeat !== undefined && { repeat }) }
+  const { title, cause, details, problemName, failureId } = headline ?? run
+  return {
+    mode,
+    ...(title && { title }),
+    cause,
+    details,
+    problemName,
+    failureId,
+    ...(repeat !== undefined && { repeat }),
+  }
 }
 
 /** Adds a sighting, or replaces that of the same campaign in its place. */

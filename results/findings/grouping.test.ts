@@ -1,33 +1,45 @@
 import { describe, expect, test } from 'vitest'
-import { illegalRun } from '../store/examples.fixture.ts'
+import { outcomeJson } from '../headline/outcome-file.ts'
+import { summaryText } from '../headline/words.ts'
+import { crashNamed, failedWith, illegalRun } from '../store/examples.fixture.ts'
+import {
+  anomalyFailure,
+  cluesIn,
+  type Failure,
+  failureIn,
+  occurrences,
+  ruleFailure,
+  withUniqueIds,
+} from '../store/failure.ts'
 import { migratedFindings } from '../store/migrations/findings.ts'
 import type { Fact, Origin, OriginKind, Response } from '../store/origin.ts'
 import type { Outcome } from '../store/outcome.ts'
-import { anomalyProblem, type Problem, ruleProblem } from '../store/problems.ts'
 import { causeOf, isWorse } from './causes.ts'
-import { failuresOf, focusedOn } from './failures.ts'
+import { failureIdOf, failuresOf } from './failures.ts'
 import type { CampaignRun, Finding } from './finding.ts'
 import { findingsOf, withSighting } from './findings.ts'
 import { relatedIssueText } from './issues-file.ts'
 import { isExplained, knownIssue } from './known-issues.ts'
 import { apply } from './life-cycle.ts'
-import { findingCalled, headedBy, otherFailuresOf } from './resolve.ts'
+import { findingCalled } from './resolve.ts'
 import { isOpen, kindsText, otherTexts, rowOf, symptomsText } from './rows.ts'
 import { relationTo, reproduces, shows, soughtOf } from './wanted.ts'
 
 const example = illegalRun().outcome!
 
-function anomaly(name: string, second: number, kind: OriginKind, facts: Origin['facts'] = []): Problem {
-  const problem = anomalyProblem({ ...example.anomaly!, class: name, sentence: `a ${name}` }, [second * 1e6])
+function anomaly(name: string, second: number, kind: OriginKind, facts: Origin['facts'] = []): Failure {
+  const problem = anomalyFailure({ ...outcomeJson(example).anomaly!, class: name, sentence: `a ${name}` }, [
+    second * 1e6,
+  ])
   return { ...problem, origin: { kind, facts } }
 }
 
-function rule(name: string, second: number): Problem {
-  return ruleProblem({ name, node: 'n1', term: 1, sentence: `${name} broke`, timeUs: second * 1e6 })
+function rule(name: string, second: number): Failure {
+  return ruleFailure({ name, node: 'n1', term: 1, sentence: `${name} broke`, timeUs: second * 1e6 })
 }
 
-function crash(name: string): Problem {
-  return { type: 'crash', outcome: 'node-crash', name, title: 'Node crash: n1', cause: name, count: 1, timesUs: [9e6] }
+function crash(name: string): Failure {
+  return crashNamed(name, 9e6)
 }
 
 function responseOf(isRead: boolean): Response {
@@ -38,13 +50,18 @@ function outdated(isRead: boolean): Fact {
   return { type: 'outdated', isLeader: true, response: responseOf(isRead) }
 }
 
-const stuck: Problem = { type: 'recovery', outcome: 'stuck', name: 'no service', cause: 'stuck', count: 1, timesUs: [] }
+const stuck: Failure = {
+  type: 'recovery',
+  outcome: 'stuck',
+  ...occurrences('no service', []),
+  words: { cause: 'stuck' },
+}
 const twoLeaders = rule('election-safety', 2)
 const lost = anomaly('lost acknowledged write', 5, 'election')
 const twice = anomaly('double apply', 5, 'unknown')
 const stale = anomaly('stale read', 7, 'outdated-node', [outdated(true)])
 const onFollower: Fact = { type: 'follower', response: responseOf(true), leader: { node: 'n2', timeUs: 0 } }
-const early: Problem = { ...anomaly('stale read', 1, 'follower', [onFollower]), isAfterFault: false }
+const early: Failure = { ...anomaly('stale read', 1, 'follower', [onFollower]), isAfterFault: false }
 const behind = anomaly('stale read', 7, 'outdated-node', [
   outdated(true),
   { type: 'returned', shown: responseOf(true) },
@@ -57,17 +74,15 @@ const unconfirmed = anomaly('lost acknowledged write', 5, 'election', [
 const vanished = rule('member-vanished', 9)
 const panic = crash('panic: boom in apply')
 
-function judged(...problems: readonly Problem[]): Outcome {
-  const { anomaly: _anomaly, ...facts } = example
-  const { outcome, cause, anomaly } = problems[0]!
-  return { ...facts, outcome, cause, ...(anomaly && { anomaly }), problems }
+function judged(...problems: readonly Failure[]): Outcome {
+  return failedWith(example, ...withUniqueIds(problems))
 }
 
-const failureOf = (...problems: readonly Problem[]) => failuresOf('x', judged(...problems))[0]!
+const failureOf = (...problems: readonly Failure[]) => failuresOf('x', judged(...problems))[0]!
 
-function runOf(problems: readonly Problem[], at = 0): CampaignRun {
-  const { outcome, cause } = judged(...problems)
-  const failures = failuresOf('x', judged(...problems))
+function runOf(all: readonly Failure[], at = 0): CampaignRun {
+  const { outcome, cause } = outcomeJson(judged(...all))
+  const failures = failuresOf('x', judged(...all))
   const { signature } = failures[0]!
   return {
     id: `seed ${at}`,
@@ -82,18 +97,18 @@ function runOf(problems: readonly Problem[], at = 0): CampaignRun {
   }
 }
 
-type Runs = readonly (readonly Problem[])[]
+type Runs = readonly (readonly Failure[])[]
 
 function campaign(name: string, runs: Runs, known: readonly Finding[] = []): Finding[] {
   return findingsOf({ name, modes: ['sim'], system: 'x', runs: runs.map(runOf), finished: 50 }, known)
 }
 
-const times = (count: number, ...problems: readonly Problem[]): Runs => Array(count).fill(problems)
+const times = (count: number, ...problems: readonly Failure[]): Runs => Array(count).fill(problems)
 const hitsOf = (findings: readonly Finding[]) =>
   Object.fromEntries(findings.map(({ signature, sightings }) => [signature.slice(2), sightings.at(-1)?.hits]))
 const filed = (finding: Finding): Finding => ({ ...finding, issue: knownIssue('123', finding.sightings) })
 
-test.each<[string, Problem[], string[]]>([
+test.each<[string, Failure[], string[]]>([
   ['problems after a broken rule are its symptoms', [lost, stale, twoLeaders, stuck], ['illegal/election-safety']],
   ['a later rule is a symptom of the first', [twoLeaders, rule('member-vanished', 3)], ['invariant/election-safety']],
   [
@@ -118,7 +133,7 @@ test.each<[string, Problem[], string[]]>([
   ],
   [
     'diverging reads are stale reads',
-    [early, { ...early, name: 'diverging reads' }],
+    [early, { ...early, name: 'diverging reads' } as Failure],
     ['illegal/stale-read-from-follower'],
   ],
   [
@@ -240,8 +255,8 @@ test('a crash explains a failed recovery better than an anomaly does', () => {
 test('a failure beside the headline is described by its own problem', () => {
   const finding = campaign('a', [[lost, panic]]).find(({ outcome }) => outcome === 'node-crash')
   expect(finding?.example).toMatchObject({ title: 'Node crash: n1', cause: expect.stringContaining('boom') })
-  const focused = focusedOn('x', judged(lost, panic), ({ outcome }) => outcome === 'node-crash')
-  expect([focused.outcome, focused.anomaly, focused.why]).toEqual(['node-crash', undefined, undefined])
+  expect(finding?.example.failureId).toBe(panic.id)
+  expect(finding?.example.cause).not.toContain('lost')
 })
 
 describe('a known issue', () => {
@@ -313,7 +328,7 @@ test('a stored finding is joined to another only by the campaign that has found 
   expect(hitsOf(after('a'))).toEqual({ 'illegal/missing-write': 3 })
 })
 
-test.each<[string, Problem[], Problem[], boolean, boolean]>([
+test.each<[string, Failure[], Failure[], boolean, boolean]>([
   ['another symptom', [lost, twoLeaders], [stale, twoLeaders], true, true],
   ['another anomaly with the same cause', [lost], [anomaly('split-brain CAS', 1, 'restart')], true, true],
   ['the rule without a symptom', [lost, twoLeaders], [twoLeaders], true, false],
@@ -378,14 +393,15 @@ test.each([
   ['x/illegal/election-safety', twoLeaders, 'election-safety broke'],
 ])('%s is shown with its own example and source, although its symptom heads the run', (signature, problem, text) => {
   const clues = { quoted: [], sources: [{ type: 'crash', node: 'n1', timeUs: 1, stack: [] }] } as const
-  const own: Problem = { ...problem, origin: { kind: 'unknown', facts: [], clues } }
+  const own: Failure = { ...problem, origin: { kind: 'unknown', facts: [], clues } }
   const stored = illegalRun()
   const run = { ...stored, plan: { ...stored.plan, label: 'x' }, outcome: judged(stale, own) }
   const [finding] = campaign('monday', [[stale, own]])
   expect(finding).toMatchObject({ signature, example: { problemName: problem.name } })
-  expect(headedBy({ signature }, run).outcome).toMatchObject({ cause: text, clues })
-  expect(otherFailuresOf(run)).toMatchObject([{ run: { outcome: { clues } } }])
-  expect(headedBy({ signature: 'x/illegal/stale-read' }, run)).toBe(run)
+  const id = failureIdOf(signature, run)
+  expect([finding?.example.failureId, id]).toEqual([own.id, own.id])
+  expect([summaryText(failureIn(run.outcome, id)!), cluesIn(run.outcome, id)]).toEqual([text, clues])
+  expect(failureIdOf('x/illegal/stale-read', run)).toBe(stale.id)
 })
 
 describe('a name that a failure does not have', () => {
@@ -400,7 +416,7 @@ describe('a name that a failure does not have', () => {
     return { findings, advice, passes: runs.every((run) => isExplained(run, findings)) }
   }
 
-  test.each<[string, Problem[], string]>([
+  test.each<[string, Failure[], string]>([
     ['x/node-crash/error-unavailable-in-call', [inLibrary], 'x/node-crash/error-in-notify'],
     ['x/node-crash', [panic], 'x/node-crash/panic-boom-in-apply'],
     ['x/illegal/lost-acknowledged-write', [lost], 'x/illegal/missing-write'],
@@ -425,7 +441,7 @@ describe('a name that a failure does not have', () => {
     expect(night('a', [[inLibrary]], ['x/node-crash/error-other-in-call'])).toMatchObject({ passes: false, advice: '' })
   })
 
-  test.each<[string, Problem]>([
+  test.each<[string, Failure]>([
     ['x/node-crash/error-unavailable-in-call', inLibrary],
     ['x/node-crash', panic],
     ['x/illegal/lost-acknowledged-write', lost],

@@ -11,13 +11,13 @@ import { mayAllBe } from './origins.ts'
 import {
   deepestFirst,
   explains,
-  type Failure,
   hasName,
   isCovered,
   isSame,
   isStaleRead,
   isVague,
   namesWithRole,
+  type Signature,
 } from './relation.ts'
 import { failureNamed } from './signatures.ts'
 import { generalStall } from './stalls.ts'
@@ -38,7 +38,7 @@ export interface Group {
 /** The runs in which a cause has occurred. */
 interface Occurred {
   readonly cause: string
-  readonly failure: Failure
+  readonly failure: Signature
   readonly isBeforeFaults: boolean
   /** The runs in which it was a failure. The runs of joined causes are added. */
   readonly runs: Set<CampaignRun>

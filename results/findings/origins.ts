@@ -1,13 +1,13 @@
 /**
- * Names the cause of a problem. Which faults an origin lists is mostly chance, so the names are coarser than the origins:
+ * Names the cause of a failure. Which faults an origin lists is mostly chance, so the names are coarser than the origins:
  * they tell a write that went missing from a read that the wrong node served.
  */
 
 import { isKind, type KnownKind } from '../store/anomaly-kinds.ts'
+import { type Failure, idOfName, isMembershipRule, word } from '../store/failure.ts'
 import { isOnlyStale, type Loss, type Origin, type OriginKind, type Outdated } from '../store/origin.ts'
-import { isMembershipRule, type Problem } from '../store/problems.ts'
 import type { Layer } from './relation.ts'
-import { anomalyWord, word } from './signatures.ts'
+import { anomalyWord } from './signatures.ts'
 import { recoveryWord } from './stalls.ts'
 
 export interface Cause {
@@ -32,21 +32,22 @@ const missingWrites: readonly KnownKind[] = [
 ]
 const lossKinds: readonly OriginKind[] = ['two-leaders', 'outdated-node', 'power-cut', 'election', 'restart']
 
-export function causeOfProblem(problem: Problem): Cause {
-  const { anomaly, name, origin, outcome, stall, type } = problem
-  if (type === 'recovery') return { name: recoveryWord(problem), layer: type }
+export function causeOfFailure(failure: Failure): Cause {
+  const { anomaly, name, origin, outcome, stall, type } = failure
+  if (type === 'recovery') return { name: recoveryWord(failure), layer: type }
   if (stall !== undefined) return { name: `no-progress-${stall}`, layer: 'anomaly' }
   // A crash of which nothing is known is named after its outcome.
-  if (type === 'crash') return { name: name === outcome ? '' : word(name).replace(/^-|-$/g, ''), layer: type }
-  if (type === 'race') return { name: word(name).replace(/^-|-$/g, ''), layer: type }
+  if (type === 'crash') return { name: name === outcome ? '' : idOfName(name), layer: type }
+  if (type === 'race') return { name: idOfName(name), layer: type }
   // A change of members is a write too, which a system may lose like any other.
-  if (type === 'rule') return { name: word(name), layer: type, ...(isMembershipRule(name) && { mayBe: 'write' }) }
+  if (type === 'rule' && name !== outcome)
+    return { name: word(name), layer: type, ...(isMembershipRule(name) && { mayBe: 'write' }) }
   const own = anomaly?.class === undefined ? '' : anomalyWord(anomaly.class)
   // The anomalies of transactions stay apart, because isolation levels allow some and forbid others.
   const isOfKeys = origin !== undefined && !anomaly?.core.some(({ transaction }) => transaction)
   if (!isOfKeys) return { name: own, layer: 'anomaly' }
   if (isKind(name, ...staleReads) || isOnlyStale(origin))
-    return causeOfStaleRead(problem, origin) ?? { name: own, layer: 'read' }
+    return causeOfStaleRead(failure, origin) ?? { name: own, layer: 'read' }
   const [first] = origin.facts
   const isOutdatedRead = first?.type === 'outdated' && first.response.isRead
   if (isKind(name, 'no order') && lossKinds.includes(origin.kind) && !isOutdatedRead) return missingWrite(origin)
@@ -82,7 +83,7 @@ export function isAmbiguousLoss({ elections, outages }: Loss): boolean {
   return cut !== undefined && elections.some(({ timeUs }) => timeUs < cut.timeUs)
 }
 
-function causeOfStaleRead({ isAfterFault }: Problem, origin: Origin): Cause | undefined {
+function causeOfStaleRead({ isAfterFault }: Failure, origin: Origin): Cause | undefined {
   const { facts, kind } = origin
   const [first] = facts
   const shownBy = facts.find((fact) => fact.type === 'returned')?.shown.node

@@ -1,8 +1,8 @@
 import { causeOf, worstOutcomeOf } from './causes.ts'
-import { type Failure, failureNamed, type Layer, signatureOf } from './signatures.ts'
+import { failureNamed, type Layer, type Signature, signatureOf } from './signatures.ts'
 import { generalStall } from './stalls.ts'
 
-export type { Failure, Layer }
+export type { Layer, Signature }
 
 /** The layers whose failures can result from a failure of each layer, the deepest first. A crash is never a symptom. */
 const effects: Readonly<Record<Layer, readonly Layer[]>> = {
@@ -34,7 +34,7 @@ export function isSame(failure: Seen, ...names: readonly Name[]): boolean {
 }
 
 /** Whether the first failure can lead to the second. */
-export function explains(a: Failure, b: Failure): boolean {
+export function explains(a: Signature, b: Signature): boolean {
   return a.system === b.system && a.layer !== undefined && b.layer !== undefined && effects[a.layer].includes(b.layer)
 }
 
@@ -69,7 +69,7 @@ const staleReads = [
   'stale-read-from-new-leader',
 ]
 
-export function isStaleRead(failure: Failure): boolean {
+export function isStaleRead(failure: Signature): boolean {
   return staleReads.includes(failure.cause) && worstOutcomeOf(failure) === 'illegal'
 }
 
@@ -85,11 +85,11 @@ export function namesWithRole(cause: string): readonly string[] {
 }
 
 /** Whether a failure says little about its bug. Chance decides whether clients see a lost write as such, or as a stale read. */
-export function isVague({ layer }: Failure): boolean {
+export function isVague({ layer }: Signature): boolean {
   return layer === 'write' || layer === 'read'
 }
 
-export function deepestFirst(a: Failure, b: Failure): number {
-  const placeOf = ({ layer = 'recovery' }: Failure): number => Object.keys(effects).indexOf(layer)
+export function deepestFirst(a: Signature, b: Signature): number {
+  const placeOf = ({ layer = 'recovery' }: Signature): number => Object.keys(effects).indexOf(layer)
   return placeOf(a) - placeOf(b)
 }

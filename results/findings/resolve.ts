@@ -4,16 +4,14 @@ import { basename, join, resolve } from 'node:path'
 import { nearest, UsageError } from '../../cluster/base/usage.ts'
 import { commandOn } from '../format/shell.ts'
 import { isRunName, listRuns, resolveRun } from '../store/load.ts'
-import type { Problem } from '../store/problems.ts'
-import { files, type LoadedRun, latest } from '../store/run.ts'
+import { files, latest } from '../store/run.ts'
 import { causeOf, findingNamed } from './causes.ts'
-import { failuresOf, withProblemNamed } from './failures.ts'
 import type { Finding, FindingName } from './finding.ts'
 import { statusOf } from './findings.ts'
 import { joinedCauses } from './grouping.ts'
 import { hasName, isSame, namesWithRole } from './relation.ts'
 import { shownRunOf } from './shown-run.ts'
-import { anomalyWord, failureNamed, labelOf, originalSignatureOf, signatureOf, word } from './signatures.ts'
+import { anomalyWord, failureNamed, originalSignatureOf, signatureOf } from './signatures.ts'
 import { readFindings, readFindingsIfWhole } from './store.ts'
 import { type Wanted, wantedNamed } from './wanted.ts'
 
@@ -84,30 +82,6 @@ export function resolveShown(root: string, given: string): Resolved {
   return run !== undefined && isRun(join(root, run))
     ? { ...found, run, dir: resolve(root, run) }
     : resolveRunOrFinding(root, given)
-}
-
-/** The run with the failure of this finding as its headline. A run can have several failures. */
-export function headedBy(finding: FindingName, run: LoadedRun): LoadedRun {
-  const { outcome, plan } = run
-  const name = { ...finding, signature: originalSignatureOf(finding.signature) }
-  const focused = outcome && withProblemNamed(labelOf(plan), outcome, name)
-  if (focused === undefined || focused === outcome) return run
-  // A report expects the problem of its headline first.
-  const rankOf = ({ cause }: Problem): number => Number(cause !== focused.cause)
-  return { ...run, outcome: { ...focused, problems: focused.problems.toSorted((a, b) => rankOf(a) - rankOf(b)) } }
-}
-
-/** The run once for each failure that is not its headline. A link with the anchor opens the report with that failure. */
-export function otherFailuresOf(run: LoadedRun): { anchor: string; signature: string; run: LoadedRun }[] {
-  const failures = run.outcome ? failuresOf(labelOf(run.plan), run.outcome) : []
-  return failures
-    .map(({ signature }) => ({ anchor: anchorOf(signature), signature, run: headedBy({ signature }, run) }))
-    .filter((each) => each.run !== run)
-}
-
-export function anchorOf(signature: string): string {
-  const { cause, outcome } = failureNamed({ signature: originalSignatureOf(signature) })
-  return `failure-${word(cause || outcome)}`
 }
 
 /** Whether a word names a run or a finding. Commands that also take files ask this first. */

@@ -3,23 +3,26 @@
 import { join } from 'node:path'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { count, plural } from '../format/figures.ts'
-import { outcomeTitles, type StoredHeadline } from '../headline/headline.ts'
+import { type Headline, headlineOf, type StoredHeadline } from '../headline/headline.ts'
+import { outcomeTitles } from '../headline/words.ts'
 import type { Clues } from '../store/clues.ts'
 import { amountsOf } from '../store/counts.ts'
+import { cluesIn } from '../store/failure.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
+import { outcomes } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { causeOf } from './causes.ts'
-import { withProblemNamed } from './failures.ts'
+import { failureIdOf } from './failures.ts'
 import { shownTrait } from './figures.ts'
 import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
 import { issueOf, unexplainedBy } from './known-issues.ts'
 import { isStaleRead } from './relation.ts'
 import { type RevisionRange, rangeOf } from './revisions.ts'
 import { shownRunOf, storedRun } from './shown-run.ts'
-import { failureNamed, labelOf, originalSignatureOf } from './signatures.ts'
+import { failureNamed } from './signatures.ts'
 
 /** A finding as its last campaign saw it. */
-export interface FindingRow extends Sighting, RevisionRange, Pick<StoredHeadline, 'details' | 'problemName'> {
+export interface FindingRow extends Sighting, RevisionRange, Omit<StoredHeadline, 'title' | 'cause'> {
   readonly signature: string
   readonly outcome: OutcomeName
   /** The first campaign that saw it. */
@@ -80,7 +83,7 @@ export function rowOf(finding: Finding, root: string, shown = shownRunOf(finding
   const issue = issueOf(finding)
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
-  const { title, cause, details, problemName } = shown
+  const { title, cause, details, problemName, failureId } = shown
   const { run, rate, isShrunk } = example
   const environmentOf = (name: string) => storedRun(join(root, name))?.environment
   const environment = run === undefined || isShrunk ? undefined : environmentOf(run)
@@ -107,6 +110,7 @@ export function rowOf(finding: Finding, root: string, shown = shownRunOf(finding
     cause,
     details,
     problemName,
+    failureId,
     ...(repeat === undefined ? {} : { repeat }),
     ...(environment?.wholeRepeat && { wholeRepeat: environment.wholeRepeat }),
     ...(run === undefined ? {} : { dir: join(root, run) }),
@@ -132,15 +136,33 @@ export function shownDir({ dir, newestDir = dir }: Pick<FindingRow, 'dir' | 'new
 
 /** The clues of a finding in that run. */
 export function cluesOf(row: FindingRow): Clues | undefined {
-  return shownOutcome(row)?.clues
+  const run = storedRun(shownDir(row))
+  return run && cluesIn(run.outcome, shownIdOf(row, run))
 }
 
-/** The outcome of that run, with the finding as its headline. */
-export function shownOutcome(row: FindingRow): Outcome | undefined {
-  const [dir, { signature }] = [shownDir(row), row]
-  const { plan, outcome } = (dir !== undefined && storedRun(dir)) || {}
-  if (plan === undefined || outcome === undefined) return undefined
-  return withProblemNamed(labelOf(plan), outcome, originalSignatureOf(signature))
+/** The id of its failure in that run. */
+export function shownIdOf(row: FindingRow, run: Pick<LoadedRun, 'outcome' | 'plan'>): string | undefined {
+  return row.failureId ?? failureIdOf(row, run)
+}
+
+/** The headline of a finding in that run. If the run is gone, the lines that the finding has kept take the place of the clues. */
+export function headlineOfRow(row: FindingRow): Headline {
+  const run = storedRun(shownDir(row))
+  if (run?.outcome === undefined) {
+    const { output, ...kept } = keptHeadline(row)
+    return { ...kept, clues: output.map((text) => ({ text })), output: [] }
+  }
+  const headline = headlineOf(run.outcome, shownIdOf(row, run))
+  const { faults, scenarios, workload } = run.plan
+  if (scenarios || faults.length > 0 || outcomes[row.outcome].exitCode !== 1) return headline
+  // A run without scenarios and faults has only tested its workload.
+  return { ...headline, test: { kind: 'workload', name: workload.name } }
+}
+
+/** Without its run, a finding has only a paragraph, and the lines below it. */
+export function keptHeadline(kept: Titled & Pick<FindingRow, 'details'>): Headline {
+  const [example = '', ...output] = detailsOf(kept).split('\n')
+  return { title: titleOf(kept), example, cause: '', faults: [], clues: [], advice: [], trail: [], output }
 }
 
 export function sizeOf({ clients, system }: Plan, outcome: Outcome): RunSize {

@@ -1,6 +1,8 @@
 /** Chooses the run that describes a finding. After an edit, the reproducer shows old code, and perhaps a bug that is fixed. */
+
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { cluesIn } from '../store/failure.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Example, Finding } from './finding.ts'
 import type { FindingEvent } from './life-cycle.ts'
@@ -15,7 +17,7 @@ export function shownRunOf({ example, recent = [], sightings }: Finding, root: s
   const { codeFingerprint: code, startedAt } = own.environment
   const isLater = startedAt > other.environment.startedAt
   if (code !== undefined && code === other.environment.codeFingerprint) {
-    const [hasOwnTrail, hasOtherTrail] = [own, other].map(({ outcome }) => outcome?.clues?.trail !== undefined)
+    const [hasOwnTrail, hasOtherTrail] = [own, other].map(({ outcome }) => cluesIn(outcome)?.trail !== undefined)
     if (hasOwnTrail !== hasOtherTrail) return hasOwnTrail ? example : newest
     return example.isShrunk || isLater ? example : newest
   }
@@ -48,9 +50,9 @@ function runOf({ run }: Example, root: string): ReturnType<typeof storedRun> {
 }
 
 /** Returns `undefined` if the run is removed or damaged. */
-export function storedRun(dir: string): ReturnType<typeof readSmallFiles> | undefined {
+export function storedRun(dir: string | undefined): ReturnType<typeof readSmallFiles> | undefined {
   try {
-    return readSmallFiles(dir)
+    return dir === undefined ? undefined : readSmallFiles(dir)
   } catch (error) {
     if (error instanceof DamagedRunError) return undefined
     throw error

@@ -1,12 +1,13 @@
 /** Prints and parses the names of failures and findings, such as `raft-kv/illegal/stale-read`. No other file takes one apart. */
+
 import { parse } from 'node:path'
-import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { KnownKind } from '../store/anomaly-kinds.ts'
+import { brokenRules, word } from '../store/failure.ts'
 import { type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
 
 /** What went wrong, apart from seed, version and workload. */
-export interface Failure {
+export interface Signature {
   readonly system: string
   readonly outcome: OutcomeName
   /** `election-safety`, `missing-write`. Empty if the outcome says all. */
@@ -18,7 +19,7 @@ export interface Failure {
 /** `write`: a write went missing. `read`: a read was wrong, which may have any deeper cause. `anomaly`: any other anomaly. */
 export type Layer = 'rule' | 'write' | 'anomaly' | 'read' | 'crash' | 'recovery' | 'race'
 
-export function signatureOf({ system, outcome, cause }: Failure): string {
+export function signatureOf({ system, outcome, cause }: Signature): string {
   return cause === '' ? `${system}/${outcome}` : `${system}/${outcome}/${cause}`
 }
 
@@ -39,7 +40,7 @@ export function failureNamed({
 }: {
   readonly signature: string
   readonly layer?: Layer | undefined
-}): Failure {
+}): Signature {
   const [system = '', outcome = '', ...cause] = signature.split('/')
   if (!isOutcome(outcome)) return { system: '', outcome: 'unknown', cause: signature }
   return { system, outcome, cause: cause.join('/').replace(jsonError, 'syntaxerror-in-json'), layer }
@@ -50,13 +51,6 @@ const jsonError = /^syntaxerror-.*?json(-input|-at-position-n(-line-n-column-n)?
 
 function isOutcome(name: string): name is OutcomeName {
   return Object.hasOwn(outcomes, name)
-}
-
-type Broken = Pick<BrokenInvariant, 'name' | 'isFromEvents'>
-
-interface Facts extends Pick<Outcome, 'outcome' | 'anomaly'> {
-  readonly invariant?: Broken
-  readonly invariants?: readonly Broken[]
 }
 
 /** Kinds of anomalies that have the signature of another kind, because chance decides which of the two a bug shows. */
@@ -71,9 +65,12 @@ const sameCause: Readonly<Record<string, string>> = {
  * The signature of a run's symptom: system, outcome, and the first invariant that an audit found broken, or else the kind
  * of anomaly.
  */
-export function symptomSignatureOf(system: string, { outcome, invariant, invariants = [], anomaly }: Facts): string {
-  const audited = [invariant, ...invariants].find((each) => outcome === 'invariant' || !each?.isFromEvents)
-  const kind = audited?.name ?? anomaly?.class
+export function symptomSignatureOf(
+  system: string,
+  { outcome, failures }: Pick<Outcome, 'outcome' | 'failures'>,
+): string {
+  const audited = brokenRules({ failures }).find(({ isFromEvents }) => outcome === 'invariant' || !isFromEvents)
+  const kind = audited?.name ?? failures[0]?.anomaly?.class
   return signatureOf({ system: systemWord(system), outcome, cause: anomalyWord(kind ?? '') })
 }
 
@@ -94,8 +91,4 @@ export function labelOf({ label, system }: Plan): string {
 /** `kv@b`. No file name gives such a label. */
 export function qualifiedLabel(system: string, qualifier: string): string {
   return `${systemWord(system)}@${word(qualifier)}`
-}
-
-export function word(text: string): string {
-  return text.toLowerCase().replace(/[^a-z0-9]+/g, '-')
 }

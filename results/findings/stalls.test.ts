@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest'
-import { illegalRun } from '../store/examples.fixture.ts'
+import { outcomeJson } from '../headline/outcome-file.ts'
+import { failedWith, illegalRun } from '../store/examples.fixture.ts'
+import { anomalyFailure, type Failure, occurrences } from '../store/failure.ts'
 import type { Fact, LastReport } from '../store/origin.ts'
 import type { StallKind } from '../store/outcome.ts'
-import { anomalyProblem, type Problem } from '../store/problems.ts'
 import { findingTitle } from './advice.ts'
 import { failuresOf } from './failures.ts'
 import type { CampaignRun, Finding } from './finding.ts'
@@ -11,27 +12,28 @@ import { isExplained, knownIssue, type ListedIssues } from './known-issues.ts'
 import { findingCalled } from './resolve.ts'
 import { reproduces, shows, soughtOf } from './wanted.ts'
 
-const { anomaly, ...example } = illegalRun().outcome!
+const example = illegalRun().outcome!
+const { anomaly } = example.failures[0]!
 
-function stuck(name: string, ...facts: readonly Fact[]): Problem {
+function stuck(name: string, ...facts: readonly Fact[]): Failure {
   const origin = { kind: 'unknown', facts } as const
-  return { type: 'recovery', outcome: 'stuck', name, cause: name, count: 1, timesUs: [], origin }
+  return { type: 'recovery', outcome: 'stuck', ...occurrences(name, []), words: { cause: name }, origin }
 }
 
-function noProgress(stall?: StallKind): Problem {
-  return { ...anomalyProblem({ ...anomaly!, class: 'no progress' }), ...(stall && { stall }) }
+function noProgress(stall?: StallKind): Failure {
+  return { ...anomalyFailure({ ...anomaly!, class: 'no progress' }), ...(stall && { stall }) }
 }
 
 const leader: LastReport = { node: 'n1', status: { role: 'leader', term: 2, applied: 9 } }
 const leaderless = stuck('no service', { type: 'last-reports', nodes: [], leaderlessUs: 1 })
 const behind = stuck('nodes still behind')
 
-type Problems = Problem | readonly Problem[]
+type Problems = Failure | readonly Failure[]
 
 function runOf(given: Problems, at = 0): CampaignRun {
-  const problems = [given].flat()
-  const { outcome, cause, anomaly } = problems[0]!
-  const failures = failuresOf('x', { ...example, outcome, cause, ...(anomaly && { anomaly }), problems })
+  const judged = failedWith(example, ...[given].flat())
+  const { outcome, cause } = outcomeJson(judged)
+  const failures = failuresOf('x', judged)
   const { signature } = failures[0]!
   return {
     id: `seed ${at}`,
@@ -46,7 +48,7 @@ function runOf(given: Problems, at = 0): CampaignRun {
   }
 }
 
-const failureOf = (problem: Problem) => runOf(problem).failures![0]!
+const failureOf = (problem: Failure) => runOf(problem).failures![0]!
 
 function campaign(name: string, problems: readonly Problems[], known: readonly Finding[] = [], issues?: ListedIssues) {
   return findingsOf({ name, modes: ['sim'], system: 'x', runs: problems.map(runOf), finished: 50, issues }, known)
@@ -55,7 +57,7 @@ function campaign(name: string, problems: readonly Problems[], known: readonly F
 const hitsOf = (findings: readonly Finding[]) =>
   Object.fromEntries(findings.map(({ signature, sightings }) => [signature, sightings.at(-1)?.hits]))
 
-test.each<[string, Problem]>([
+test.each<[string, Failure]>([
   ['x/stuck/no-leader', leaderless],
   ['x/stuck/several-leaders', stuck('no service', { type: 'claims', nodes: ['n1', 'n2'] })],
   ['x/stuck/leader-does-not-serve', stuck('no service', { type: 'last-reports', nodes: [leader] })],
@@ -89,7 +91,7 @@ test('each kind of stall is a finding, however rare it is', () => {
 
 test('a stall that always ends in one kind of failed recovery takes the runs that show only that', () => {
   const stall = noProgress('under-leader')
-  const runs = [[stall, behind], ...Array<Problem>(5).fill(behind)]
+  const runs = [[stall, behind], ...Array<Failure>(5).fill(behind)]
   expect(Object.values(hitsOf(campaign('a', runs)))).toEqual([6])
   expect(Object.values(hitsOf(campaign('a', [...runs, stall]))).sort()).toEqual([2, 5])
 })

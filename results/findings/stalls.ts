@@ -2,7 +2,7 @@
  * Names a stall by who led and what did not work, so that the stalls of different bugs are different findings. Two general
  * names stand for all their kinds, so that one line of known issues can cover them.
  */
-import type { Problem, StallKind } from '../store/outcome.ts'
+import type { Failure, StallKind } from '../store/outcome.ts'
 
 /** The kinds of `SYSTEM/stuck`, with their titles. */
 const failedRecoveries = {
@@ -31,7 +31,7 @@ export const stallTitles: ReadonlyMap<string, string> = new Map(
 )
 
 /** The last part of the signature of a failed recovery. Empty if its kind is unknown. */
-export function recoveryWord({ name, origin }: Problem): string {
+export function recoveryWord({ name, origin }: Failure): string {
   const word = name.replaceAll(' ', '-')
   if (word !== 'no-service') return Object.hasOwn(failedRecoveries, word) ? word : ''
   const { facts = [] } = origin ?? {}

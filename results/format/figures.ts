@@ -66,3 +66,12 @@ function digits(value: number): string {
   if (value >= 99.95) return value.toFixed(0)
   return String(Number(value.toFixed(value >= 9.995 ? 1 : 2)))
 }
+
+/** Adds a full stop. Only English words get a capital letter, so names such as `n3` and `etcd` stay as they are. */
+export function asSentence(text: string): string {
+  const capital = text.replace(firstWords, (word) => `${word.charAt(0).toUpperCase()}${word.slice(1)}`)
+  return text === '' || /[.?!:…]$/.test(text) ? capital : `${capital}.`
+}
+
+const firstWords =
+  /^(an?|after|all|another|at|availability|before|clients?|each|every|faults?|from|in|it|its|no|nodes?|none|not|nothing|one|only|removed|some|the|there|these|this|transactions?|two|when|while|with|without) /

@@ -1,22 +1,26 @@
 /** Where to look for the mistake behind a failure. Unlike its facts, this may be beside the point. */
-import type { QuotedLine } from '../../cluster/interfaces/system.ts'
+import type { QuotedLine, Reading } from '../../cluster/interfaces/system.ts'
 import { ruleNamed } from '../../cluster/messages/audit/rules/rules.ts'
-import type { Outcome } from '../store/outcome.ts'
+import type { Clues } from '../store/clues.ts'
 
-type Judged = Pick<Outcome, 'outcome' | 'clues' | 'invariant' | 'readings'>
+interface Advised {
+  readonly clues: Clues | undefined
+  /** The rule that the failure consists in. */
+  readonly rule: string | undefined
+  readonly readings: readonly Reading[] | undefined
+}
 
 const hintsAtMost = 2
 
-export function adviceOf(judged: Judged): string[] {
-  const { clues, invariant, outcome } = judged
-  const view = clues?.trail?.find((each) => each.type === 'rule')
-  const name = view?.rule ?? (outcome === 'invariant' ? invariant?.rule : undefined)
+export function adviceOf(advised: Advised): string[] {
+  const view = advised.clues?.trail?.find((each) => each.type === 'rule')
+  const name = view?.rule ?? advised.rule
   const mistakes = ruleNamed(name)?.mistakes
-  return [...hintsOf(judged), ...(mistakes ? [`Usual mistakes behind ${name} (docs/audit.md): ${mistakes}.`] : [])]
+  return [...hintsOf(advised), ...(mistakes ? [`Usual mistakes behind ${name} (docs/audit.md): ${mistakes}.`] : [])]
 }
 
 /** The hints whose messages belong to the failure: those of its trail, and those of its stall. */
-function hintsOf({ clues, readings = [] }: Judged): string[] {
+function hintsOf({ clues, readings = [] }: Advised): string[] {
   const { standstill, trail = [] } = clues ?? {}
   const shown = trail.flatMap(({ rows }) => rows.flatMap((row) => ('messageId' in row ? row.messageId : [])))
   const stalled = standstill ? [...standstill.senders, ...standstill.receivers] : []

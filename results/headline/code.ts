@@ -34,7 +34,7 @@ export function excerptsOf(frames: readonly SourceLine[], code: Code): Excerpts 
 
 /** All stacks of the failures and messages of a run. */
 export function stacksOf({ outcome, messages = [] }: Pick<LoadedRun, 'outcome' | 'messages'>): Stack[] {
-  const clues = [outcome?.clues, ...(outcome?.problems ?? []).map(({ origin }) => origin?.clues)]
+  const clues = [outcome, ...(outcome?.failures ?? [])].map((each) => each?.origin?.clues)
   const events = clues.flatMap((each) => [
     ...(each?.sources ?? []),
     ...(each?.strikes ?? []),

@@ -2,15 +2,15 @@
 
 import type { Recovery } from '../../nemesis/plan/plan.ts'
 import { duration, moment } from '../format/figures.ts'
+import { isMembershipRule } from '../store/failure.ts'
 import { type Cut, type Fact, type Loss, type Response, requestViewOf } from '../store/origin.ts'
-import type { Outcome } from '../store/outcome.ts'
-import { isMembershipRule } from '../store/problems.ts'
+import type { Explanation } from '../store/outcome.ts'
 import type { Trail } from '../store/trail.ts'
 import { reportSentences } from './last-reports.ts'
 import { upgradeText, versionsText } from './versions.ts'
 
 /** The first response that a fact is about. */
-export function explainedIn(facts: readonly Fact[]): Outcome['explained'] {
+export function explainedIn(facts: readonly Fact[]): Explanation['explained'] {
   const [first] = facts.flatMap((fact) => {
     if (fact.type === 'loss')
       return fact.isLater ? [] : { timeUs: fact.lacked.timeUs, what: 'the value was first missing' }

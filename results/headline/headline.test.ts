@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
-import type { Anomaly, SetupError } from '../store/outcome.ts'
-import { headlineOf, type Judged } from './headline.ts'
+import { changedOutcome, failedWith, validRun } from '../store/examples.fixture.ts'
+import { anomalyFailure, occurrences } from '../store/failure.ts'
+import type { Anomaly, Failure, Outcome, Reason, SetupError } from '../store/outcome.ts'
+import { headlineOf } from './headline.ts'
 
 const counts = { ok: 90, fail: 0, info: 0, keys: 6 }
 const transaction = (name: string) => ({
@@ -10,18 +12,24 @@ const transaction = (name: string) => ({
   transaction: { name, isReadOnly: true },
   callUs: 0,
 })
-const setup = (kind: SetupError['kind'], message = ''): Judged => ({
-  outcome: 'harness',
-  cause: '',
-  setupError: { kind, message },
-})
-
-function illegal(anomaly: Partial<Anomaly>, more: Partial<Judged> = {}): Judged {
-  const whole = { key: 'k8', sentence: 'n1 did it.', core: [], confirmed: false, ...anomaly }
-  return { outcome: 'illegal', cause: whole.sentence, anomaly: whole, counts, ...more }
+const { outcome: valid } = validRun({ ops: 10 })
+const harness = (reason: Omit<Reason, 'outcome'>) => changedOutcome(valid, { outcome: 'harness', ...reason })
+const setup = (kind: SetupError['kind'], message = '') => harness({ cause: '', setupError: { kind, message } })
+const unreadable: Failure = {
+  type: 'recovery',
+  outcome: 'stuck',
+  ...occurrences('unreadable keys', []),
+  wait: { servedMs: 1, behind: [], boundMs: 1000 },
+  hadFault: true,
+  unread: { count: 2, keys: ['k1', 'k2'] },
 }
 
-test.each<[string, Judged]>([
+function illegal(anomaly: Partial<Anomaly>, more = { counts }): Outcome {
+  const whole = { key: 'k8', sentence: 'n1 did it.', core: [], confirmed: false, ...anomaly }
+  return { ...failedWith(valid, anomalyFailure(whole)), ...more }
+}
+
+test.each<[string, Outcome]>([
   ['Stale read on key k8', illegal({ class: 'stale read' })],
   [
     'Lost writes: 1 of 4 appends (25 %)',
@@ -29,13 +37,13 @@ test.each<[string, Judged]>([
   ],
   ['Write skew in at least 2 transactions', illegal({ class: 'write skew', core: ['T1', 'T2'].map(transaction) })],
   ['Lost transfer', illegal({ class: 'lost transfer', key: 'bank' }, { counts: { ...counts, keys: 1 } })],
-  ['No anomaly found', { outcome: 'valid', cause: '' }],
-  ['No recovery: 2 keys unreadable', { outcome: 'stuck', title: 'No recovery: 2 keys unreadable', cause: '' }],
+  ['No anomaly found', valid!],
+  ['No recovery: 2 keys unreadable', failedWith(valid, unreadable)],
   ['Error in the system definition', setup('definition')],
   ['The nodes started, but their operations failed', setup('trial')],
   ['Error in the workload', setup('workload')],
   ['Error in a custom fault', setup('fault')],
-  ['The test could not be completed', { outcome: 'harness', cause: 'the link proxies died: SIGKILL' }],
+  ['The test could not be completed', harness({ cause: 'the link proxies died: SIGKILL' })],
 ])('the title is "%s"', (title, judged) => {
   expect(headlineOf(judged).title).toBe(title)
 })

@@ -3,16 +3,19 @@
  * outcome alone, so the terminal, `test --json`, the pages and all summaries agree.
  */
 
-import { count, moment, plural, shortened } from '../format/figures.ts'
-import { isOnlyStale } from '../store/origin.ts'
-import type { Anomaly, ExposingTest, Outcome, OutcomeName, SetupError, Warning } from '../store/outcome.ts'
-import { isMembershipRule, logHeading, type Problem } from '../store/problems.ts'
+import { asSentence, count, moment, plural, shortened } from '../format/figures.ts'
+import type { Counts } from '../store/counts.ts'
+import { type Failure, failureIn } from '../store/failure.ts'
+import { isOnlyStale, type Origin } from '../store/origin.ts'
+import type { Anomaly, ExposingTest, Outcome, SetupError, Warning, Words } from '../store/outcome.ts'
 import type { Trail } from '../store/trail.ts'
 import { adviceOf } from './advice.ts'
 import { type ClueLine, clueLines } from './clues.ts'
 import { testLines } from './exposing-test.ts'
 import { payloadLines } from './payloads.ts'
 import { faultLines } from './trail.ts'
+import { explain } from './why.ts'
+import { logHeading, outcomeTitles, wordsOf } from './words.ts'
 
 export interface Headline {
   /** The name and the damage, short enough for a table cell: `Lost writes: 12 of 210 acknowledged appends (5.71 %)`. */
@@ -21,7 +24,7 @@ export interface Headline {
   readonly example: string
   /** What had happened to the nodes. Empty if nothing is known. */
   readonly cause: string
-  /** As in the outcome. */
+  /** As in `Explanation`. */
   readonly isCircumstantial?: true
   readonly test?: ExposingTest
   /** A heading and the faults that had hit the nodes. Empty if none had, or the run has no trail. */
@@ -37,75 +40,53 @@ export interface Headline {
   readonly hasLogHeading?: true
 }
 
-/** The fields of an outcome that a headline needs. */
-export type Judged = Pick<Outcome, 'outcome' | 'cause'> &
-  Pick<Problem, 'quote'> &
-  Partial<
-    Pick<
-      Outcome,
-      | 'title'
-      | 'why'
-      | 'isCircumstantial'
-      | 'clues'
-      | 'anomaly'
-      | 'invariant'
-      | 'counts'
-      | 'setupError'
-      | 'warnings'
-      | 'problems'
-      | 'payloadNeed'
-      | 'diskNeed'
-      | 'reproducer'
-      | 'readings'
-    >
-  >
-
-export function headlineOf(judged: Judged | undefined): Headline {
-  if (judged === undefined)
-    return {
-      title: 'Unfinished run',
-      example: 'The run ended before its history was checked.',
-      cause: '',
-      faults: [],
-      clues: [],
-      advice: [],
-      trail: [],
-      output: [],
-    }
-  const { anomaly, outcome, warnings = [], why = warnings.map(warningText).join(' ') } = judged
-  const isAboutAnomaly = anomaly !== undefined && outcome === 'illegal'
-  const text = isAboutAnomaly ? exampleOf(anomaly) : reasonOf(judged)
-  const problem = headlineProblem(judged)
-  const { quote } = problem ?? judged
-  const [first = '', ...output] = (quote ? `${quote.what}.\n${logHeading(quote.node)}\n${quote.logEnd}` : text).split(
-    '\n',
-  )
+/** The headline of the failure with this id. By default, it is about what decided the outcome. */
+export function headlineOf(outcome: Outcome | undefined, id?: string): Headline {
+  const failure = failureIn(outcome, id)
+  const subject = failure ?? outcome
+  const { title, cause: text, log } = subject ? shownWords(subject, outcome?.counts) : unfinished
+  const { why = (outcome?.warnings ?? []).map(warningText).join(' '), isCircumstantial } = explain(subject ?? {})
+  const clues = subject?.origin?.clues
+  const [example = '', ...output] = text.split('\n')
   return {
-    title: isAboutAnomaly ? anomalyTitle(anomaly, judged) : (judged.title ?? outcomeTitle(judged)),
-    example: asSentence(first),
+    title,
+    example: asSentence(example),
     cause: why,
-    ...(judged.isCircumstantial && { isCircumstantial: true }),
-    ...(problem?.test && { test: problem.test }),
-    faults: faultLines(judged.clues?.faults),
-    clues: [...clueLines(judged.clues), ...needLines(judged).map((text) => ({ text }))],
-    advice: adviceOf(judged),
-    trail: judged.clues?.trail ?? [],
-    output,
-    ...(quote && { hasLogHeading: true }),
+    ...(isCircumstantial && { isCircumstantial }),
+    ...(failure?.test && { test: failure.test }),
+    faults: faultLines(clues?.faults),
+    clues: [...clueLines(clues), ...needLines(failure, outcome).map((text) => ({ text }))],
+    advice: adviceOf({ clues, rule: failure?.invariant?.rule, readings: outcome?.readings }),
+    trail: clues?.trail ?? [],
+    output: log ? [...output, logHeading(log.node), ...log.logEnd.split('\n')] : output,
+    ...(log && { hasLogHeading: true }),
   }
 }
 
-/** What repetitions of the plan have shown about its disk faults and its payloads. */
-function needLines(judged: Judged): string[] {
-  const { diskNeed } = judged
-  const result = diskNeed?.passesWithout ? 'passes' : 'also fails'
-  const ofDisk = diskNeed ? [`The same plan ${result} without its disk faults (${diskNeed.faults.join(', ')}).`] : []
-  return [...ofDisk, ...payloadLines(judged)]
+const unfinished: Words & { title: string } = {
+  title: 'Unfinished run',
+  cause: 'The run ended before its history was checked.',
 }
 
-/** An outcome has the cause of the problem that heads it. */
-function headlineProblem({ cause, problems }: Judged): Problem | undefined {
-  return problems?.find((problem) => problem.cause === cause)
+/** Below its title, the sentence need not name the failure. */
+function shownWords(subject: Outcome | Failure, counts: Counts | undefined): Words & { title: string } {
+  const words = wordsOf(subject)
+  const titled = { ...words, title: words.title ?? outcomeTitles[subject.outcome] }
+  if ('failures' in subject)
+    return { title: words.title ?? outcomeTitle(subject), cause: subject.setupError?.message ?? words.cause }
+  const { anomaly, invariant, origin } = subject
+  if (anomaly) return { title: anomalyTitle(anomaly, origin, counts), cause: anomaly.description ?? anomaly.sentence }
+  if (invariant)
+    return { ...titled, cause: `${asSentence(words.cause)} The invariant broke at ${moment(invariant.timeUs)}.` }
+  return words.log ? { ...titled, cause: `${words.cause}.` } : titled
+}
+
+/** What repetitions of the plan have shown about its disk faults and its payloads. */
+function needLines(failure: Failure | undefined, outcome: Outcome | undefined): string[] {
+  const { diskNeed, payloadNeed } = failure ?? {}
+  const result = diskNeed?.passesWithout ? 'passes' : 'also fails'
+  const ofDisk = diskNeed ? [`The same plan ${result} without its disk faults (${diskNeed.faults.join(', ')}).`] : []
+  return [...ofDisk, ...(payloadNeed ? payloadLines(payloadNeed, outcome?.reproducer) : [])]
 }
 
 const warningTitles: Readonly<Record<Warning['kind'], string>> = {
@@ -152,37 +133,38 @@ export function exampleWithOutput({ example, output, hasLogHeading }: Headline):
   return hasLogHeading ? `${example} ${output.join('\n')}` : [example, ...output].join('\n')
 }
 
-/** A headline as campaigns and findings store it. */
+/** A headline as campaigns and findings store it, because most of their runs are not kept. */
 export interface StoredHeadline {
   readonly title: string
   /** The whole headline. Its first line has all sentences. */
   readonly cause: string
   /** `cause` without the title at its start. Default: all of `cause`. */
   readonly details?: string | undefined
-  /** The name of the problem, with the capitals and the punctuation that a signature lacks. */
+  /** The name of the failure, with the capitals and the punctuation that a signature lacks. */
   readonly problemName?: string | undefined
+  /** The id of the failure in its run. Absent if the headline is about something else, or if the id is unknown. */
+  readonly failureId?: string | undefined
 }
 
 /** A campaign stores and prints many of these, so they have no faults, no trail and no advice. */
-export function storedHeadlineOf(judged: Judged): StoredHeadline {
-  const { title, test, example, cause, clues, output } = headlineOf(judged)
+export function storedHeadlineOf(outcome: Outcome, id?: string): StoredHeadline {
+  const { title, test, example, cause, clues, output } = headlineOf(outcome, id)
   const lines = [...testLines(test), ...clues.map(({ text }) => text), ...output]
   const textOf = (...sentences: string[]): string =>
     [sentences.filter((part) => part !== '').join(' '), ...lines].join('\n').trimEnd()
-  const problemName = headlineProblem(judged)?.name
-  return { title, cause: textOf(`${title}.`, example, cause), details: textOf(example, cause), problemName }
+  const { id: failureId, name: problemName } = failureIn(outcome, id) ?? {}
+  return { title, cause: textOf(`${title}.`, example, cause), details: textOf(example, cause), problemName, failureId }
 }
 
 /** The whole headline. Its first line has all sentences. */
-export function explanationOf(judged: Judged): string {
-  return storedHeadlineOf(judged).cause
+export function explanationOf(outcome: Outcome, id?: string): string {
+  return storedHeadlineOf(outcome, id).cause
 }
 
 /** `Stale read on key k3`, `Lost writes: 12 of 210 acknowledged appends (5.71 %)`, `Write skew in at least 2 transactions`. */
-export function anomalyTitle(anomaly: Anomaly, { counts, problems }: Partial<Judged> = {}): string {
+export function anomalyTitle(anomaly: Anomaly, origin?: Origin, counts?: Counts): string {
   const { class: kind = 'anomaly', core, damage, key } = anomaly
-  if (problems?.some(({ name, origin }) => name === kind && isOnlyStale(origin)))
-    return `Stale read or lost write on key ${shortened(key, 40)}`
+  if (isOnlyStale(origin)) return `Stale read or lost write on key ${shortened(key, 40)}`
   if (damage !== undefined) return `${plurals.get(kind) ?? nameOf(kind)}: ${damage}`
   const transactions = core.filter(({ transaction }) => transaction !== undefined).length
   // The key of a transaction is that of its whole store. The core is only one example, and others were not counted.
@@ -191,29 +173,10 @@ export function anomalyTitle(anomaly: Anomaly, { counts, problems }: Partial<Jud
   return key === '' || counts?.keys === 1 ? nameOf(kind) : `${nameOf(kind)} on key ${shortened(key, 40)}`
 }
 
-/** The sentences of an anomaly without its name, which the title has. */
-export function exampleOf({ description, sentence }: Anomaly): string {
-  return description ?? sentence
-}
-
-/** `Broken Raft invariant: election safety`, `Broken membership invariant: member vanished`. */
-export function ruleTitle(name: string): string {
-  return `${isMembershipRule(name) ? 'Broken membership invariant' : outcomeTitles.invariant}: ${name.replaceAll('-', ' ')}`
-}
-
 /** The name of a kind of anomaly at the start of a title. */
 export function nameOf(kind: string): string {
   return names.get(kind) ?? `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`
 }
-
-/** Adds a full stop. Only English words get a capital letter, so names such as `n3` and `etcd` stay as they are. */
-export function asSentence(text: string): string {
-  const capital = text.replace(firstWords, (word) => `${word.charAt(0).toUpperCase()}${word.slice(1)}`)
-  return text === '' || /[.?!:…]$/.test(text) ? capital : `${capital}.`
-}
-
-const firstWords =
-  /^(an?|after|all|another|at|availability|before|clients?|each|every|faults?|from|in|it|its|no|nodes?|none|not|nothing|one|only|removed|some|the|there|these|this|transactions?|two|when|while|with|without) /
 
 /** Kinds whose own name would be a poor title. */
 const names = new Map([
@@ -246,20 +209,6 @@ const plurals = new Map([
   ['skipped entry', 'Skipped entries'],
 ])
 
-/** The titles of outcomes about which nothing more is known. */
-export const outcomeTitles: Readonly<Record<OutcomeName, string>> = {
-  valid: 'No anomaly found',
-  illegal: 'Anomaly',
-  stuck: 'No recovery',
-  invariant: 'Broken Raft invariant',
-  'node-crash': 'Node crash',
-  runaway: 'Runaway node',
-  'data-race': 'Data race',
-  unknown: 'No verdict',
-  vacuous: 'Inconclusive',
-  harness: 'The test could not be completed',
-}
-
 /** The title names the part that the user has to fix. */
 const setupTitles: Readonly<Record<SetupError['kind'], string>> = {
   trial: 'The nodes started, but their operations failed',
@@ -272,14 +221,7 @@ const setupTitles: Readonly<Record<SetupError['kind'], string>> = {
   signal: 'A signal interrupted a call of a node',
 }
 
-function outcomeTitle({ outcome, invariant, setupError, warnings }: Judged): string {
+function outcomeTitle({ outcome, setupError, warnings }: Outcome): string {
   if (warnings) return `${outcomeTitles[outcome]}, but ${warnings.map(({ kind }) => warningTitles[kind]).join(' and ')}`
-  if (outcome === 'invariant' && invariant) return ruleTitle(invariant.name)
   return setupError === undefined ? outcomeTitles[outcome] : setupTitles[setupError.kind]
-}
-
-function reasonOf({ outcome, cause, invariant, setupError }: Judged): string {
-  if (outcome === 'invariant' && invariant)
-    return `${asSentence(cause)} The invariant broke at ${moment(invariant.timeUs)}.`
-  return setupError?.message ?? cause
 }

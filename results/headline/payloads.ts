@@ -9,8 +9,7 @@ import { count } from '../format/figures.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { confirmedKinds, limitWithout, type PayloadNeed } from '../store/payload-need.ts'
 
-export function payloadLines({ payloadNeed, reproducer }: Pick<Outcome, 'payloadNeed' | 'reproducer'>): string[] {
-  if (payloadNeed === undefined) return []
+export function payloadLines(payloadNeed: PayloadNeed, reproducer?: Outcome['reproducer']): string[] {
   const { definition, failsWith, written } = payloadNeed
   const { fatal = [] } = written
   const experiments = reproducer?.experiments.filter((each) => each.type === 'without-payloads') ?? []

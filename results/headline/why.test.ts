@@ -7,9 +7,10 @@ import { originOf } from '../analysis/origin/origin.ts'
 import type { RunRecords } from '../analysis/records/records.ts'
 import type { ShownOperation } from '../store/operations.ts'
 import type { OriginKind } from '../store/origin.ts'
+import type { Explanation } from '../store/outcome.ts'
 import type { RequestSubject } from '../store/trail.ts'
 import type { Trait } from '../store/traits.ts'
-import { type Explanation, explain } from './why.ts'
+import { explain } from './why.ts'
 
 interface Case extends Omit<RunRecords, 'operations'> {
   readonly operations: readonly ShownOperation[]
@@ -294,7 +295,7 @@ test.each<[string, Partial<RequestSubject>, string | undefined]>([
   const origin = originOf({ type: 'anomaly', timesUs: [], anomaly: { core: [read] } }, observed)
   const view = { type: 'request', f: 'read', node: 'n1', fromUs: read.callUs, toUs: 10e6, rows: [] } as const
   const clues = { quoted: [], sources: [], trail: [{ ...view, ...subject }] }
-  expect(explain({ type: 'anomaly', origin: { ...origin, clues } }).why).toBe(why)
+  expect(explain({ origin: { ...origin, clues } }).why).toBe(why)
 })
 
 test.each<[string, Partial<Case>, Trait[]]>([
@@ -311,7 +312,7 @@ test.each<[string, Partial<Case>, Trait[]]>([
 function whyOf({ operations: core, kind, ...observed }: Case): Explanation & { kind: OriginKind } {
   const anomaly = { core, ...(kind && { class: kind }) }
   const origin = originOf({ type: 'anomaly', timesUs: [], anomaly }, { ...observed, operations: [] })
-  return { kind: origin.kind, ...explain({ type: 'anomaly', origin }) }
+  return { kind: origin.kind, ...explain({ origin }) }
 }
 
 function op(f: string, node: string, atS: number): ShownOperation {

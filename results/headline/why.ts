@@ -2,23 +2,23 @@
  * Writes the cause in the headline of a run: at most three sentences, each of them certain. They name no event because it
  * was near in time. Further sentences are the circumstances, which only the page shows.
  */
+import { asSentence } from '../format/figures.ts'
 import { isKind } from '../store/anomaly-kinds.ts'
 import type { Clues } from '../store/clues.ts'
 import { type Fact, isAtWrongNode, type Origin, requestViewOf } from '../store/origin.ts'
-import type { Anomaly, Outcome } from '../store/outcome.ts'
-import type { Problem } from '../store/problems.ts'
+import type { Anomaly, Explainable, Explanation } from '../store/outcome.ts'
 import { traitsOf } from '../store/traits.ts'
 import { handlingSentence, standstillSentence, votesSentence } from './clues.ts'
 import { explainedIn, sentencesOf } from './facts.ts'
-import { asSentence } from './headline.ts'
-
-/** The sentences, their traits and evidence, and the moment that they explain. */
-export type Explanation = Pick<Outcome, 'why' | 'isCircumstantial' | 'circumstances' | 'clues' | 'traits' | 'explained'>
 
 const sentencesAtMost = 3
 
-export function explain({ origin, anomaly }: Pick<Problem, 'type' | 'origin' | 'anomaly'>): Explanation {
-  if (origin === undefined) return {}
+export function explain({
+  origin,
+  anomaly,
+  storedExplanation,
+}: Explainable & { readonly anomaly?: Anomaly }): Explanation {
+  if (storedExplanation || origin === undefined) return storedExplanation ?? { traits: [] }
   const { clues } = origin
   const { handling, standstill, trail, votes } = clues ?? {}
   const facts = origin.facts.filter((fact) => concernsFailure(fact, origin, anomaly))
@@ -38,7 +38,6 @@ export function explain({ origin, anomaly }: Pick<Problem, 'type' | 'origin' | '
     ...(all.length > 0 && { why: all.slice(0, length).join(' ') }),
     ...(all.length > 0 && direct.length === 0 && !votes && { isCircumstantial: true }),
     ...(all.length > length && { circumstances: all.slice(length) }),
-    ...(clues && { clues }),
     traits: traitsOf(origin),
     ...(explained && { explained }),
   }
@@ -63,7 +62,7 @@ function concernsFailure(fact: Fact, { actor, clues }: Origin, anomaly: Anomaly 
   return fact.type !== 'follower' || wrong === undefined || wrong.returnUs === response.timeUs
 }
 
-function openingOf({ standstill, quoted: [first] = [] }: Partial<Clues> = {}): Outcome['explained'] {
+function openingOf({ standstill, quoted: [first] = [] }: Partial<Clues> = {}): Explanation['explained'] {
   if (standstill === undefined) return undefined
   if (first === undefined) return { timeUs: standstill.fromUs, what: 'the nodes fell silent' }
   return { timeUs: first.timeUs, what: `${first.node} sent ${first.to} the quoted request` }

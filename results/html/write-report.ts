@@ -2,8 +2,8 @@
 
 import { lstatSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { failureIdOf } from '../findings/failures.ts'
 import type { FindingName } from '../findings/finding.ts'
-import { headedBy, otherFailuresOf } from '../findings/resolve.ts'
 import { files } from '../store/run.ts'
 import { readRun, writeAtomically } from '../store/store.ts'
 import { runJunit, runMarkdown, summaryOf, writeSummaries } from '../text/run/of-run.ts'
@@ -16,18 +16,14 @@ import { reportHtml } from './run/page.ts'
  * the text. With a `finding`, the page and the text open with its failure. Throws a `StoreError` if a file cannot be written.
  */
 export function writeReport(dir: string, run = readRun(dir), finding?: FindingName): TextReport {
-  const shown = finding ? headedBy(finding, run) : run
-  const { text, paragraphs } = textReportOf(shown)
+  const id = failureIdOf(finding, run)
+  const { text, paragraphs } = textReportOf(run, id)
   const summary = summaryOf(run)
-  const markdown = runMarkdown(summary, shown === run ? text : reportText(run))
-  writeSummaries(dir, { json: summary, junit: runJunit(summary), markdown })
+  const markdown = runMarkdown(summary, id === undefined ? text : reportText(run))
+  writeSummaries(dir, { json: summary, junit: runJunit(summary, run.outcome), markdown })
   writeAtomically(dir, files.text, text)
   const page = join(dir, files.page)
   const replaced = lstatSync(page, { throwIfNoEntry: false })?.isFile() ? readFileSync(page, 'utf8') : ''
-  writeAtomically(
-    dir,
-    files.page,
-    withLinksKept({ report: reportHtml(shown, undefined, { others: otherFailuresOf(shown) }), replaced }),
-  )
+  writeAtomically(dir, files.page, withLinksKept({ report: reportHtml(run, undefined, { id }), replaced }))
   return { text, paragraphs }
 }

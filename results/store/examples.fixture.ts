@@ -7,10 +7,10 @@ import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { type Plan, planVersion } from '../../nemesis/plan/plan.ts'
 import { countsOf } from './counts.ts'
+import { anomalyFailure, occurrences } from './failure.ts'
 import type { StoredMessage } from './messages.ts'
 import { matchedOperations, shownOperation } from './operations.ts'
-import type { Anomaly, Outcome } from './outcome.ts'
-import { anomalyProblem } from './problems.ts'
+import type { Anomaly, Explanation, Failure, Outcome, OutcomeName } from './outcome.ts'
 import type { Environment, LoadedRun } from './run.ts'
 
 export interface ExampleOptions {
@@ -58,8 +58,7 @@ export function validRun(options: ExampleOptions = {}): LoadedRun {
   const outcome: Outcome = {
     ...outcomeFacts(history, evidence, endUs),
     outcome: 'valid',
-    problems: [],
-    traits: [],
+    failures: [],
     verdict: 'valid',
     cause: 'Every answer fits into one order of all ops that respects real time.',
   }
@@ -106,11 +105,8 @@ export function illegalRun(options: ExampleOptions = {}): LoadedRun {
   const outcome: Outcome = {
     ...outcomeFacts(history, evidence, endUs),
     outcome: 'illegal',
-    traits: [],
     verdict: 'illegal',
-    cause: 'c3 read a value of k2 that had been overwritten, and acknowledged, before the read began.',
-    anomaly,
-    problems: [anomalyProblem(anomaly)],
+    failures: [anomalyFailure(anomaly)],
   }
   const run = loadedRun(history, evidence, events, outcome)
   return { ...run, plan: { ...run.plan, system: { ...run.plan.system, bug: 'read-without-quorum' } } }
@@ -154,13 +150,45 @@ export function stuckRun(): LoadedRun {
     history,
     operations: matchedOperations(history),
     outcome: {
-      ...run.outcome,
-      outcome: 'stuck',
-      cause,
-      problems: [{ type: 'recovery', outcome: 'stuck', name: 'stuck', cause, count: 1, timesUs: [] }],
+      ...failedWith(run.outcome, { type: 'recovery', outcome: 'stuck', ...occurrences('stuck', []), words: { cause } }),
       recovery: { behind: ['n2 (applied 4,100 of 4,212)', 'n3 (no answer)'], boundMs: 10_000 },
     },
   }
+}
+
+/** The facts of an outcome with these failures. */
+export function failedWith(outcome: Outcome | undefined, ...failures: readonly Failure[]): Outcome {
+  const { cause: _cause, ...facts } = { cause: '', ...outcome }
+  return changedOutcome(facts as Outcome, { outcome: failures[0]?.outcome ?? 'valid', failures })
+}
+
+/** For tests that need only the name of an outcome, and not the failure or the reason behind it. */
+export function changedOutcome(
+  outcome: Outcome | undefined,
+  changed: Partial<Outcome> | { readonly outcome: OutcomeName; readonly cause?: string },
+): Outcome {
+  return { ...outcome, ...changed } as Outcome
+}
+
+/** A run whose first failure has these fields. */
+export function withFailure(run: LoadedRun, changed: Partial<Failure>): LoadedRun {
+  const [first, ...others] = run.outcome?.failures ?? []
+  return { ...run, outcome: failedWith(run.outcome, { ...first, ...changed } as Failure, ...others) }
+}
+
+/** A run whose cause is about this moment. */
+export function withExplained(run: LoadedRun, explained: NonNullable<Explanation['explained']>): LoadedRun {
+  return withFailure(run, { storedExplanation: { traits: [], explained } })
+}
+
+/** A run with one more failure. */
+export function withFurther(run: LoadedRun, failure: Failure): LoadedRun {
+  return { ...run, outcome: failedWith(run.outcome, ...(run.outcome?.failures ?? []), failure) }
+}
+
+export function crashNamed(name: string, timeUs: number, node = 'n1'): Failure {
+  const death = { type: 'node-dead', node, timeUs, wanted: false, how: name } as const
+  return { type: 'crash', outcome: 'node-crash', ...occurrences(name, [timeUs]), death, nodes: [node] }
 }
 
 function generateRun({ seed = '1729', clients = 8, ops = 3_000, meanGapUs = 40_000 }: ExampleOptions) {

@@ -9,15 +9,16 @@ import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
 import { isPlan } from '../../nemesis/plan/plan-schema.ts'
 import { DamagedRunError, reasonOf } from './disk.ts'
+import { withUniqueIds } from './failure.ts'
 import { isFields } from './fields.ts'
 import { isStoredMessage } from './messages.ts'
+import { withFailures } from './migrations/failures.ts'
 import { migratedMessage } from './migrations/messages.ts'
-import { migratedOutcome, withFormerLeaders } from './migrations/outcome.ts'
+import { migratedOutcome, type StoredOutcome } from './migrations/outcome.ts'
 import { migratedPlan } from './migrations/plan.ts'
 import { fromVersion0, migratedEvent, migratedEvidence, migratedSetup } from './migrations/run.ts'
 import { matchedOperations } from './operations.ts'
-import { isOutcome, type Outcome } from './outcome.ts'
-import { withProblems } from './problems.ts'
+import { type Failure, type Outcome, outcomes } from './outcome.ts'
 import {
   type Environment,
   files,
@@ -59,7 +60,7 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
   const evidence = readEvidence(path, notes)
   if (evidence === undefined)
     notes.push('There is no evidence.json, so it is not known whether the faults took effect.')
-  const outcome = readOutcome(path, notes)
+  const outcome = checkedOutcome(path, optional(path, files.outcome, isOutcome, notes), setup.environment)
   if (outcome === undefined) notes.push('There is no outcome: the run was interrupted, or has not been checked yet.')
   return {
     dir: path,
@@ -68,7 +69,7 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
     events,
     evidence: evidence ?? [],
     ...(messages === undefined ? {} : { messages }),
-    ...(outcome === undefined ? {} : { outcome: withFormerLeaders(outcome, setup.environment.faultline) }),
+    ...(outcome === undefined ? {} : { outcome }),
     notes,
     files: rawFiles(path),
   }
@@ -77,14 +78,12 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
 /** Reads a run without its history, events and evidence. Unlike for `readRun`, a damaged outcome is an error too. */
 export function readSmallFiles(dir: string): Pick<LoadedRun, 'plan' | 'environment' | 'outcome'> {
   const notes: string[] = []
-  const outcome = readOutcome(dir, notes)
+  const stored = optional(dir, files.outcome, isOutcome, notes)
   const [damage] = notes
   if (damage !== undefined) throw new DamagedRunError(damage)
   const setup = readSetup(dir)
-  return {
-    ...migratedSetup(setup, { dir, outcome }),
-    ...(outcome && { outcome: withFormerLeaders(outcome, setup.environment.faultline) }),
-  }
+  const outcome = checkedOutcome(dir, stored, setup.environment)
+  return { ...migratedSetup(setup, { dir, outcome }), ...(outcome && { outcome }) }
 }
 
 /** Returns `undefined` if the file is missing or damaged. */
@@ -92,14 +91,33 @@ export function readEvidence(dir: string, notes: string[] = []): LoadedRun['evid
   return optional(dir, files.evidence, isEvidence, notes)?.faults.map(migratedEvidence)
 }
 
-function readOutcome(dir: string, notes: string[]): Outcome | undefined {
-  const outcome = optional(dir, files.outcome, isOutcome, notes)
+function checkedOutcome(
+  dir: string,
+  outcome: StoredOutcome | undefined,
+  { faultline }: Environment,
+): Outcome | undefined {
   try {
-    return outcome && withProblems(migratedOutcome(outcome))
+    return outcome && outcomeFrom(outcome, faultline)
   } catch (cause) {
     // `isOutcome` checks only the main fields.
     throw new DamagedRunError(`${join(dir, files.outcome)} is damaged: ${reasonOf(cause)}`, { cause })
   }
+}
+
+/** The fields that `outcomeJson` derives from the failures. */
+const rendered = ['why', 'isCircumstantial', 'circumstances', 'traits', 'explained', 'clues', 'anomaly', 'invariant']
+
+/** The facts in the content of an `outcome.json`. `version` is that of the release that has made the run. */
+export function outcomeFrom(json: StoredOutcome, version: string): Outcome {
+  const { problems = [], ...stored } = withFailures(migratedOutcome(json, version))
+  const without = (fields: readonly string[], whole: object): unknown =>
+    Object.fromEntries(Object.entries(whole).filter(([field]) => !fields.includes(field)))
+  // The shapes are those that `outcomeJson` was given.
+  const facts = without(
+    [...rendered, ...(outcomes[stored.outcome].exitCode === 1 ? ['title', 'cause'] : [])],
+    stored,
+  ) as Outcome
+  return { ...facts, failures: withUniqueIds(problems.map((each) => without(['cause', 'rule'], each) as Failure)) }
 }
 
 function readSetup(dir: string): Pick<LoadedRun, 'plan' | 'environment'> {
@@ -289,6 +307,17 @@ function parsed(text: string): unknown {
 
 function isEnvironment(value: unknown): value is Environment {
   return isFields(value) && ['startedAt', 'mode', 'command', 'repeat'].every((name) => typeof value[name] === 'string')
+}
+
+function isOutcome(value: unknown): value is StoredOutcome {
+  return (
+    isFields(value) &&
+    typeof value.outcome === 'string' &&
+    Object.hasOwn(outcomes, value.outcome) &&
+    typeof value.cause === 'string' &&
+    [value.counts, value.checker, value.faults].every(isFields) &&
+    [value.nodes, value.notes, value.setupWarnings ?? []].every(Array.isArray)
+  )
 }
 
 function isEvidence(value: unknown): value is { readonly faults: readonly FaultEvidence[] } {

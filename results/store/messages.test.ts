@@ -2,45 +2,10 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { exampleEnvironment, examplePlan, illegalRun, stuckRun, validRun, withMessages } from './examples.fixture.ts'
-import { brokeAt, failureOf, failureTimes, isStoredMessage } from './messages.ts'
+import { exampleEnvironment, examplePlan, illegalRun, withMessages } from './examples.fixture.ts'
+import { isStoredMessage } from './messages.ts'
 import { migratedMessage } from './migrations/messages.ts'
 import { createRun, readRun } from './store.ts'
-
-test('the failure of an illegal run is the last answer of its anomaly', () => {
-  const { outcome, events } = illegalRun()
-  expect(failureOf(outcome, events, 20_000_000).timeUs).toBe(outcome!.anomaly!.core[2]!.returnUs)
-})
-
-test('a run first went wrong where an invariant broke, or at the answer that its explanation blames', () => {
-  const { outcome, events } = illegalRun()
-  const explained = { timeUs: 9e6, what: 'n1 answered' }
-  const invariant = { name: 'election-safety', node: 'n2', term: 3, timeUs: 8e6, sentence: 'n2 voted twice' }
-  expect(brokeAt(outcome, events, 2e7)).toEqual(failureOf(outcome, events, 2e7))
-  expect(brokeAt({ ...outcome!, explained }, events, 2e7)).toEqual(explained)
-  expect(brokeAt({ ...outcome!, explained, invariant }, events, 2e7).timeUs).toBe(8e6)
-})
-
-test('the messages at both ends of the period of a loss are wanted, and those of the anomaly', () => {
-  const { outcome, events } = illegalRun()
-  const explained = { timeUs: 5e6, what: 'n2 became leader', period: { fromUs: 1e6, toUs: 9e6 } }
-  expect(failureTimes({ ...outcome!, explained }, events, 2e7)).toEqual(
-    expect.arrayContaining([1e6, 5e6, 9e6, failureOf(outcome, events, 2e7).timeUs]),
-  )
-})
-
-test('the failure of a crashed run is the death of the node; otherwise it is the end of the run', () => {
-  const { outcome } = validRun()
-  const deaths = [
-    { timeUs: 1_000, type: 'node-dead' as const, node: 'n1', wanted: true, how: 'SIGKILL' },
-    { timeUs: 2_000, type: 'node-dead' as const, node: 'n2', wanted: false, how: 'gone' },
-  ]
-  expect(failureOf({ ...outcome!, outcome: 'node-crash' }, deaths, 9_000)).toEqual({
-    timeUs: 2_000,
-    what: 'n2 crashed',
-  })
-  expect(failureOf(stuckRun().outcome, deaths, 9_000)).toEqual({ timeUs: 9_000, what: 'the run ended' })
-})
 
 const whole = { sentUs: 1, from: 'n1', to: 'n2', type: 'vote-reply', term: 1, text: 'vote granted' }
 test.each([

@@ -1,9 +1,12 @@
-/** The outcome of a run: the checker's verdict, and the problems with crashes, recovery and faults. */
+/** The outcome of a run: the checker's verdict, and the failures of the system. */
 
 import type { Arrow, Focus, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
+import type { Death } from '../../cluster/interfaces/crashes.ts'
+import type { Stack } from '../../cluster/interfaces/stacks.ts'
 import type {
   AuditResult,
+  BrokenInvariant,
   HostFunction,
   MessageCounts,
   NodeStatus,
@@ -12,11 +15,9 @@ import type {
 import type { ReachedCounts } from '../../cluster/messages/audit/reached.ts'
 import type { LivenessResult } from '../../nemesis/plan/liveness-check.ts'
 import type { Recovery } from '../../nemesis/plan/plan.ts'
-import type { Clues } from './clues.ts'
 import type { Counts, FaultCounts } from './counts.ts'
 import { invokedCount } from './counts.ts'
 import type { ReproducerFacts } from './experiments.ts'
-import { isFields } from './fields.ts'
 import type { ShownOperation } from './operations.ts'
 import type { Origin } from './origin.ts'
 import type { PayloadNeed } from './payload-need.ts'
@@ -146,9 +147,9 @@ export interface SetupError {
   readonly message: string
 }
 
-/** A reason for an outcome other than `valid`. */
-export interface Reason {
-  readonly outcome: OutcomeName
+/** Why a run has no verdict, or could not be completed. */
+export interface Reason extends Explainable {
+  readonly outcome: 'unknown' | 'vacuous' | 'harness'
   /** The summary: what happened, in one sentence. Further lines are the output of a program. */
   readonly cause: string
   /** A more exact title than that of its outcome. */
@@ -158,9 +159,12 @@ export interface Reason {
   readonly setupError?: SetupError
 }
 
-/** A reason that is a failure of the system. It stands for all occurrences of one kind. */
-export interface Problem extends Reason {
-  readonly type: 'anomaly' | 'crash' | 'rule' | 'recovery' | 'race'
+/** One kind of failure of the system, with all its occurrences in a run. `results/headline/` words it when it is shown. */
+export type Failure = Occurrences & OneOf<Anomalous | Crash | BrokenRule | FailedRecovery | Race | OnlyWorded>
+
+interface Occurrences extends Explainable {
+  /** Unique in its run, and the same when the run is repeated. It fits into a URL. */
+  readonly id: string
   /**
    * The same in all runs: the class of the anomaly, the name of the crash or the rule, how the recovery failed, or the
    * functions of a data race.
@@ -168,27 +172,125 @@ export interface Problem extends Reason {
   readonly name: string
   /** Only for a crash in a library: the names that its errors have without the store's frames, such as `TimeoutError in call`. */
   readonly symptoms?: readonly string[]
-  /** Which rule of the invariant `name` was broken. Absent for other problems, and for invariants without rules. */
-  readonly rule?: string
-  /** The kind of stall of a majority that made no progress. Absent for other problems, and if the kind is unknown. */
-  readonly stall?: StallKind
   /** How many occurrences were found. There may have been more. */
   readonly count: number
   /** When they occurred, ascending: the first, and a sample of the others. Empty if that is unknown. */
   readonly timesUs: readonly number[]
   /** Whether a fault had begun before the first occurrence. Absent if that is unknown. */
   readonly isAfterFault?: boolean
-  /** The parts of `cause`, if it quotes the log of a node. `what` has the sentences before the log. */
-  readonly quote?: { readonly what: string; readonly node: string; readonly logEnd: string }
-  /** The example of an anomaly. It need not be the first occurrence. */
-  readonly anomaly?: Anomaly
-  /** The facts from which `why` is worded, for the example or the first occurrence. Absent if the run has no events. */
-  readonly origin?: Origin
   /** Absent if the plan has no scenarios. */
   readonly test?: ExposingTest
+  /** Only the first failure of a run with payloads has it, unless its plan is known to fail with numbers too. */
+  readonly payloadNeed?: PayloadNeed
+  /** Present if the plan was simulated without these faults, such as `disk:full`, and has passed or failed alike. */
+  readonly diskNeed?: { readonly faults: readonly string[]; readonly passesWithout: boolean }
 }
 
-/** The test that was in progress when a problem first showed. It is a `workload` if no scenario had begun. */
+interface Anomalous {
+  readonly type: 'anomaly'
+  readonly outcome: 'illegal'
+  /** The example. It need not be the first occurrence. */
+  readonly anomaly: Anomaly
+  /** The kind of stall of a majority that made no progress. Absent for other anomalies, and if the kind is unknown. */
+  readonly stall?: StallKind
+  /** The summary that an earlier release has stored. */
+  readonly words?: Words
+}
+
+export interface Crash {
+  readonly type: 'crash'
+  readonly outcome: 'node-crash' | 'runaway'
+  /** The first one. */
+  readonly death: Death
+  /** All nodes that died in this way. */
+  readonly nodes: readonly string[]
+  /** Only for a runaway node: the faults that were active, each with its target. */
+  readonly activeFaults?: readonly { readonly fault: string; readonly target?: string }[]
+}
+
+interface BrokenRule {
+  readonly type: 'rule'
+  readonly outcome: 'invariant'
+  readonly invariant: BrokenInvariant
+}
+
+export interface FailedRecovery {
+  readonly type: 'recovery'
+  readonly outcome: 'stuck'
+  readonly name:
+    | 'no leader'
+    | 'no service'
+    | 'unreadable keys'
+    | 'nodes still behind'
+    | 'hung node'
+    | 'node did not come back'
+  /** The wait that failed. For `no leader`, it is that for the first election. */
+  readonly wait: Recovery
+  readonly hadFault: boolean
+  /** The number of keys that the final reads did not get, and the first few of them. */
+  readonly unread?: { readonly count: number; readonly keys: readonly string[] }
+}
+
+interface Race {
+  readonly type: 'race'
+  readonly outcome: 'data-race'
+  /** The first one. */
+  readonly race: DataRace
+}
+
+/** What Go's race detector has reported. */
+export interface DataRace {
+  readonly node: string
+  readonly timeUs: number
+  /** The later access comes first. Its `kind` is such as `read` or `atomic write`. A stack that was lost is empty. */
+  readonly accesses: readonly { readonly kind: string; readonly stack: Stack }[]
+}
+
+/** An earlier release or a full disk has left only the sentences. */
+interface OnlyWorded {
+  readonly type: 'anomaly' | 'crash' | 'rule' | 'recovery' | 'race'
+  readonly outcome: Exclude<OutcomeName, 'valid' | Reason['outcome']>
+  readonly words: Words
+}
+
+/** What happened. */
+export interface Words {
+  /** Default: that of the outcome. */
+  readonly title?: string
+  readonly cause: string
+  /** The end of a node's log, which follows `cause`. */
+  readonly log?: { readonly node: string; readonly logEnd: string }
+}
+
+/** What led to a failure, or to a cluster that never served. Read it with `explain`. */
+export interface Explainable {
+  /** The facts, for the example or the first occurrence. Absent if the run has no events. */
+  readonly origin?: Origin
+  /** What an earlier release has made of them. It may have known facts that it did not store. */
+  readonly storedExplanation?: Explanation
+}
+
+export interface Explanation {
+  /** What led to the failure, in at most three sentences. Absent if nothing is known. */
+  readonly why?: string
+  /** The events in `why` preceded the failure, but no evidence links them to it. */
+  readonly isCircumstantial?: true
+  /** The sentences that did not fit into `why`. */
+  readonly circumstances?: readonly string[]
+  /** The facts in `why` by which campaigns tell causes apart. */
+  readonly traits: readonly Trait[]
+  /** The response or event that `why` is about. If a value was lost, that happened in `period`. */
+  readonly explained?: { readonly timeUs: number; readonly what: string; readonly period?: Gap }
+}
+
+/** A union in which each member lacks the fields of the others, so that `failure.anomaly` is either there or `undefined`. */
+type OneOf<Member, Field extends PropertyKey = FieldOf<Member>> = Member extends unknown
+  ? Member & { readonly [Other in Exclude<Field, keyof Member | 'name'>]?: never }
+  : never
+
+type FieldOf<Member> = Member extends unknown ? keyof Member : never
+
+/** The test that was in progress when a failure first showed. It is a `workload` if no scenario had begun. */
 export interface ExposingTest {
   readonly kind: 'scenario' | 'fault' | 'workload' | 'load' | 'leader' | 'failpoint'
   /** As in the suite. A fault has its target: `kill:leader`. */
@@ -235,30 +337,29 @@ export interface LogError extends QuotedLine {
   readonly count: number
 }
 
-export interface Outcome extends AuditResult {
-  readonly outcome: OutcomeName
-  /** A more exact title than that of its outcome. An anomaly has its own. Reports get the title from `headlineOf`. */
-  readonly title?: string
-  /** As in its first reason. */
-  readonly isOfIdleFault?: true
-  /** The summary: what happened, in one sentence. */
+/** The first of its `failures` decides a run, unless the tester or the setup has failed too. */
+export type Outcome = RunFacts & (Passed | Failed | (Reason & { readonly warnings?: never }))
+
+type WithoutReason = { readonly [Field in Exclude<keyof Reason, 'outcome' | 'cause' | 'title'>]?: never }
+
+interface Passed extends WithoutReason {
+  readonly outcome: 'valid'
+  /** The summary: what the run has shown, in one sentence. */
   readonly cause: string
-  /** The cause: what led to the failure, in at most three sentences. Absent if nothing is known. */
-  readonly why?: string
-  /** The events in `why` preceded the failure, but no evidence links them to it. */
-  readonly isCircumstantial?: true
-  /** The sentences that did not fit into `why`. */
-  readonly circumstances?: readonly string[]
-  /** The messages, the log line and the places in the user's code that belong to `why`. */
-  readonly clues?: Clues
-  /** The facts in `why` by which campaigns tell causes apart. Every judged or loaded outcome has the list. */
-  readonly traits?: readonly Trait[]
-  /** Present if that is the reason of a `harness` outcome. */
-  readonly setupError?: SetupError
+  readonly warnings?: readonly Warning[]
+}
+
+interface Failed extends WithoutReason {
+  readonly outcome: Failure['outcome']
+  readonly warnings?: never
+}
+
+/** What a run has recorded, whatever its outcome. */
+export interface RunFacts extends Pick<AuditResult, 'readings'> {
+  /** Each kind of failure of the system, the most important first. */
+  readonly failures: readonly Failure[]
   /** The number of responses that the definition seems to misread as successes. No reported anomaly depends on them. */
   readonly misreadResponses?: number
-  /** Only a `valid` outcome can have them. */
-  readonly warnings?: readonly Warning[]
   /** Those notes that limit what a pass with this setup means, such as a field of the definition that is ignored. */
   readonly setupWarnings?: readonly string[]
   /** For a pass of a Raft library in the host, the optional functions that were not connected. */
@@ -280,14 +381,9 @@ export interface Outcome extends AuditResult {
   readonly isInterrupted?: boolean
   /** For how long it had been waiting for the system to serve when it was interrupted. Absent if it had not. */
   readonly openWaitMs?: number
-  /** The response or event that `why` is about. If a value was lost, that happened in `period`. */
-  readonly explained?: { readonly timeUs: number; readonly what: string; readonly period?: Gap }
   /** ISO 8601: when the history's clock was 0. Only runs on real processes have it. */
   readonly clientsBeganAt?: string
   readonly verdict: 'valid' | 'illegal' | 'unknown' | 'unchecked'
-  readonly anomaly?: Anomaly
-  /** Each kind of failure of the system, the most important first. */
-  readonly problems: readonly Problem[]
   /** The first few keys that were not decided, with advice. */
   readonly undecided?: readonly UnknownAdvice[]
   readonly counts: Counts
@@ -308,10 +404,6 @@ export interface Outcome extends AuditResult {
   /** How many writes were sent again. Present if writes had a client id and a serial. */
   readonly repeatedWrites?: number
   readonly durations?: readonly Durations[]
-  /** Present if the run has failed with payloads, unless its plan is known to fail with numbers too. */
-  readonly payloadNeed?: PayloadNeed
-  /** Present if the plan was simulated without these faults, such as `disk:full`, and has passed or failed alike. */
-  readonly diskNeed?: { readonly faults: readonly string[]; readonly passesWithout: boolean }
   /** Present if a search has chosen this run as a reproducer. */
   readonly reproducer?: ReproducerFacts
   /** The nodes' own status at the end of the run. */
@@ -341,20 +433,4 @@ export function exitCodeOf(names: readonly OutcomeName[]): number {
 /** The exit code that counts most, in the order 1, 255, 3, 2, 0. */
 export function worstOf(codes: readonly number[]): number {
   return precedence.find((code) => codes.includes(code)) ?? outcomes.harness.exitCode
-}
-
-/** Checks the main fields of an outcome that was read from a file. */
-export function isOutcome(value: unknown): value is Outcome {
-  return (
-    isFields(value) &&
-    typeof value.outcome === 'string' &&
-    Object.hasOwn(outcomes, value.outcome) &&
-    typeof value.cause === 'string' &&
-    isFields(value.counts) &&
-    isFields(value.checker) &&
-    isFields(value.faults) &&
-    Array.isArray(value.nodes) &&
-    Array.isArray(value.notes) &&
-    Array.isArray(value.setupWarnings ?? [])
-  )
 }

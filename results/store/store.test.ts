@@ -13,6 +13,7 @@ import { basename, join } from 'node:path'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
+import { writeOutcome } from '../headline/outcome-file.ts'
 import { exampleEnvironment as environment, illegalRun, examplePlan as plan } from './examples.fixture.ts'
 import { matchedOperations } from './operations.ts'
 import { createRoot, createRun, listRuns, readRun, resolveRun, runName } from './store.ts'
@@ -74,7 +75,7 @@ test('a run is read back exactly as it was written', () => {
   for (const event of events) eventsWriter.add(event)
   eventsWriter.close()
   stored.writeEvidence(evidence)
-  stored.writeOutcome(outcome!)
+  writeOutcome(stored.dir, outcome!)
   writeFileSync(join(stored.logs, 'n1.log'), 'started\n')
   const loaded = readRun(stored.dir)
   expect(loaded).toEqual({
@@ -233,7 +234,7 @@ test('the outcome is written into the space that was reserved for it', () => {
   stored.reserveOutcome()
   const { ino } = statSync(join(stored.dir, '.outcome.json.new'))
   expect(readRun(stored.dir).outcome).toBeUndefined()
-  stored.writeOutcome(outcome!)
+  writeOutcome(stored.dir, outcome!)
   const file = join(stored.dir, 'outcome.json')
   expect([statSync(file).ino, readFileSync(file, 'utf8').slice(-2)]).toEqual([ino, '}\n'])
   expect(readRun(stored.dir).outcome).toEqual(outcome)

@@ -15,7 +15,6 @@ import { LineFile, StoreError, wrapStoreError } from './disk.ts'
 import { isLatestCopied, originalOfLatest } from './load.ts'
 import type { StoredMessage } from './messages.ts'
 import type { Outcome } from './outcome.ts'
-import type { BriefOutcome } from './problems.ts'
 import { defaultRoot, type Environment, files, latest, withVersion } from './run.ts'
 
 export { StoreError } from './disk.ts'
@@ -78,13 +77,7 @@ export function createRun(root: string, name: string, { plan, environment, repea
       wrapStoreError(join(dir, files.outcome), () =>
         writeFileSync(freshPath(dir, files.outcome), ' '.repeat(reservedBytes)),
       ),
-    writeOutcome: (outcome: BriefOutcome) => writeOutcome(dir, outcome),
   }
-}
-
-/** Also for a run that another process has recorded. */
-export function writeOutcome(dir: string, outcome: BriefOutcome): void {
-  writeJson(dir, files.outcome, withVersion(files.outcome, outcome))
 }
 
 export function writeMessages(dir: string, messages: readonly StoredMessage[]): void {
@@ -150,7 +143,7 @@ export function linkLatest(root: string, name: string): void {
   })
 }
 
-function writeJson(dir: string, file: string, value: unknown): void {
+export function writeJson(dir: string, file: string, value: unknown): void {
   writeAtomically(dir, file, `${JSON.stringify(value, maskSentences, 2)}\n`)
 }
 

@@ -3,7 +3,9 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import type { Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
-import { illegalRun } from '../store/examples.fixture.ts'
+import { outcomeJson } from '../headline/outcome-file.ts'
+import { summaryText } from '../headline/words.ts'
+import { illegalRun, withFailure } from '../store/examples.fixture.ts'
 import { shownOperation } from '../store/operations.ts'
 import { issueText } from './issue.ts'
 
@@ -29,7 +31,7 @@ test('the text says what was expected and seen, how the nodes were started, and 
         { ...sighting, campaign: 'monday' },
         { ...sighting, campaign: 'tuesday', hits: 1 },
       ],
-      example: { mode: 'real', cause: run.outcome?.cause ?? '', rate: { hits: 4, tries: 5 } },
+      example: { mode: 'real', cause: summaryText(run.outcome!), rate: { hits: 4, tries: 5 } },
     },
     { ...run, plan: { ...run.plan, faults: run.plan.faults.slice(0, 1) } },
   )
@@ -135,10 +137,10 @@ test('the steps to a lost delete have the put before it, and the last compaction
   const evidence = [1.2e6, 1.5e6, 2.5e6].map((beganUs, at) => {
     return { planned, isOwn: true, beganUs, endedUs: beganUs + 1000, effect: `compacted at ${at + 2}` } as const
   })
-  const anomaly = { ...run.outcome!.anomaly!, core: operations.slice(1).map(shownOperation) }
+  const anomaly = { ...outcomeJson(run.outcome!).anomaly!, core: operations.slice(1).map(shownOperation) }
   const text = issueText(
     { signature: 'etcd/illegal/lost-write', outcome: 'illegal', sightings: [], example: { mode: 'real', cause: '' } },
-    { ...run, files: [], operations, evidence, outcome: { ...run.outcome!, anomaly } },
+    withFailure({ ...run, files: [], operations, evidence }, { anomaly }),
   )
   expect(text.split('## Settings')[0]?.match(/^\d\. .*/gm)).toEqual([
     '1. 0.000 s: client p0 on key `k`: `put 7: 2`, response at 0.001 s',

@@ -11,14 +11,15 @@ import { changedOptions, type OptionSpec } from '../../cluster/base/settings.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { longestLogLine, readLogs } from '../analysis/logs/logs.ts'
 import type { Finding } from '../findings/finding.ts'
-import { confirmationText, sizeOf, symptomsText } from '../findings/rows.ts'
+import { confirmationText, keptHeadline, sizeOf, symptomsText } from '../findings/rows.ts'
 import { count, moment, plural, share, timestamp } from '../format/figures.ts'
 import { visible } from '../format/html.ts'
 import { quoted } from '../format/shell.ts'
 import { testLines } from '../headline/exposing-test.ts'
 import { headlineOf } from '../headline/headline.ts'
+import { brokeAt, explainedAt, shownAt } from '../headline/moments.ts'
 import { trailLines } from '../headline/trail.ts'
-import { brokeAt, failureOf } from '../store/messages.ts'
+import { type Failure, failureIn } from '../store/failure.ts'
 import { actorOf, type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
 import { endOfRun, installText, type LoadedRun, revisionText, files as runFiles } from '../store/run.ts'
@@ -38,23 +39,23 @@ const planLengthAtMost = 3_000
 const configurationBytes = 4_000
 const configurations = new Set(['.cnf', '.conf', '.ini', '.json', '.toml', '.yaml', '.yml'])
 
-/** `run` describes the finding, or is a failed run that belongs to none; `options` are those that its system knows. */
+/** `run` describes the finding, or is a failed run that belongs to none; `options` are those that its system knows. `id` names the failure. */
 export function issueText(
   finding: Finding | undefined,
   run: LoadedRun,
   options: Readonly<Record<string, OptionSpec>> = {},
+  id?: string,
 ): string {
-  const { plan, environment, outcome, events } = run
+  const { plan, environment, outcome } = run
   const { system } = plan
-  const { anomaly } = outcome ?? {}
-  const { title, test, example, cause, clues, output, trail } = headlineOf(
-    outcome ?? (finding && { ...finding.example, outcome: finding.outcome }),
-  )
+  const shown = failureIn(outcome, id)
+  const { title, test, example, cause, clues, output, trail } =
+    finding && !outcome ? keptHeadline({ ...finding.example, outcome: finding.outcome }) : headlineOf(outcome, id)
   const endUs = endOfRun(run)
   // Clients may notice much later what went wrong, and a lost write is lost by what happened after it.
-  const [broke, failure] = [brokeAt(outcome, events, endUs), failureOf(outcome, events, endUs)]
+  const [broke, failure] = [brokeAt(run, endUs, id), shownAt(run, endUs, id)]
   const isSimulated = environment.mode === 'sim'
-  const violation = violationLines(outcome ?? {}).slice(1)
+  const violation = violationLines(outcome ?? {}, shown).slice(1)
   return `${[
     `# ${escapeMarkdown(`[${parse(system.name).name}] ${title}`)}`,
     ...testLines(test).map(escapeMarkdown),
@@ -63,9 +64,9 @@ export function issueText(
     ...[clues.map(({ text }) => text), trailLines(trail), output].flatMap((lines) =>
       lines.length === 0 ? [] : fenced(lines),
     ),
-    `**Expected:** ${escapeMarkdown(expectedOf(outcome))}`,
+    `**Expected:** ${escapeMarkdown(expectedOf(shown))}`,
     ...section('Messages between the nodes', violation.length === 0 ? [] : [fenced(violation)]),
-    ...section('Requests', requestsOf(anomaly?.core ?? [], run)),
+    ...section('Requests', requestsOf(shown?.anomaly?.core ?? [], run)),
     ...section('Settings', settingsOf(run, options)),
     ...section('How the nodes were started', commandsOf(run)),
     ...section('Faults before the failure', faultsBefore(run, failure.timeUs)),
@@ -74,7 +75,7 @@ export function issueText(
       logsAround(run, broke.timeUs),
     ),
     '## How to reproduce',
-    ...stepLines(run, failure.timeUs),
+    ...stepLines(run, (explainedAt(outcome, id) ?? failure).timeUs),
     ...experimentLines(outcome),
     `faultline is a test tool. It ${system.names ? '' : 'starts the nodes, '}sends requests, injects faults, and checks the responses. These commands repeat the failure ${isSimulated ? 'exactly, in simulation' : 'on real processes'}:`,
     ...repeatLines(run),
@@ -102,8 +103,8 @@ const expectations: Readonly<Partial<Record<OutcomeName, string>>> = {
   invariant: 'the nodes keep the invariants of Raft.',
 }
 
-function expectedOf(outcome: Outcome | undefined): string {
-  const { anomaly, outcome: name = 'unknown' } = outcome ?? {}
+function expectedOf(failure: Failure | undefined): string {
+  const { anomaly, outcome: name = 'unknown' } = failure ?? {}
   return (
     anomaly?.guarantee ??
     expectations[name] ??
@@ -153,8 +154,7 @@ function deletedBy(
   return write === undefined ? [] : [shownOperation(write)]
 }
 
-function stepLines({ plan, evidence, outcome }: LoadedRun, failedUs: number): string[] {
-  const untilUs = outcome?.explained?.timeUs ?? failedUs
+function stepLines({ plan, evidence, outcome }: LoadedRun, untilUs: number): string[] {
   const begun = evidence.filter(({ beganUs = Number.POSITIVE_INFINITY }) => beganUs <= untilUs)
   const { introduction, steps } = stepsOf(plan, begun)
   const list = steps.map((step, at) => `${at + 1}. ${escapeMarkdown(step)}`).join('\n')

@@ -5,8 +5,10 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { CampaignRun } from '../findings/finding.ts'
 import { withFailures } from '../findings/findings.fixture.ts'
 import type { FindingRow } from '../findings/rows.ts'
+import { outcomeJson } from '../headline/outcome-file.ts'
 import { writeReport } from '../html/write-report.ts'
-import { illegalRun, stuckRun, validRun } from '../store/examples.fixture.ts'
+import { illegalRun, stuckRun, validRun, withFailure, withFurther } from '../store/examples.fixture.ts'
+import { ruleFailure } from '../store/failure.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { writeCampaignSummaries } from './campaign/campaign-files.ts'
 import { campaignJunit } from './campaign/campaign-junit.ts'
@@ -34,7 +36,7 @@ describe('the summaries of a run', () => {
       outcome: 'illegal',
       passed: false,
       exitCode: 1,
-      anomaly: { key: 'k2', sentence: run.outcome!.anomaly!.sentence },
+      anomaly: { key: 'k2', sentence: outcomeJson(run.outcome!).anomaly!.sentence },
       system: { name: 'raft-kv', nodes: 3, bug: 'read-without-quorum' },
       seed: '1729',
       ops: run.outcome!.counts,
@@ -51,17 +53,13 @@ describe('the summaries of a run', () => {
   test('contain the first invariant that broke inside the nodes', () => {
     const run = illegalRun({ ops: 100 })
     const invariant = { name: 'election-safety', node: 'n2', term: 3, timeUs: 5, sentence: 'n2 has no votes' } as const
-    expect(summaryOf({ ...run, outcome: { ...run.outcome!, invariant } }).invariant).toEqual(invariant)
+    expect(summaryOf(withFurther(run, ruleFailure(invariant))).invariant).toEqual(invariant)
   })
 
   test('and the report have no workflow command of a log, but JSON keeps its values', { tags: ['slow'] }, () => {
     const crashed = stuckRun()
     const cause = 'n1 crashed\n::error::forged\n  ::stop-commands::a\nb ##[warning]forged'
-    const run = {
-      ...crashed,
-      dir,
-      outcome: { ...crashed.outcome!, outcome: 'node-crash', cause, notes: [cause] },
-    } as const
+    const run = withFailure({ ...crashed, dir, outcome: { ...crashed.outcome!, notes: [cause] } }, { words: { cause } })
     const texts = [writeReport(dir, run).text, ...['report.txt', 'summary.md', 'summary.json', 'junit.xml'].map(read)]
     for (const text of texts) {
       expect(text).toContain('forged')
@@ -92,12 +90,12 @@ describe('the summaries of a run', () => {
   test('escape markup in keys, values and names', () => {
     const run = illegalRun({ ops: 100 })
     const markup = '<img src=x onerror=alert(1)>'
-    const anomaly = { ...run.outcome!.anomaly!, key: markup, class: markup, sentence: markup }
+    const anomaly = { ...outcomeJson(run.outcome!).anomaly!, key: markup, class: markup, sentence: markup }
     const marked = {
       ...run,
       name: markup,
       plan: { ...run.plan, seed: markup, system: { ...run.plan.system, name: markup } },
-      outcome: { ...run.outcome!, cause: `${markup}|`, anomaly, notes: [markup] },
+      outcome: { ...withFailure(run, { anomaly }).outcome!, notes: [markup] },
     }
     const summary = summaryOf(marked)
     // Indented lines are code.

@@ -2,11 +2,11 @@
 
 import { join } from 'node:path'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
-import { withProblemNamed } from '../../../results/findings/failures.ts'
+import { failureIdOf } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { statusOf } from '../../../results/findings/findings.ts'
 import { shownRunOf } from '../../../results/findings/shown-run.ts'
-import { labelOf } from '../../../results/findings/signatures.ts'
+import { ruleBehind } from '../../../results/store/failure.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import { throughFailedTest } from '../../investigate/shrink/loop.ts'
@@ -71,5 +71,5 @@ export function ruleOf(
   finding: Finding,
   { outcome, plan }: { outcome?: Outcome | undefined; plan: Plan },
 ): string | undefined {
-  return outcome && withProblemNamed(labelOf(plan), outcome, finding).invariant?.rule
+  return ruleBehind(outcome, failureIdOf(finding, { outcome, plan }))?.rule
 }

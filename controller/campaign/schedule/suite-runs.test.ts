@@ -8,7 +8,7 @@ import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'
 import { storedHeadlineOf } from '../../../results/headline/headline.ts'
-import { validRun } from '../../../results/store/examples.fixture.ts'
+import { changedOutcome, validRun } from '../../../results/store/examples.fixture.ts'
 import type { ExposingTest } from '../../../results/store/outcome.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { definitionWith } from '../../planning/suite/suite.fixture.ts'
@@ -86,7 +86,7 @@ test.each<[Partial<CampaignRun>, string]>([
 
 test('the reason for a missed aim leaves out the headline of the run', () => {
   const suite = suiteWith({ scenarios: ['tie'] })
-  const outcome = { ...validRun().outcome!, outcome: 'vacuous', cause: 'too few operations' } as const
+  const outcome = changedOutcome(validRun().outcome, { outcome: 'vacuous', cause: 'too few operations' })
   for (let planned = suite.next(); planned; planned = suite.next())
     suite.learn({ run: { ...passedRun(planned), ...storedHeadlineOf(outcome) }, outcome }, 'vacuous')
   expect(rowOf(suite, 'tie')?.why).toBe('its run was vacuous: too few operations')
@@ -226,7 +226,7 @@ test('a run whose fault had no effect passes no test, but shows that a store tak
   tags: ['slow'],
 }, () => {
   const suite = suiteWith({ system: definitionWith('protocol: raft') })
-  const outcome = { ...validRun().outcome!, outcome: 'vacuous', isOfIdleFault: true } as const
+  const outcome = changedOutcome(validRun().outcome, { outcome: 'vacuous', isOfIdleFault: true })
   let compactions = 0
   for (let planned = suite.next(); planned; planned = suite.next()) {
     const run = withoutSnapshots(planned)

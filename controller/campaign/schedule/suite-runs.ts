@@ -2,6 +2,7 @@
  * The runs of a suite, in rounds. A round has the tests that are still open, with new seeds, and begins when the one before it
  * has ended. So the runs and the state of each test depend only on the first seed, and not on the order in which runs end.
  */
+
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import { countOf } from '../../../results/analysis/coverage/coverage.ts'
@@ -16,6 +17,7 @@ import {
 import { type Count, emptyTally, type Tally, withTally } from '../../../results/analysis/coverage/tally.ts'
 import { isUnreadable } from '../../../results/analysis/coverage/triggers.ts'
 import { plural } from '../../../results/format/figures.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import { type ExposingTest, type OutcomeName, outcomes } from '../../../results/store/outcome.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { seedAfter } from '../../planning/inputs/seed.ts'
@@ -104,7 +106,7 @@ export class SuiteRuns implements TestRuns {
 
   #learnOwn(finished: RunResult, outcome: OutcomeName): void {
     const { id, tally = emptyTally } = finished.run
-    const { cause } = finished.outcome ?? finished.run
+    const cause = finished.outcome ? summaryText(finished.outcome) : finished.run.cause
     const { tests = [] } = this.#open.get(id) ?? {}
     if (!this.#open.delete(id)) return
     this.#ended++

@@ -1,10 +1,12 @@
 /** @module-tag slow */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { projectWith } from '../../../cluster/definitions/project/project.fixture.ts'
 import { record } from '../../../results/findings/store.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
+import { cluesIn } from '../../../results/store/failure.ts'
 import { listRuns, readWithoutHistory } from '../../../results/store/load.ts'
 import { simulatedExample } from '../../investigate/shrink/example.ts'
 import { simulate } from '../../run/parallel/finished-run.ts'
@@ -50,7 +52,7 @@ test('a finding keeps its first play, or else its plan, if the simulation that s
     soughtOf(finished.run.failures[0]!),
     search,
   )
-  expect([limit.signal.aborted, readWithoutHistory(join(root, shrunk!.run!)).outcome?.clues?.trail]).toEqual([
+  expect([limit.signal.aborted, cluesIn(readWithoutHistory(join(root, shrunk!.run!)).outcome)?.trail]).toEqual([
     true,
     expect.anything(),
   ])

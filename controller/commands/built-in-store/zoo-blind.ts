@@ -5,6 +5,7 @@
 
 import { outcomeWord, plural } from '../../../results/format/figures.ts'
 import { headlineOf } from '../../../results/headline/headline.ts'
+import { brokenRules } from '../../../results/store/failure.ts'
 import { type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { campaignRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
 import { doPlanned, doRunsHere } from '../../run/parallel/do-runs.ts'
@@ -93,6 +94,6 @@ async function search(planned: PlannedRuns, forMs: number, { root, signal }: Bli
 /** `35 s: stale read`, or `nothing in 36 runs`. */
 function textOf({ finding, runs, seconds }: Search): string {
   if (finding !== undefined)
-    return `${Math.round(seconds)} s: ${finding.anomaly?.class ?? finding.invariant?.name ?? finding.outcome}`
+    return `${Math.round(seconds)} s: ${finding.failures[0]?.anomaly?.class ?? brokenRules(finding)[0]?.name ?? finding.outcome}`
   return runs === 0 ? '' : `nothing in ${plural(runs, 'run')}`
 }

@@ -7,6 +7,7 @@ import { lookUp, UsageError } from '../../../cluster/base/usage.ts'
 import { bugs } from '../../../cluster/systems/raft-kv.ts'
 import { outcomeWord, plural } from '../../../results/format/figures.ts'
 import { headlineOf } from '../../../results/headline/headline.ts'
+import { brokenRules } from '../../../results/store/failure.ts'
 import { type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
 import { realRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
@@ -164,8 +165,8 @@ function isFound(outcome: Outcome): boolean {
 }
 
 /** The invariant that broke, or the first pattern in the traces that points to a bug. */
-function auditedIn({ invariant, readings }: Outcome): string | undefined {
-  return invariant?.name ?? readings?.[0]?.name
+function auditedIn(outcome: Outcome): string | undefined {
+  return brokenRules(outcome)[0]?.name ?? outcome.readings?.[0]?.name
 }
 
 /** For correct nodes, faults without effect and failures of the tester do not count as failures. */
@@ -179,9 +180,9 @@ function hasMetLimit(name: string, real: readonly Outcome[], atLeast: number): b
 /** `8 of 10: lost write 6, audit 2`. Clients of the last two noticed nothing. */
 function found(runs: readonly Outcome[]): string {
   if (runs.length === 0) return ''
-  const kinds = runs.filter(isFound).map(({ outcome, anomaly }) => {
+  const kinds = runs.filter(isFound).map(({ outcome, failures }) => {
     const isSeen = outcomes[outcome].exitCode === 1 && outcome !== 'invariant'
-    return anomaly?.class ?? (isSeen ? outcome : 'audit')
+    return failures[0]?.anomaly?.class ?? (isSeen ? outcome : 'audit')
   })
   return `${kinds.length} of ${runs.length}${kinds.length === 0 ? '' : `: ${counted(kinds)}`}`
 }

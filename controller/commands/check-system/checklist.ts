@@ -2,7 +2,9 @@
 
 import pc from 'picocolors'
 import { masked } from '../../../cluster/base/secrets.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
+import { isOfSystem } from '../../run/judge/checks.ts'
 import type { ProbeFacts } from '../../run/probe/facts.ts'
 import { untilMisread } from '../../run/probe/verdicts.ts'
 
@@ -56,9 +58,9 @@ export class Checklist {
 
   /** Adds the facts that a real and a simulated probe have alike. A crash comes alone, as it explains all else. */
   addFacts({ failures, leaders, responses }: ProbeFacts): void {
-    for (const { cause, outcome } of failures)
-      if (outcomes[outcome].exitCode === outcomes.illegal.exitCode) this.failStore(`without any fault, ${cause}`)
-      else this.fail(`without any fault, ${cause}`)
+    for (const each of failures)
+      if (isOfSystem(each)) this.failStore(`without any fault, ${summaryText(each)}`)
+      else this.fail(`without any fault, ${each.cause}`)
     for (const { text, type } of failures.length > 0 ? [] : untilMisread([...leaders, ...responses])) {
       if (type === 'passed') this.pass(text)
       else if (type === 'warning') this.advise(text)

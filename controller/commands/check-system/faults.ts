@@ -4,6 +4,7 @@ import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { type FaultEvidence, nodeNames, type Plan, type PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { changes, nameIn, restartFaults } from '../../../nemesis/registry.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { partsOf } from '../../planning/inputs/parts.ts'
 import { subjectOf, supportOf } from '../../planning/inputs/subject.ts'
@@ -84,10 +85,10 @@ export async function tryFaults(checklist: Checklist, plan: Plan, given: Given, 
     }
     if (outcome.outcome === 'harness' && !evidence.some(({ mistake }) => mistake)) checklist.fail(outcome.cause)
     // A wrong result is a bug for `test` to report, and says nothing against the definition.
-    const breakdowns = outcome.problems.filter(({ type }) => type === 'crash' || type === 'recovery')
-    for (const { cause } of breakdowns) checklist.failStore(cause)
-    const [other] = breakdowns.length === 0 ? outcome.problems : []
-    if (other) checklist.note(`a test will probably fail, as this run did: ${other.cause}`)
+    const breakdowns = outcome.failures.filter(({ type }) => type === 'crash' || type === 'recovery')
+    for (const failure of breakdowns) checklist.failStore(summaryText(failure))
+    const [other] = breakdowns.length === 0 ? outcome.failures : []
+    if (other) checklist.note(`a test will probably fail, as this run did: ${summaryText(other)}`)
   } finally {
     remove()
   }

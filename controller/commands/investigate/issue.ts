@@ -6,12 +6,12 @@ import { masked, storedOptions } from '../../../cluster/base/secrets.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
-import { failuresOf, type RunFailure } from '../../../results/findings/failures.ts'
+import { failureIdOf, failuresOf, type RunFailure } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { findingOf } from '../../../results/findings/grouping.ts'
 import { issuesFile } from '../../../results/findings/issues-file.ts'
 import { workloadsOf } from '../../../results/findings/known-issues.ts'
-import { completed, findingGiven, headedBy, resolveShown, runOrFinding } from '../../../results/findings/resolve.ts'
+import { completed, findingGiven, resolveShown, runOrFinding } from '../../../results/findings/resolve.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
 import type { Wanted } from '../../../results/findings/wanted.ts'
@@ -94,11 +94,15 @@ function forget(root: string, given: string): void {
   console.log(`${signature} is deleted. A campaign that sees it again reports it as new.`)
 }
 
-function print(finding: Finding | undefined, stored: LoadedRun, named?: Wanted): void {
-  const run = named ? headedBy(named, stored) : stored
+function print(finding: Finding | undefined, run: LoadedRun, named?: Wanted): void {
   const { name, options } = run.plan.system
   // Loading a definition would execute it, so only a built-in system has its options explained.
-  const text = issueText(finding, run, Object.hasOwn(systems, name) ? systemNamed(name).options : {})
+  const text = issueText(
+    finding,
+    run,
+    Object.hasOwn(systems, name) ? systemNamed(name).options : {},
+    failureIdOf(named, run),
+  )
   // A stored plan may have a password in plain text.
   const hasPasswords = !isDeepStrictEqual(storedOptions(options), options)
   process.stdout.write(safeJson(hasPasswords ? masked(text) : text))

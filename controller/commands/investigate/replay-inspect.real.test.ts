@@ -1,4 +1,5 @@
 /** Attaches a debugger to `replay --inspect`, for each kind of failure. */
+
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
@@ -6,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { readRun } from '../../../results/store/store.ts'
 import { run } from '../../library/run.ts'
 import { attachDebugger, debuggerAddress } from '../../tests/fixtures/debugger.ts'
@@ -72,7 +74,9 @@ test('a debugger stops in the callback that sends the message which breaks a rul
   const dir = await runOf((code) => code + usurper, { store: 'docs/example/raft' })
   const { frame, finish } = await inspect(dir)
   expect([frame.functionName, await frame.evaluate('role')]).toEqual(['usurp', 'follower'])
-  expect(await finish()).toMatch(new RegExp(`stops in ${readRun(dir).outcome?.invariant?.node} .*identical`, 's'))
+  expect(await finish()).toMatch(
+    new RegExp(`stops in ${outcomeJson(readRun(dir).outcome!).invariant?.node} .*identical`, 's'),
+  )
 })
 
 test("a debugger stops earlier if the crashing callback has none of the user's code", { tags: ['long'] }, async () => {

@@ -2,19 +2,18 @@
  * `faultline replay --inspect`: chooses where a debugger stops. A first simulation runs until the failure, and finds the
  * callback that caused it. A second one stops in that callback.
  */
+
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { crashesIn } from '../../../cluster/interfaces/crashes.ts'
 import type { Act } from '../../../cluster/interfaces/stacks.ts'
 import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
-import { withProblemNamed } from '../../../results/findings/failures.ts'
+import { failureIdOf } from '../../../results/findings/failures.ts'
 import type { FindingName } from '../../../results/findings/finding.ts'
-import { labelOf } from '../../../results/findings/signatures.ts'
 import { visible } from '../../../results/format/html.ts'
-import { brokeAt } from '../../../results/store/messages.ts'
-import { isDeathOutcome } from '../../../results/store/outcome.ts'
+import { brokeAt, deathOf } from '../../../results/headline/moments.ts'
+import { cluesIn, failureIn, ruleBehind } from '../../../results/store/failure.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
 import { endOfRun } from '../../../results/store/run.ts'
 import type { SimulatedRun, SimulateOptions } from '../../run/simulate/simulate.ts'
@@ -111,9 +110,9 @@ async function checkPort(port: number): Promise<void> {
 
 /** Prefers the first event whose stack the report shows. */
 function beforeFailure({ run, named }: Inspected): Stop {
-  const { events, plan } = run
-  const outcome = run.outcome && named ? withProblemNamed(labelOf(plan), run.outcome, named.signature) : run.outcome
-  const [death] = isDeathOutcome(outcome?.outcome) ? crashesIn(events) : []
+  const { outcome } = run
+  const id = failureIdOf(named, run)
+  const death = deathOf(run, id)
   if (death) {
     const { cause, node, timeUs } = death
     const instant = { node, fromUs: timeUs, untilUs: timeUs }
@@ -121,17 +120,19 @@ function beforeFailure({ run, named }: Inspected): Stop {
     if (cause === 'runaway') return { ...instant, why: 'right before it is stopped' }
     return { ...instant, act: { type: 'crash', node, timeUs }, why: 'right before it crashes' }
   }
-  const { anomaly, clues, invariant } = outcome ?? {}
-  const [source] = clues?.sources ?? []
+  const invariant = ruleBehind(outcome, id)
+  const [source] = cluesIn(outcome, id)?.sources ?? []
   if (source?.type === 'response') return before(source, `sends the wrong response to a ${source.f}`)
   if (source?.type === 'message') return before(source, `sends ${source.to} the message that the report shows`)
-  const last = anomaly?.core?.toSorted((a, b) => (a.returnUs ?? 0) - (b.returnUs ?? 0)).at(-1)
+  const last = failureIn(outcome, id)
+    ?.anomaly?.core.toSorted((a, b) => (a.returnUs ?? 0) - (b.returnUs ?? 0))
+    .at(-1)
   if (invariant && invariant.timeUs <= (last?.returnUs ?? invariant.timeUs)) return beforeRule(invariant)
   if (last?.node !== undefined && last.returnUs !== undefined) {
     const act = { type: 'response', node: last.node, timeUs: last.returnUs } as const
     return { ...before(act, 'responds to the last operation of the anomaly'), fromUs: last.callUs }
   }
-  const { timeUs, what } = brokeAt(outcome, events, endOfRun(run))
+  const { timeUs, what } = brokeAt(run, endOfRun(run), id)
   return shortlyBefore(timeUs, what)
 }
 

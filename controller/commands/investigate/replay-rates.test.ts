@@ -8,9 +8,10 @@ import { withoutHits } from '../../../results/findings/findings.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { wantedNamed } from '../../../results/findings/wanted.ts'
+import { writeOutcome } from '../../../results/headline/outcome-file.ts'
 import { exampleEnvironment, examplePlan, stuckRun, validRun } from '../../../results/store/examples.fixture.ts'
+import { ruleFailure } from '../../../results/store/failure.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
-import { ruleProblem } from '../../../results/store/problems.ts'
 import { createRun, readWithoutHistory } from '../../../results/store/store.ts'
 import { ratesOf } from '../../investigate/ledger/rates.ts'
 import { soughtIn } from '../../investigate/shrink/sought.ts'
@@ -27,14 +28,14 @@ afterEach(() => rmSync(root, { recursive: true }))
 
 const [stall, rule] = ['raft-kv/stuck', 'raft-kv/invariant/term-went-back']
 const stuck = stuckRun().outcome!
-const broken = ruleProblem({ name: 'term-went-back', node: 'n1', term: 1, sentence: '', timeUs: 1 })
-const both: Outcome = { ...stuck, problems: [...stuck.problems, { ...broken, timesUs: [1] }] }
+const broken = ruleFailure({ name: 'term-went-back', node: 'n1', term: 1, sentence: '', timeUs: 1 })
+const both: Outcome = { ...stuck, failures: [...stuck.failures, { ...broken, timesUs: [1] }] }
 /** `F` stalls, `B` also breaks the rule, and `p` passes. */
 const outcomes: Readonly<Record<string, Outcome>> = { F: stuck, B: both, p: validRun().outcome! }
 
 function storeRun(name: string, plan: Plan, outcome = stuck): string {
   const stored = createRun(root, name, { plan, environment: { ...exampleEnvironment, codeFingerprint: 'buggy' } })
-  stored.writeOutcome(outcome)
+  writeOutcome(stored.dir, outcome)
   return stored.dir
 }
 

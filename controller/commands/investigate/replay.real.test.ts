@@ -7,7 +7,10 @@ import { withEnd } from '../../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import { symptomSignatureOf } from '../../../results/findings/signatures.ts'
 import { shows, soughtOf } from '../../../results/findings/wanted.ts'
-import { exampleEnvironment, validRun } from '../../../results/store/examples.fixture.ts'
+import { writeOutcome } from '../../../results/headline/outcome-file.ts'
+import { summaryText } from '../../../results/headline/words.ts'
+import { changedOutcome, exampleEnvironment, validRun } from '../../../results/store/examples.fixture.ts'
+import { anomalyFailure } from '../../../results/store/failure.ts'
 import type { Anomaly, Outcome } from '../../../results/store/outcome.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
 import { createRun, readRun } from '../../../results/store/store.ts'
@@ -72,7 +75,7 @@ test('a real run is repeated several times, and the rate of failures is printed'
 describe('with --simulate, the failure of a real run', () => {
   test('is reproduced with some world seed, and the printed command repeats it', { tags: ['long'] }, async () => {
     const wanted = 'raft-kv/illegal/stale-read'
-    const dir = asIf('found', { outcome: 'illegal', anomaly: staleRead })
+    const dir = asIf('found', { outcome: 'illegal', failures: [anomalyFailure(staleRead)] })
     const { exitCode, stdout } = await typed('replay', dir, '--simulate', '--root', 'found')
     expect(exitCode).toBe(1)
     expect(stdout).toMatch(/^reproduced in simulation: raft-kv\/illegal\/stale-read, after \d+ runs?$/m)
@@ -85,7 +88,7 @@ describe('with --simulate, the failure of a real run', () => {
     const absolute = command.replace('--plan ', `--plan ${cwd}/`)
     expect((await execa(options)`${absolute} --root ${join(cwd, 'pasted')}`).exitCode).toBe(1)
     const { plan, outcome, history } = latest('pasted')
-    expect([plan, outcome?.cause]).toEqual([found.plan, found.outcome?.cause])
+    expect([plan, summaryText(outcome!)]).toEqual([found.plan, summaryText(found.outcome!)])
     expect(history).toEqual(found.history)
   })
 
@@ -115,7 +118,7 @@ describe('with --simulate, the failure of a real run', () => {
       plan: planOf(planOptions),
       environment: { ...exampleEnvironment, repeat: repeatCommand(planOptions) },
     })
-    stored.writeOutcome({ ...validRun().outcome!, ...changed })
+    writeOutcome(stored.dir, changedOutcome(validRun().outcome, changed))
     return stored.dir
   }
 })

@@ -13,7 +13,7 @@ import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { editStep } from '../../../results/findings/advice.ts'
-import { withProblemNamed } from '../../../results/findings/failures.ts'
+import { failureIdOf } from '../../../results/findings/failures.ts'
 import { rateText } from '../../../results/findings/findings.ts'
 import { resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
 import { systemOfRun } from '../../../results/findings/rows.ts'
@@ -24,8 +24,10 @@ import { count, outcomeWord, plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
 import { explanationOf, headlineOf } from '../../../results/headline/headline.ts'
+import { writeOutcome } from '../../../results/headline/outcome-file.ts'
 import { trailLines } from '../../../results/headline/trail.ts'
 import { writeReport } from '../../../results/html/write-report.ts'
+import { cluesIn, failureIn } from '../../../results/store/failure.ts'
 import {
   exitCodeOf,
   isFailure,
@@ -35,14 +37,7 @@ import {
   worstOf,
 } from '../../../results/store/outcome.ts'
 import type { LoadedRun, RunWithoutHistory } from '../../../results/store/run.ts'
-import {
-  defaultRoot,
-  files,
-  readRun,
-  readWithoutHistory,
-  writeMessages,
-  writeOutcome,
-} from '../../../results/store/store.ts'
+import { defaultRoot, files, readRun, readWithoutHistory, writeMessages } from '../../../results/store/store.ts'
 import { exitCodeOfRuns } from '../../campaign/verdict.ts'
 import { focusedTries } from '../../investigate/shrink/focus.ts'
 import { soughtIn } from '../../investigate/shrink/sought.ts'
@@ -209,14 +204,16 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
   if (fingerprint && fingerprint !== again.digest)
     console.log('The nodes sent other bytes than in the stored run, without an effect on these events.')
   // A replay records no tape, so the trail is that of the stored run.
-  const whole = stored?.clues?.trail && stored.cause === again.outcome.cause ? stored : again.outcome
-  const shown = named ? withProblemNamed(labelOf(run.plan), whole, named) : whole
+  const whole =
+    stored && cluesIn(stored)?.trail && failureIn(stored)?.id === failureIn(again.outcome)?.id ? stored : again.outcome
+  const id = failureIdOf(named, { plan: run.plan, outcome: whole })
+  const { advice, faults, trail } = headlineOf(whole, id)
   const lines = [
-    ...explanationOf(shown).split('\n'),
-    ...headlineOf(shown).advice,
-    ...headlineOf(shown).faults,
-    ...trailLines(shown.clues?.trail ?? []),
-    ...printedCode(run.dir, shown.clues),
+    ...explanationOf(whole, id).split('\n'),
+    ...advice,
+    ...faults,
+    ...trailLines(trail),
+    ...printedCode(run.dir, cluesIn(whole, id)),
   ]
   console.log(`${outcomeWord(outcome)}: ${lines.map(visible).join('\n')}`)
   return outcomes[outcome].exitCode
@@ -225,9 +222,9 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
 /** Explains a failure of the user's programs that was stored without its trail. Returns the outcome of the run. */
 async function withTrail(run: LoadedRun, replayed: SimulatedRun, named?: Wanted): Promise<Outcome | undefined> {
   const { dir, outcome, plan } = run
-  if (!replayed.logs || !outcome || outcome.clues?.trail || !needsStacks(outcome)) return outcome
+  if (!replayed.logs || !outcome || cluesIn(outcome)?.trail || !needsStacks(outcome)) return outcome
   const { messages = [], outcome: explained } = await explain(plan, replayed)
-  if (!explained.clues?.trail) return outcome
+  if (!cluesIn(explained)?.trail) return outcome
   if (isWritable(dir)) {
     if (messages.length > 0) writeMessages(dir, messages)
     writeOutcome(dir, { ...explained, ...(outcome.reproducer && { reproducer: outcome.reproducer }) })
@@ -261,7 +258,7 @@ async function simulateChanged({ run, changes }: Replayed, { root }: ReplayOptio
   const simulated = await simulateToStore(plan)
   const { outcome } = simulated.outcome
   const stored = storeSimulated(plan, simulated, { root })
-  console.log(endOfRunText(withCode(stored, simulated.outcome.clues), outcome))
+  console.log(endOfRunText(withCode(stored, cluesIn(simulated.outcome)), outcome))
   if (outcome === 'valid' && run.outcome && isFailure(run.outcome.outcome)) printVerifyHint(run, changes, root)
   return outcomes[outcome].exitCode
 }

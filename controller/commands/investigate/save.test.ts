@@ -2,6 +2,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { freshRoot, makeRun } from '../../../results/catalog/runs.fixture.ts'
+import { writeOutcome } from '../../../results/headline/outcome-file.ts'
 import { readWithoutHistory } from '../../../results/store/store.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { saveCommand } from './save.ts'
@@ -10,7 +11,7 @@ const root = freshRoot()
 beforeAll(() => {
   const stored = makeRun(root, { name: 'failed', outcome: 'illegal' })
   writeFileSync(join(stored.dir, 'plan.json'), JSON.stringify(planOf({ seed: 'v6-plain-1' })))
-  stored.writeOutcome({
+  writeOutcome(stored.dir, {
     ...readWithoutHistory(stored.dir).outcome!,
     reproducer: { hits: 5, tries: 5, experiments: [] },
   })

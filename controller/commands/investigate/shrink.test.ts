@@ -4,16 +4,17 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import { freshRoot, makeRun } from '../../../results/catalog/runs.fixture.ts'
 import { storeFindings } from '../../../results/findings/findings.fixture.ts'
 import { readFindings } from '../../../results/findings/store.ts'
+import { writeOutcome } from '../../../results/headline/outcome-file.ts'
+import { crashNamed, failedWith } from '../../../results/store/examples.fixture.ts'
 import { readWithoutHistory } from '../../../results/store/store.ts'
 import { reportCommand } from '../results/report.ts'
 import { otherForms, shrinkCommand } from './shrink.ts'
 
 const root = freshRoot()
-const crash = { type: 'crash', outcome: 'node-crash', count: 1, timesUs: [1] } as const
 beforeAll(() => {
   const stored = makeRun(root, { name: 'twice', outcome: 'node-crash' })
-  const problems = ['SIGSEGV', 'SIGABRT'].map((name) => ({ ...crash, name, cause: `n1 got ${name}` }))
-  stored.writeOutcome({ ...readWithoutHistory(stored.dir).outcome!, problems })
+  const failures = ['SIGSEGV', 'SIGABRT'].map((name) => crashNamed(name, 1))
+  writeOutcome(stored.dir, failedWith(readWithoutHistory(stored.dir).outcome, ...failures))
 })
 afterEach(() => vi.restoreAllMocks())
 afterAll(() => rmSync(root, { recursive: true }))

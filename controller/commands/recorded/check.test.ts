@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { afterAll, expect, test } from 'vitest'
+import { writeOutcome } from '../../../results/headline/outcome-file.ts'
 import { createRun } from '../../../results/store/store.ts'
 import { workloadOptions } from '../../../workloads/definition/options.ts'
 import { workloadNamed, type workloads } from '../../../workloads/index.ts'
@@ -41,7 +42,7 @@ function stored(
   writer.close()
   const none = { events: [], evidence: [], nodes: [], unread: [], crashes: [], harness: [] }
   const outcome = judge(plan, workloadNamed(workload), { ...none, history, recovery: undefined, isInterrupted })
-  run.writeOutcome(outcome)
+  writeOutcome(run.dir, outcome)
   return { dir: run.dir, verdict: outcome.verdict }
 }
 

@@ -2,13 +2,15 @@ import { accessSync, constants, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { warn } from '../../../cluster/base/warnings.ts'
+import { failureIdOf } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { withRates } from '../../../results/findings/reproducers.ts'
-import { headedBy, resolveShown, runOrFinding } from '../../../results/findings/resolve.ts'
+import { resolveShown, runOrFinding } from '../../../results/findings/resolve.ts'
 import { readFindingsIfWhole } from '../../../results/findings/store.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { writeReport } from '../../../results/html/write-report.ts'
+import { cluesIn, failureIn } from '../../../results/store/failure.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { files, type LoadedRun } from '../../../results/store/run.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
@@ -42,16 +44,19 @@ async function report(given: string, root: string): Promise<RunSummary & { reado
   if (!mayWrite) warn(`${dir} is read-only, so the files of its report stay as they are`)
   const owner = (finding ? [finding] : readFindingsIfWhole(root)).find(({ example }) => example.run === stored.name)
   const run = owner ? withRates(stored, owner.example) : finding && !isListed ? withoutRates(stored) : stored
-  const shown = named ? headedBy(named, run) : run
-  const { text, paragraphs } = mayWrite ? writeReport(dir, run, named) : textReportOf(shown)
+  const id = failureIdOf(named, run)
+  const { text, paragraphs } = mayWrite ? writeReport(dir, run, named) : textReportOf(run, id)
   console.log(
-    shown.outcome === undefined
+    run.outcome === undefined
       ? text
-      : coloured(withCode({ dir, paragraphs }, shown.outcome.clues), shown.outcome.outcome),
+      : coloured(
+          withCode({ dir, paragraphs }, cluesIn(run.outcome, id)),
+          (failureIn(run.outcome, id) ?? run.outcome).outcome,
+        ),
   )
   if (finding && !isListed) for (const note of notesOn(finding, run, root)) console.log(visible(note))
   const { exitCode } = outcomes[run.outcome?.outcome ?? 'unknown']
-  return { ...summaryOf(shown), exitCode, dir }
+  return { ...summaryOf(run, id), exitCode, dir }
 }
 
 function isWritable(dir: string): boolean {

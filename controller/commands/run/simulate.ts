@@ -4,6 +4,7 @@ import { Command, Option } from 'commander'
 import pc from 'picocolors'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { cluesIn } from '../../../results/store/failure.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { readSummary } from '../../../results/text/run/of-run.ts'
 import { Campaign } from '../../campaign/campaign.ts'
@@ -221,7 +222,7 @@ async function simulateOne(options: SimulateOptions): Promise<Ended> {
       `${run.seconds.toFixed(1)} simulated seconds, ${run.steps.toLocaleString('en-US')} events, fingerprint ${run.digest}\n`,
     ),
   )
-  console.log(endOfRunText(withCode({ dir, paragraphs }, run.outcome.clues), outcome))
+  console.log(endOfRunText(withCode({ dir, paragraphs }, cluesIn(run.outcome)), outcome))
   annotateRun(run.outcome)
   const given = file === undefined ? planOptions : undefined
   if (outcomes[outcome].exitCode === 1) printStep(stepAfterRun(plan, { given, mode: 'sim', root }))

@@ -1,9 +1,12 @@
 /** Simulates the core of docs/raft-library.md in the host, with the habits of other libraries. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { projectWith } from '../../../cluster/definitions/project/project.fixture.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { trailLines } from '../../../results/headline/trail.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
@@ -57,7 +60,7 @@ test.for([
   ['no handling of disk errors', swallowedErrors, 'register', 'disk:error'],
 ] as const)('a correct core with %s passes a full audit', { tags: ['slow'] }, async ([, parts, workload, fault]) => {
   const outcome = await simulate(hosted(parts), { workload, faults: [fault] })
-  expect(outcome.outcome, outcome.cause).toBe('valid')
+  expect(outcome.outcome, summaryText(outcome)).toBe('valid')
   expect(outcome.faults.tookEffect).toBeGreaterThan(0)
   expect(outcome.audited?.uncheckedRules).toEqual([])
   expect(outcome.audited?.blindSpots).toEqual([])
@@ -69,7 +72,7 @@ test.for([
   ['has a defect', { node: 'tick: () => (raft.term() === 2 ? reply.term : raft.tick())' }, 'node-crash'],
 ] as const)('a core that %s fails', { tags: ['slow'] }, async ([, parts, expected]) => {
   const outcome = await simulate(hosted(parts), { workload: 'append', faults: ['power:all'] })
-  expect(outcome.outcome, outcome.cause).toBe(expected)
+  expect(outcome.outcome, summaryText(outcome)).toBe(expected)
 })
 
 test('values keep their types in a call, also to the node itself', { tags: ['slow'] }, async () => {
@@ -77,7 +80,7 @@ test('values keep their types in a call, also to the node itself', { tags: ['slo
   const node = `receive: (m, from, method) => (method === 'echo' ? m : raft.step(m, from)),
     async submit(command) { assert.deepEqual(await host.call(host.id, ${values}, 'echo'), ${values}); raft.propose(command) }`
   const outcome = await simulate(hosted({ node }), { faults: [], durationMs: 2000 })
-  expect(outcome.outcome, outcome.cause).toBe('valid')
+  expect(outcome.outcome, summaryText(outcome)).toBe('valid')
 })
 
 test.for([
@@ -87,7 +90,7 @@ test.for([
   ['is not filled in', template('my-raft.mts'), false],
 ] as const)('the advice for a program that %s follows from its ports', { tags: ['slow'] }, async (row) => {
   const [, program, isAdvised] = row
-  const { cause = '', outcome } = await simulate(program)
+  const { cause = '', outcome } = outcomeJson(await simulate(program))
   expect(outcome).toBe('harness')
   expect(/opened no port at all.*docs\/raft-library\.md/.test(cause), cause).toBe(isAdvised)
 })
@@ -97,7 +100,7 @@ test.for([
   ['never responds to a vote', `m.type === 'RequestVoteReply' ? undefined : m`, 'harness', 'type:RequestVote,'],
 ] as const)('a core that %s gets a trail of its elections', { tags: ['slow'] }, async ([, sent, expected, row]) => {
   const options = `send(to, m) { const sent = ${sent}; if (sent) host.send(to, sent) }`
-  const { audited, clues, outcome, title } = await simulate(hosted({ options }), { faults: [] }, true)
+  const { audited, clues, outcome, title } = outcomeJson(await simulate(hosted({ options }), { faults: [] }, true))
   expect([outcome, title]).toEqual([expected, expected === 'stuck' ? 'No election succeeded in 120 s' : undefined])
   if (expected === 'stuck') expect(audited?.blindSpots).toEqual([])
   expect(trailLines(clues?.trail ?? []).join()).toContain(row)

@@ -4,16 +4,16 @@ import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import pc from 'picocolors'
 import { hasTooFewResults, inState } from '../../../results/analysis/coverage/suite-rows.ts'
-import type { NextStep } from '../../../results/findings/advice.ts'
-import { described } from '../../../results/findings/described.ts'
+import { findingTitle, type NextStep } from '../../../results/findings/advice.ts'
 import type { FindingName } from '../../../results/findings/finding.ts'
 import { statusOf } from '../../../results/findings/findings.ts'
-import { cluesOf, detailsOf, type FindingRow, shownDir } from '../../../results/findings/rows.ts'
+import { cluesOf, detailsOf, type FindingRow, headlineOfRow, shownDir } from '../../../results/findings/rows.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { commandOn } from '../../../results/format/shell.ts'
 import { aimOf } from '../../../results/headline/exposing-test.ts'
 import { placesOf } from '../../../results/headline/places.ts'
+import { trailLines } from '../../../results/headline/trail.ts'
 import { siteFiles } from '../../../results/html/campaign/files.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
@@ -220,19 +220,19 @@ function again({ isWatched, system, typed }: Asked, purpose: string): NextStep[]
 }
 
 function failureOf(row: FindingRow): TestFailure {
-  const { advice, clues, faults, test, title, trail } = described(row)
+  const { advice, clues, faults, test, trail } = headlineOfRow(row)
   const dir = shownDir(row)
   return {
     finding: row.signature,
     status: row.status,
     outcome: row.outcome,
-    title,
+    title: findingTitle(row),
     ...(test && { test: { kind: test.kind, name: test.name, aim: aimOf(test) } }),
     faults,
     details: detailsOf(row),
-    clues,
+    clues: clues.map(({ text }) => text),
     advice,
-    trail,
+    trail: trailLines(trail),
     sources: placesOf(cluesOf(row)).flatMap(({ role, stack, text }) => (stack ? { role, text, stack } : [])),
     ...(dir && { dir }),
   }

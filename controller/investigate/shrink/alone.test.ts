@@ -3,7 +3,7 @@ import type { FaultEvidence, Plan } from '../../../nemesis/plan/plan.ts'
 import { planProblem } from '../../../nemesis/plan/plan-schema.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
-import { validRun } from '../../../results/store/examples.fixture.ts'
+import { crashNamed, failedWith, validRun } from '../../../results/store/examples.fixture.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import { finishedRun } from '../../run/parallel/finished-run.ts'
 import { storedPlan } from '../../tests/fixtures/stored-plans.ts'
@@ -15,8 +15,8 @@ const plan: Plan = { ...drawn, scenarios: { ...drawn.scenarios!, playsOnce: true
 const valid = validRun().outcome!
 
 /** A node crashes at 14 s, in the fourth test. */
-const crash = { type: 'crash', name: 'SIGSEGV', outcome: 'node-crash', cause: '', count: 1, timesUs: [14e6] } as const
-const crashed: Outcome = { ...valid, outcome: 'node-crash', problems: [crash], counts: { ...valid.counts, ok: 300 } }
+const crash = crashNamed('SIGSEGV', 14e6)
+const crashed: Outcome = { ...failedWith(valid, crash), counts: { ...valid.counts, ok: 300 } }
 const evidence = ['s1', 's2', 's3', 's4'].map(
   (id, at) => ({ planned: { id: `${id}.1` }, beganUs: 1e6 + 4e6 * at, endedUs: 3e6 + 4e6 * at }) as FaultEvidence,
 )
@@ -60,8 +60,8 @@ test.each<[string, (tried: Plan) => boolean, string]>([
 })
 
 test('a test that has failed before its first fault is tried first', async () => {
-  const problems = [{ ...crash, timesUs: [16e6], test: { kind: 'scenario', name: '', scenarioId: 's5' } } as const]
-  expect(idsOf((await search(() => true, 'sim', { ...crashed, problems })).hit!.plan)).toBe('s5')
+  const failures = [{ ...crash, timesUs: [16e6], test: { kind: 'scenario', name: '', scenarioId: 's5' } } as const]
+  expect(idsOf((await search(() => true, 'sim', { ...crashed, failures })).hit!.plan)).toBe('s5')
 })
 
 test.each(['sim', 'real'] as const)('a failure that does not recur gets only the budget: %s', async (mode) => {

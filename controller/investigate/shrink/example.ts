@@ -2,7 +2,7 @@
 
 import { basename } from 'node:path'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { failuresOf, type RunFailure, withProblemNamed } from '../../../results/findings/failures.ts'
+import { failureIdOf, failuresOf, type RunFailure } from '../../../results/findings/failures.ts'
 import type { Example } from '../../../results/findings/finding.ts'
 import { isSame } from '../../../results/findings/relation.ts'
 import { hasRecurred, secondsAt } from '../../../results/findings/reproducers.ts'
@@ -10,11 +10,13 @@ import { sizeOf } from '../../../results/findings/rows.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { reproduces, type Sought, shows, soughtOf } from '../../../results/findings/wanted.ts'
 import { storedHeadlineOf } from '../../../results/headline/headline.ts'
+import { writeOutcome } from '../../../results/headline/outcome-file.ts'
 import { writeReport } from '../../../results/html/write-report.ts'
+import { failureIn } from '../../../results/store/failure.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import type { RunWithoutHistory } from '../../../results/store/run.ts'
-import { linkLatest, writeAtomically, writeOutcome } from '../../../results/store/store.ts'
+import { linkLatest, writeAtomically } from '../../../results/store/store.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { explain } from '../../run/simulate/explain.ts'
@@ -169,19 +171,20 @@ interface Failed {
 /** A stored run as the reproducer of a finding. */
 export function exampleOf(failed: Failed, sought: Sought, facts: Facts = { experiments: [] }): Example {
   const { experiments, hit, rate, secondsPerFailure } = facts
-  const { mode, plan, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) } = failed
+  const { mode, plan, outcome, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) } = failed
   // A search that aims at a broken rule may end with a milder outcome.
   const isSought = (failure: RunFailure): boolean =>
     reproduces(failure, sought) || (failure.layer === 'rule' && isSame(failure, sought.finding))
-  const outcome = failed.outcome && withProblemNamed(labelOf(plan), failed.outcome, sought.finding.signature, isSought)
+  const id = failureIdOf(sought.finding, failed) ?? (outcome && failuresOf(labelOf(plan), outcome).find(isSought)?.id)
+  const anomaly = failureIn(outcome, id)?.anomaly
   return {
     mode,
     plan,
     run: basename(dir),
     repeat,
     cause: '',
-    ...(outcome && { ...storedHeadlineOf(outcome), size: sizeOf(plan, outcome) }),
-    ...(outcome?.anomaly && { operations: outcome.anomaly.core.length }),
+    ...(outcome && { ...storedHeadlineOf(outcome, id), size: sizeOf(plan, outcome) }),
+    ...(anomaly && { operations: anomaly.core.length }),
     isShrunk: hit !== undefined,
     ...(rate && { rate }),
     ...(secondsPerFailure !== undefined && { secondsPerFailure }),

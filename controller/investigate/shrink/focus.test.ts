@@ -4,9 +4,9 @@ import { type FaultEvidence, type Plan, type PlannedFault, withEnd } from '../..
 import { planProblem } from '../../../nemesis/plan/plan-schema.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
-import { validRun } from '../../../results/store/examples.fixture.ts'
+import { crashNamed, failedWith, validRun } from '../../../results/store/examples.fixture.ts'
+import { ruleFailure } from '../../../results/store/failure.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
-import { ruleProblem } from '../../../results/store/problems.ts'
 import { withoutSteps } from '../../planning/inputs/fewer-faults.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { storedPlan } from '../../tests/fixtures/stored-plans.ts'
@@ -30,12 +30,7 @@ function crashed(plan: Plan, faults: readonly PlannedFault[], atMs: number) {
     const beganUs = (1_000 + 4_000 * at) * 1000
     return { planned, beganUs, endedUs: beganUs + 2_000_000 }
   })
-  const crash = { type: 'crash', name: 'SIGSEGV', outcome: 'node-crash', cause: '', count: 1 } as const
-  const outcome: Outcome = {
-    ...validRun().outcome!,
-    outcome: 'node-crash',
-    problems: [{ ...crash, timesUs: [atMs * 1000] }],
-  }
+  const outcome = failedWith(validRun().outcome, crashNamed('SIGSEGV', atMs * 1000))
   return [{ plan, evidence, outcome }, soughtOf(failuresOf(plan.system.name, outcome)[0]!)] as const
 }
 
@@ -76,9 +71,9 @@ test('a loop without the opening keeps the failover that the opening has measure
 test('a rule that broke in the sweep is first tried with the sweep alone', () => {
   const [run] = crashed(scripted, plays, 0)
   const rule = (name: string, atMs: number) =>
-    ruleProblem({ name, sentence: '', timeUs: atMs * 1000 } as BrokenInvariant)
-  const first = (...problems: Outcome['problems']) => {
-    const outcome: Outcome = { ...run.outcome, outcome: 'invariant', problems }
+    ruleFailure({ name, sentence: '', timeUs: atMs * 1000 } as BrokenInvariant)
+  const first = (...failures: Outcome['failures']) => {
+    const outcome: Outcome = failedWith(run.outcome, ...failures)
     return candidatesOf({ ...run, outcome }, soughtOf(failuresOf(scripted.system.name, outcome)[0]!))[0]
   }
   const late = rule('term-went-back', 60_000)

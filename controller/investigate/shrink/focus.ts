@@ -9,8 +9,9 @@ import { failuresOf, type RunFailure } from '../../../results/findings/failures.
 import { isAmbiguousLoss } from '../../../results/findings/origins.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { type Sought, shows } from '../../../results/findings/wanted.ts'
+import type { Failure } from '../../../results/store/failure.ts'
+import { brokenRules } from '../../../results/store/failure.ts'
 import type { Loss } from '../../../results/store/origin.ts'
-import type { Problem } from '../../../results/store/problems.ts'
 import { withOnlyScenarios } from '../../planning/inputs/fewer-faults.ts'
 import { endingAtViolation } from '../try-plans.ts'
 import {
@@ -53,35 +54,35 @@ export function focusedTries(failed: FailedRun, sought: Sought, leastMs = 0): Pl
 
 /** Whether the run allows another cause than the one in the name of its failure. */
 export function isAmbiguous(run: FailedRun, sought: Sought): boolean {
-  return lossesOf(soughtProblems(run, sought)).some(isAmbiguousLoss)
+  return lossesOf(soughtFailures(run, sought)).some(isAmbiguousLoss)
 }
 
 /** The time of the plan at which the failure first showed. It lies after the main phase for most lost writes and stalls. */
 export function firstPlanMs(run: FailedRun, sought: Sought): number {
-  return Math.max(0, planMsOf(run, firstMsOf(soughtProblems(run, sought)) * 1000))
+  return Math.max(0, planMsOf(run, firstMsOf(soughtFailures(run, sought)) * 1000))
 }
 
 /** Whether tries should end at the broken rule of this failure, because clients noticed it much later or never. */
 export function aimsAtRule(run: FailedRun, sought: Sought): boolean {
   if (sought.failure.outcome === 'invariant') return true
-  const { isFromEvents, lines, timeUs = 0 } = run.outcome?.invariant ?? {}
+  const { isFromEvents, lines, timeUs = 0 } = brokenRules(run.outcome)[0] ?? {}
   // The audit of built-in nodes cannot end a run.
   if (sought.failure.layer !== 'rule' || !(isFromEvents || lines)) return false
-  const symptoms = soughtProblems(run, sought).filter(({ type }) => type !== 'rule')
+  const symptoms = soughtFailures(run, sought).filter(({ type }) => type !== 'rule')
   return firstMsOf(symptoms) - timeUs / 1000 > promptSymptomMs
 }
 
 /** A symptom within this time of the broken rule is worth waiting for, as it shows the harm. */
 const promptSymptomMs = 2_000
 
-function firstMsOf(problems: readonly Problem[]): number {
+function firstMsOf(problems: readonly Failure[]): number {
   return Math.min(...problems.flatMap(({ timesUs }) => timesUs.slice(0, 1))) / 1000
 }
 
 /** The heaviest comes first. */
 export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   const { plan } = run
-  const problems = soughtProblems(run, sought)
+  const problems = soughtFailures(run, sought)
   const firstMs = firstPlanMs(run, sought)
   const moments = momentsOf(run, problems, firstMs)
   const { sweep: _sweep, ...unswept } = plan
@@ -147,7 +148,7 @@ function withFailoverOf({ outcome, plan }: FailedRun, loop: Loop): Loop {
 }
 
 /** Other failures get loops without liveness checks, which are shorter and have fewer faults. */
-function isShownByLivenessCheck({ outcome }: FailedRun, problems: readonly Problem[]): boolean {
+function isShownByLivenessCheck({ outcome }: FailedRun, problems: readonly Failure[]): boolean {
   const firstUs = firstMsOf(problems) * 1000
   return (outcome?.examinations ?? []).some(
     ({ fromUs, isLast, toUs }) => isLast || (fromUs <= firstUs && firstUs <= toUs + 1),
@@ -172,26 +173,26 @@ const nearShares = [1, 0.6, 0.35]
 const farShares = { before: 0.2, after: 0.08 }
 
 /** The problems of a run that belong to the sought finding. */
-function soughtProblems({ outcome, plan }: FailedRun, { finding }: Sought): readonly Problem[] {
+function soughtFailures({ outcome, plan }: FailedRun, { finding }: Sought): readonly Failure[] {
   if (outcome === undefined) return []
   const failures = failuresOf(labelOf(plan), outcome).filter((failure) => shows(failure, finding))
-  const isPart = ({ name, type }: Problem, { layer, symptoms }: RunFailure): boolean => {
+  const isPart = ({ name, type }: Failure, { layer, symptoms }: RunFailure): boolean => {
     if (type === 'anomaly') return symptoms.includes(name)
     // One bug often breaks several rules, and the first of them is closest to the damage.
     return type === layer
   }
-  return outcome.problems.filter((problem) => failures.some((failure) => isPart(problem, failure)))
+  return outcome.failures.filter((problem) => failures.some((failure) => isPart(problem, failure)))
 }
 
 /** A sweep can take longer than the main phase, so it stays only if the failure first showed after one of its kills. */
-function mayNeedSweep(run: FailedRun, problems: readonly Problem[], firstMs: number): boolean {
+function mayNeedSweep(run: FailedRun, problems: readonly Failure[], firstMs: number): boolean {
   const { durationMs, opTimeoutMs } = run.plan
   const outagesMs = lossesOf(problems).flatMap(({ outages }) => outages.map(({ timeUs }) => planMsOf(run, timeUs)))
   const isAfterKill = outagesMs.some((ms) => ms > durationMs && ms < firstMs)
   return isAfterKill || firstMs > durationMs + opTimeoutMs + finalReadsMs
 }
 
-function lossesOf(problems: readonly Problem[]): Loss[] {
+function lossesOf(problems: readonly Failure[]): Loss[] {
   return problems.flatMap(({ origin }) => origin?.facts.filter((fact) => fact.type === 'loss') ?? [])
 }
 
@@ -201,7 +202,7 @@ interface Moment {
 }
 
 /** The first violation counts most. Later ones may be its effects. The final reads show only that damage was done. */
-function momentsOf(run: FailedRun, problems: readonly Problem[], firstMs: number): Moment[] {
+function momentsOf(run: FailedRun, problems: readonly Failure[], firstMs: number): Moment[] {
   const { durationMs } = run.plan
   const at = (weight: number, timeUs = Infinity): Moment[] =>
     planMsOf(run, timeUs) > durationMs ? [] : [{ atMs: planMsOf(run, timeUs), weight }]

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
-import { validRun } from '../../../results/store/examples.fixture.ts'
-import type { Outcome } from '../../../results/store/outcome.ts'
+import { crashNamed, failedWith, validRun } from '../../../results/store/examples.fixture.ts'
 import { withoutKind } from '../../planning/inputs/fewer-faults.ts'
 import { planFor } from '../../planning/suite/plan.ts'
 import { suiteOf } from '../../planning/suite/suite.ts'
@@ -19,9 +18,8 @@ const namesOf = ({ scenarios }: Plan) => scenarios?.list.map(({ name }) => name)
 
 /** The tests that are left of a plan in which a node has crashed during this scenario. */
 function leftAfterCrash(plan: Plan, scenarioId: string): string[] | undefined {
-  const crash = { type: 'crash', name: 'SIGSEGV', outcome: 'node-crash', cause: '', count: 1, timesUs: [1e6] } as const
-  const problems = [{ ...crash, test: { kind: 'scenario', name: '', scenarioId } } as const]
-  const outcome: Outcome = { ...validRun().outcome!, outcome: 'node-crash', cause: '', problems }
+  const test = { kind: 'scenario', name: '', scenarioId } as const
+  const outcome = failedWith(validRun().outcome, { ...crashNamed('SIGSEGV', 1e6), test })
   return namesOf(throughFailedTest({ outcome, plan }, failuresOf(plan.system.name, outcome)[0]!))
 }
 

@@ -8,10 +8,9 @@ import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { idInRound } from '../../../nemesis/plan/fault-id.ts'
 import { type Plan, type PlannedFault, payloadsOf } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
-import { withProblemNamed } from '../../../results/findings/failures.ts'
+import { failureIdOf } from '../../../results/findings/failures.ts'
 import type { FindingName } from '../../../results/findings/finding.ts'
-import { labelOf } from '../../../results/findings/signatures.ts'
-import { headlineOf } from '../../../results/headline/headline.ts'
+import { failureIn } from '../../../results/store/failure.ts'
 import { withOnlyScenarios, withTasks } from '../../planning/inputs/fewer-faults.ts'
 import { checkedPlan } from '../../planning/inputs/read-plan.ts'
 import type { FailedRun } from './plays.ts'
@@ -76,7 +75,7 @@ export function throughTest(plan: Plan, id: string): Plan {
 
 /** The plan of a run of the suite, without the tests after the one that has shown this finding. */
 export function throughFailedTest({ outcome, plan }: FailedRun, finding: FindingName): Plan {
-  const id = outcome && headlineOf(withProblemNamed(labelOf(plan), outcome, finding)).test?.scenarioId
+  const id = failureIn(outcome, failureIdOf(finding, { outcome, plan }))?.test?.scenarioId
   const hasTest = plan.scenarios?.endsMain && plan.scenarios.list.some((each) => each.id === id)
   return id !== undefined && hasTest ? throughTest(plan, id) : plan
 }

@@ -49,7 +49,7 @@ export function playsOf(run: FailedRun, plan: Plan): Play[] {
     return { id: scenario?.id ?? group, scenario, faults, fromMs, toMs }
   })
   // A scenario may fail before its first fault, as during many writes.
-  for (const { test, timesUs } of run.outcome?.problems ?? []) {
+  for (const { test, timesUs } of run.outcome?.failures ?? []) {
     const scenario = plan.scenarios?.list.find(({ id }) => id === test?.scenarioId)
     if (scenario === undefined || plays.some(({ id }) => id === scenario.id)) continue
     const atMs = Math.min(plan.durationMs, planMsOf(run, timesUs[0] ?? Infinity))

@@ -6,6 +6,7 @@ import { payloadKinds } from '../../../cluster/interfaces/payloads.ts'
 import { faultsOf, type Plan, payloadsOf, withPayloads } from '../../../nemesis/plan/plan.ts'
 import { planProblem } from '../../../nemesis/plan/plan-schema.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { illegalRun } from '../../../results/store/examples.fixture.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
 import { experimentSentences } from '../../../results/text/run/experiments.ts'
@@ -387,11 +388,11 @@ test('tries end at a broken rule only if its symptom came much later', { tags: [
   const sought = soughtOf(failed.run.failures[0]!)
   expect(sought.failure).toMatchObject({ outcome: 'illegal', layer: 'rule' })
   const endsAtRule = async (lateUs: number): Promise<unknown[]> => {
-    const timesUs = [failed.outcome.invariant!.timeUs + lateUs]
-    const problems = failed.outcome.problems!.map((each) => (each.type === 'rule' ? each : { ...each, timesUs }))
+    const timesUs = [outcomeJson(failed.outcome).invariant!.timeUs + lateUs]
+    const failures = failed.outcome.failures.map((each) => (each.type === 'rule' ? each : { ...each, timesUs }))
     const ends = new Set<unknown>()
     const trials = stuckIf(({ end }) => !ends.add(end?.atBrokenRule && end.atBrokenRule === 'heal'))
-    await shrink({ ...failed, outcome: { ...failed.outcome, problems } }, sought, {
+    await shrink({ ...failed, outcome: { ...failed.outcome, failures } }, sought, {
       forMs,
       trials: { ...trials, mode: 'real' },
     })

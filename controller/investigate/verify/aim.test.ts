@@ -3,10 +3,12 @@
  *
  * @module-tag slow
  */
+
 import { expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { Step } from '../../../nemesis/plan/scenario.ts'
 import { wantedNamed } from '../../../results/findings/wanted.ts'
+import { changedOutcome } from '../../../results/store/examples.fixture.ts'
 import { planFor } from '../../planning/suite/plan.ts'
 import { suiteOf } from '../../planning/suite/suite.ts'
 import { simulate } from '../../run/parallel/finished-run.ts'
@@ -46,7 +48,7 @@ const brokenOff = playing(steps, 2)
 async function failedAfter(faults: number): Promise<Reproducer> {
   const run = await runSimulated(whole)
   const evidence = run.evidence.filter(({ planned }) => planned.id.startsWith('s1.')).slice(0, faults)
-  const needs = needsOf({ plan: whole, evidence, outcome: { ...run.outcome, outcome: 'node-crash' } })
+  const needs = needsOf({ plan: whole, evidence, outcome: changedOutcome(run.outcome, { outcome: 'node-crash' }) })
   return { finding: wantedNamed('raft-kv/node-crash'), title: '', mode: 'sim', plan: whole, keepsSeed: false, ...needs }
 }
 

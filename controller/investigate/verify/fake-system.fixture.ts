@@ -1,6 +1,7 @@
 /** Runs without processes, for tests. Each takes 10 s on its own clock. */
+
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { validRun } from '../../../results/store/examples.fixture.ts'
+import { changedOutcome, validRun } from '../../../results/store/examples.fixture.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
 import type { RunsOptions } from '../../run/parallel/do-runs.ts'
@@ -29,7 +30,10 @@ export function fakeSystem(outcomeOf: (plan: Plan) => FakeOutcome) {
           ...changed
         } = outcomeOf(run.plan)
         await onFinished({
-          ...finishedRun(run, { ...valid, ...changed }, { seconds: 10, ...(codeFingerprint && { codeFingerprint }) }),
+          ...finishedRun(run, changedOutcome(valid, changed), {
+            seconds: 10,
+            ...(codeFingerprint && { codeFingerprint }),
+          }),
           effects,
           ...(mainMs && { mainMs }),
         })

@@ -3,7 +3,8 @@ import { afterAll, expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { freshRoot, makeRun } from '../../../results/catalog/runs.fixture.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
-import { examplePlan, stuckRun } from '../../../results/store/examples.fixture.ts'
+import { writeOutcome } from '../../../results/headline/outcome-file.ts'
+import { examplePlan, stuckRun, withExplained } from '../../../results/store/examples.fixture.ts'
 import { idOf } from '../ledger/rated-plan.ts'
 import { needsOf, reproducerOfFinding } from './reproducer.ts'
 
@@ -13,9 +14,9 @@ const run = stuckRun()
 
 test('a pass needs only the faults that began before the failure showed', () => {
   const [first, second] = run.evidence
-  const outcome = { ...run.outcome!, explained: { ...run.outcome!.explained!, timeUs: second!.beganUs! - 1 } }
+  const early = withExplained(run, { timeUs: second!.beganUs! - 1, what: '' })
   expect(needsOf(run).faults.length).toBeGreaterThan(1)
-  expect(needsOf({ ...run, outcome }).faults).toEqual([first!.planned.fault])
+  expect(needsOf(early).faults).toEqual([first!.planned.fault])
 })
 
 test.each([
@@ -26,7 +27,7 @@ test.each([
   const [name, signature] = [`measured-${rate.tries}`, 'raft-kv/stuck']
   const failedTries = ['a', 'b'].map((seed) => ({ seed, failures: [{ signature }], isHit: true as const }))
   const reproducer = { hits: 2, tries: 3, failedTries, experiments: [] }
-  makeRun(root, { name, outcome: 'stuck' }).writeOutcome({ ...run.outcome!, reproducer })
+  writeOutcome(makeRun(root, { name, outcome: 'stuck' }).dir, { ...run.outcome!, reproducer })
   const example = { mode: 'sim', plan: examplePlan, run: name, rate, repeat: '', cause: '', isShrunk: true } as const
   const finding = { signature, outcome: 'stuck', sightings: [], example } as unknown as Finding
   expect(reproducerOfFinding(root, finding)?.failedTries?.map(({ seed }) => seed)).toEqual(seeds)

@@ -9,14 +9,16 @@ import { isOfLivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../../nemesis/plan/plan.ts'
 import { type CountedRun, tallyOf } from '../../../results/analysis/coverage/tally.ts'
 import { causeOf, findingNamed } from '../../../results/findings/causes.ts'
-import { focusedOn, withProblemNamed } from '../../../results/findings/failures.ts'
+import { failureIdOf } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { isSame, isStaleRead, type Layer } from '../../../results/findings/relation.ts'
 import { findingGiven, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
-import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
+import { failureNamed } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { type Sought, type Wanted, wantedNamed } from '../../../results/findings/wanted.ts'
 import { headlineOf } from '../../../results/headline/headline.ts'
+import { explainedAt } from '../../../results/headline/moments.ts'
+import { ruleBehind } from '../../../results/store/failure.ts'
 import { type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { files, type RunWithoutHistory } from '../../../results/store/run.ts'
 import { readWithoutHistory } from '../../../results/store/store.ts'
@@ -141,7 +143,7 @@ export function reproducerOfRun(root: string, stored: RunWithoutHistory, named?:
 
 /** The headline of a run may be a symptom of the named failure, or another one. */
 function titleOf(plan: Plan, outcome: Outcome, { signature }: Pick<Wanted, 'signature'>): string {
-  return headlineOf(withProblemNamed(labelOf(plan), outcome, signature)).title
+  return headlineOf(outcome, failureIdOf(signature, { outcome, plan })).title
 }
 
 /** The answer is about the failure that was named, even if a campaign has listed it under another finding. */
@@ -157,15 +159,12 @@ function factsOf(
   run: RunWithoutHistory,
   sought: Sought,
 ): Needs & Pick<Reproducer, 'aimsAtRule' | 'codeFingerprint' | 'layer' | 'planFile'> {
-  const { plan, outcome, evidence } = run
-  const focused =
-    outcome && focusedOn(labelOf(plan), outcome, ({ signature }) => signature === sought.failure.signature)
   return {
     planFile: join(run.dir, files.plan),
     codeFingerprint: run.environment.codeFingerprint,
     layer: sought.failure.layer,
     aimsAtRule: aimsAtRule(run, sought),
-    ...needsOf({ plan, evidence, ...(focused && { outcome: focused }) }),
+    ...needsOf(run, sought.failure.id),
   }
 }
 
@@ -186,14 +185,18 @@ export function runOf({ planFile }: Reproducer): RunWithoutHistory | undefined {
 }
 
 /** Faults that began after the failure had shown cannot have caused it. */
-export function needsOf({ evidence, outcome, plan }: Pick<RunWithoutHistory, 'evidence' | 'outcome' | 'plan'>): Needs {
-  const untilUs = outcome?.explained?.timeUs ?? Number.POSITIVE_INFINITY
+export function needsOf(
+  { evidence, outcome, plan }: Pick<RunWithoutHistory, 'evidence' | 'outcome' | 'plan'>,
+  id?: string,
+): Needs {
+  const { lines, rule } = ruleBehind(outcome, id) ?? {}
+  const untilUs = explainedAt(outcome, id)?.timeUs ?? Number.POSITIVE_INFINITY
   const before = evidence.filter(({ beganUs = 0 }) => beganUs <= untilUs)
   return {
     faults: effectiveKinds(before),
     ...(outcome && plan.scenarios?.endsMain && reachedIn({ evidence, outcome, plan }, before)),
     ...(outcome && { operations: outcome.counts.ok }),
-    ...(outcome?.invariant?.lines && outcome.invariant.rule !== undefined && { rule: outcome.invariant.rule }),
+    ...(lines && rule !== undefined && { rule }),
     ...(outcome?.audited?.weakenedRules && { weakenedRules: outcome.audited.weakenedRules }),
   }
 }

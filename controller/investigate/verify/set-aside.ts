@@ -2,6 +2,7 @@
  * Sets aside the findings that need a fault which `vary` excludes. Nothing is stored, so such a finding is open again as
  * soon as the definition allows the fault, or its reproducer does without it.
  */
+
 import { join } from 'node:path'
 import type { Variations } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
@@ -10,9 +11,9 @@ import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { historyTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { type FaultEvidence, faultsOf, type Plan, type PlannedFault, tasksOf } from '../../../nemesis/plan/plan.ts'
 import { builtInFaults, nameIn, traitsOf } from '../../../nemesis/registry.ts'
-import { withProblemNamed } from '../../../results/findings/failures.ts'
+import { failureIdOf } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
-import { labelOf } from '../../../results/findings/signatures.ts'
+import { explainedAt } from '../../../results/headline/moments.ts'
 import { DamagedRunError, readWithoutHistory } from '../../../results/store/load.ts'
 import { withoutKind } from '../../planning/inputs/fewer-faults.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
@@ -97,7 +98,7 @@ function faultsBeforeFailure(finding: Finding, root: string): Fault[] | undefine
   if (finding.example.run === undefined) return undefined
   try {
     const { evidence, outcome, plan } = readWithoutHistory(join(root, finding.example.run))
-    const shownUs = outcome && withProblemNamed(labelOf(plan), outcome, finding).explained?.timeUs
+    const shownUs = explainedAt(outcome, failureIdOf(finding, { outcome, plan }))?.timeUs
     const isBefore = ({ beganUs = 0, effect }: FaultEvidence): boolean =>
       effect !== undefined && beganUs <= (shownUs ?? beganUs)
     const begun = evidence.filter(isBefore).map(({ planned, resolved }) => {

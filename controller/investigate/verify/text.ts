@@ -1,7 +1,6 @@
 /** Words the steps and the answer of `verify`, for the terminal and the library. */
 import { failoverBoundMs } from '../../../nemesis/liveness/bound.ts'
-import { withProblemNamed } from '../../../results/findings/failures.ts'
-import { labelOf } from '../../../results/findings/signatures.ts'
+import { failureIdOf } from '../../../results/findings/failures.ts'
 import { count, plural } from '../../../results/format/figures.ts'
 import { quoted } from '../../../results/format/shell.ts'
 import { explanationOf, headlineOf } from '../../../results/headline/headline.ts'
@@ -76,7 +75,7 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
     ['options', setFlags(changes)],
     ['changed', fields.length > 0 && `the definition, in ${fields.join(', ')}`],
     ['reproducer', hasMoved && 'passes, but another plan fails'],
-    ['failure', failure && explanationOf(withProblemNamed(labelOf(failure.plan), failure.outcome, finding.signature))],
+    ['failure', failure && explanationOf(failure.outcome, failureIdOf(finding, failure))],
     ['run', failure?.run.dir],
     ...[...others].flatMap(([signature, { finished, reason }]): Row[] => {
       const found = finished.run.failures.find((each) => each.signature === signature)

@@ -7,7 +7,7 @@ import { storeFindings } from '../../../results/findings/findings.fixture.ts'
 import { withoutHits } from '../../../results/findings/findings.ts'
 import { wantedNamed } from '../../../results/findings/wanted.ts'
 import { illegalRun } from '../../../results/store/examples.fixture.ts'
-import { ruleProblem } from '../../../results/store/problems.ts'
+import { ruleFailure } from '../../../results/store/failure.ts'
 import { stepAfter } from '../../commands/investigate/verify-advice.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { hitsOf } from '../ledger/totals.ts'
@@ -195,13 +195,13 @@ test.each([
   'the answer is %s if the named failure is the symptom of another, with the known issues %j',
   async (answer, known) => {
     known.forEach(storeIssue)
-    const rule = ruleProblem({ name: 'election-safety', node: 'n1', term: 1, sentence: '', timeUs: 1 })
+    const rule = ruleFailure({ name: 'election-safety', node: 'n1', term: 1, sentence: '', timeUs: 1 })
     const illegal = illegalRun().outcome!
     const reproducer: Reproducer = {
       ...measured,
       finding: { ...wantedNamed('raft-kv/illegal/stale-read'), layer: 'read' },
     }
-    const outcome = { ...illegal, counts, problems: [...illegal.problems, rule] }
+    const outcome = { ...illegal, counts, failures: [...illegal.failures, rule] }
     expect(await verified(() => outcome, { reproducer })).toMatchObject({ answer, passes: 0 })
   },
 )

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { judge } from '../../run/judge/judge.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
 import { planOf } from '../planner/planner.ts'
@@ -99,11 +100,13 @@ test('an anomaly in a run whose fault threw is listed, and does not decide the o
   const result = await runSimulated(plan)
   expect(result.outcome.outcome).toBe('illegal')
   const evidence = result.evidence.map((each) => ({ ...each, mistake: 'it threw' })).slice(0, 1)
-  const { cause, problems, outcome } = judge(plan, partsOf(plan).workload, {
-    ...result,
-    evidence,
-    harness: ['it threw'],
-  })
+  const { cause, problems, outcome } = outcomeJson(
+    judge(plan, partsOf(plan).workload, {
+      ...result,
+      evidence,
+      harness: ['it threw'],
+    }),
+  )
   expect([outcome, cause]).toEqual(['harness', 'it threw'])
   expect(problems?.[0]).toMatchObject({ outcome: 'illegal', type: 'anomaly' })
 })

@@ -8,6 +8,7 @@ import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { realRuns } from '../../campaign/schedule/planned-runs.ts'
 import { campaignFrom } from '../../commands/run/campaign.ts'
 import { shrink } from '../../investigate/shrink/shrink.ts'
@@ -241,7 +242,7 @@ test('a finding of scenarios repeats exactly from its stored plan, and shrinks t
   )
   const plan = { ...drawn, durationMs: 8000, scenarios: { ...drawn.scenarios!, list: [sleeper!, single!] } }
   const run = await runSimulated(plan, { hashes: true })
-  expect([run.outcome.outcome, run.outcome.invariant]).toEqual(['illegal', undefined])
+  expect([run.outcome.outcome, outcomeJson(run.outcome).invariant]).toEqual(['illegal', undefined])
   expect(
     (await runSimulated(readPlan(written(JSON.stringify(plan), 'json'), { mode: 'sim' }), { hashes: true })).digest,
   ).toBe(run.digest)

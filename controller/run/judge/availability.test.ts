@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import { planProblem } from '../../../nemesis/plan/plan-schema.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { checkedOptions } from '../../library/options.ts'
 import { repeatCommand } from '../../planning/inputs/repeat.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -149,7 +150,11 @@ test('a share outside of 0 to 1 is refused', () => {
 test('clients keep asking an isolated node, and a run whose history is valid fails', async () => {
   const options = { seed: '1', isSimulated: true, faults: ['partition:isolate-one'], durationMs: 5000, clients: 2 }
   const { history, outcome } = await runSimulated(planOf({ ...options, nodes: 3, availability: 0.9 }))
-  expect(outcome).toMatchObject({ outcome: 'illegal', verdict: 'valid', anomaly: { class: 'unavailable' } })
+  expect(outcomeJson(outcome)).toMatchObject({
+    outcome: 'illegal',
+    verdict: 'valid',
+    anomaly: { class: 'unavailable' },
+  })
   const sent = history.filter(({ type, timeUs }) => type === 'invoke' && timeUs < 5e6)
   const counts = [...Map.groupBy(sent, ({ node }) => node).values()].map(({ length }) => length / sent.length)
   expect(counts.filter((share) => share > 0.2)).toHaveLength(3)

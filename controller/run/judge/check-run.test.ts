@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { Cause } from 'porcupine-ts/cli'
 import { afterAll, expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { readRun } from '../../../results/store/load.ts'
 import { check } from '../../commands/recorded/check.fixture.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -29,13 +30,13 @@ async function causeOf(path: string): Promise<Cause> {
 /** Returns the anomaly of the run, after comparing it with what `check` says about the run and about its history alone. */
 async function compared(plan: Plan) {
   const run = await runSimulated(plan)
-  const { anomaly, verdict } = run.outcome
+  const { anomaly, verdict } = outcomeJson(run.outcome)
   if (verdict !== 'illegal') return undefined
   const { dir } = storeSimulated(plan, run, { root })
   const file = join(root, 'copy.jsonl')
   copyFileSync(join(dir, 'history.jsonl'), file)
   // The run chooses its example by its faults, which the history does not have.
-  const example = decideKeyValue(readRun(dir).header!.model, readRun(dir).history).anomaly
+  const example = decideKeyValue(readRun(dir).header!.model, readRun(dir).history).failures?.[0]?.anomaly
   for (const path of [dir, file]) {
     const { kind, key, damage, text } = await causeOf(path)
     expect([kind, key, damage, text]).toEqual([anomaly?.class, example?.key, anomaly?.damage, example?.sentence])

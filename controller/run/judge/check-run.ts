@@ -1,4 +1,5 @@
 /** Checks the history of a stored run as the run itself did: for the guarantee of its workload, with the plan's options. */
+
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import {
@@ -12,9 +13,10 @@ import type { History } from 'porcupine-ts/formats'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import { moment } from '../../../results/format/figures.ts'
+import { namedSentence, summaryText } from '../../../results/headline/words.ts'
+import type { AnomalyFailure } from '../../../results/store/failure.ts'
 import { readSmallFiles } from '../../../results/store/load.ts'
 import { matchedOperations } from '../../../results/store/operations.ts'
-import { namedSentence, type Problem } from '../../../results/store/problems.ts'
 import { files, type LoadedRun } from '../../../results/store/run.ts'
 import { kindOf } from '../../../workloads/checking/model.ts'
 import { type Guarantee, guaranteeOf, keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
@@ -44,14 +46,17 @@ export function checkRun(path: string, history: History, options: CheckHistoryOp
   const faults = run && faultsOf(run.plan).map(({ fault }) => fault)
   const guarantee = guaranteeOf(workload, { ...workloadOptions(workload), ...run?.plan.workload.options }, { faults })
   const checked = checkFor(guarantee, history, { ...options, run })
-  const { cause, misreadResponses, outcome = 'valid', verdict } = run?.outcome ?? {}
+  const stored = run?.outcome
   const notes = [
     ...checked.notes,
     ...(run === undefined && keyValueModelOf(workload) === undefined
       ? [`no ${files.plan} is beside it, so the default options of ${name} apply`]
       : []),
-    ...((checked.verdict === 'valid' || misreadResponses) && outcome !== 'valid' && verdict !== 'illegal'
-      ? [`the outcome of the run was ${outcome}: ${cause}`]
+    ...(stored &&
+    (checked.verdict === 'valid' || stored.misreadResponses) &&
+    stored.outcome !== 'valid' &&
+    stored.verdict !== 'illegal'
+      ? [`the outcome of the run was ${stored.outcome}: ${summaryText(stored)}`]
       : []),
   ]
   return { ...checked, ...(history.model === ownModel && { model: workload.name }), notes }
@@ -104,11 +109,11 @@ function isInterrupted({ run }: RunCheckOptions): boolean {
   return run !== undefined && (run.outcome?.verdict ?? 'unchecked') === 'unchecked'
 }
 
-function checkedKind({ anomaly, cause, count, name, timesUs: [firstUs] }: Problem): CheckedKind {
+function checkedKind({ anomaly, count, name, timesUs: [firstUs] }: AnomalyFailure): CheckedKind {
   const first = firstUs === undefined ? 'an unknown time' : moment(firstUs)
-  // The cause is the only place of the damage.
-  const description = anomaly?.damage === undefined ? anomaly?.description : undefined
-  return { key: anomaly?.key, kind: name, text: cause, description, count, first }
+  // The text is the only place of the damage.
+  const description = anomaly.damage === undefined ? anomaly.description : undefined
+  return { key: anomaly.key, kind: name, text: namedSentence(anomaly), description, count, first }
 }
 
 /** For the part of a guarantee that is code of the workload. It is about all operations, and needs the final reads. */
@@ -117,7 +122,8 @@ function checkOwn(guarantee: Guarantee, history: History, options: RunCheckOptio
   const operations = matchedOperations(history.events)
   const ownKey = operations[0]?.invocation.key
   const run = { events: history.events, recorded: operations, isInterrupted: isInterrupted(options) }
-  const { anomaly, checker, problem, problems = [], reason, verdict: found } = decide(guarantee, run)
+  const { checker, problem, failures = [], reason, verdict: found } = decide(guarantee, run)
+  const anomaly = failures[0]?.anomaly
   if (problem !== undefined) throw new WorkloadError(problem)
   const verdict = found === 'unchecked' ? 'unknown' : found
   const ignored = Object.entries({ initial, isolation, key: key === ownKey ? undefined : key }).filter(
@@ -146,7 +152,7 @@ function checkOwn(guarantee: Guarantee, history: History, options: RunCheckOptio
             weaker: undefined,
           }
         : undefined,
-    ...(anomaly && !options.isBrief && { kinds: problems.map(checkedKind) }),
+    ...(anomaly && !options.isBrief && { kinds: failures.map(checkedKind) }),
     advice: verdict === 'unknown' ? [`Undecided: ${why}.`] : [],
     notes: [
       ...history.notes,

@@ -1,23 +1,19 @@
 /** The checks of a run, composed like the checkers of Jepsen. Each one returns its reasons against the outcome `valid`. */
 
-import {
-  anomalyProblem,
-  isAboutLiveness,
-  isProblem,
-  type Reason,
-  ruleProblem,
-} from '../../../results/store/problems.ts'
-import { crashProblems, runawayProblems } from './crashes.ts'
-import { raceProblems } from './data-races.ts'
+import { summaryText } from '../../../results/headline/words.ts'
+import { anomalyFailure, isAboutLiveness, ruleFailure } from '../../../results/store/failure.ts'
+import type { Failure, Reason } from '../../../results/store/outcome.ts'
+import { crashFailures, runawayFailures } from './crashes.ts'
+import { raceFailures } from './data-races.ts'
 import type { Facts } from './facts.ts'
 import { withFailedElections } from './first-election.ts'
-import { malformedProblem } from './malformed.ts'
+import { malformedFailure } from './malformed.ts'
 import { misreadReason } from './misread-reason.ts'
 import {
   absenceReasons,
   harnessReasons,
   reasonFor,
-  recoveryProblems,
+  recoveryFailures,
   setupReason,
   unknownReasons,
   untriedReasons,
@@ -26,7 +22,10 @@ import {
 import { mainEndUs, type NodeResult, type SessionResult } from './session-result.ts'
 import { stoppedReasons } from './stopped-operations.ts'
 
-type Check<Known = Facts> = (facts: Known) => readonly Reason[]
+/** A failure of the system, or the reason why a run is no pass without one. */
+export type Objection = Failure | Reason
+
+type Check<Known = Facts> = (facts: Known) => readonly Objection[]
 
 type NodeFacts = { readonly result: NodeResult }
 
@@ -53,13 +52,19 @@ const checks: readonly Check[] = [
   nothingToCheck,
 ]
 
-export function reasonsOf(facts: Facts): Reason[] {
-  const reasons = checks.flatMap((check) => check(facts)).map((reason) => withFailedElections(reason, facts))
+export function isOfSystem(objection: Objection): objection is Failure {
+  return 'type' in objection
+}
+
+export function reasonsOf(facts: Facts): Objection[] {
+  const reasons = checks
+    .flatMap((check) => check(facts))
+    .map((each) => (isOfSystem(each) ? each : withFailedElections(each, facts)))
   return withStrayHit(withWriteError(reasons, facts.result), facts.result)
 }
 
 /** The part of the judge that the probe shares with runs. */
-export function nodeReasonsOf(result: NodeResult): Reason[] {
+export function nodeReasonsOf(result: NodeResult): Objection[] {
   return withWriteError(
     nodeChecks.flatMap((check) => check({ result })),
     result,
@@ -67,112 +72,112 @@ export function nodeReasonsOf(result: NodeResult): Reason[] {
 }
 
 /** Any failure may follow from a write that faultline has prevented. A node that ignores a refusal has not been tested either. */
-function withWriteError(reasons: Reason[], { writeError }: NodeResult): Reason[] {
+function withWriteError(reasons: Objection[], { writeError }: NodeResult): Objection[] {
   if (writeError === undefined || (writeError.kind !== 'write' && reasons.length === 0)) return reasons
   const reason = setupReason(writeError.kind, writeError.message)
   // A store that has seen an error may exit or stall, but must not respond wrongly.
   if (writeError.kind === 'signal' && reasons.some(isWrongResponse)) return [...reasons.filter(isWrongResponse), reason]
-  return writeError.kind === 'write' || reasons.some((each) => isProblem(each) || each.setupError)
+  return writeError.kind === 'write' || reasons.some((each) => isOfSystem(each) || each.setupError)
     ? [reason]
     : [...reasons, reason]
 }
 
-function isWrongResponse(reason: Reason): boolean {
-  return isProblem(reason) && reason.type === 'anomaly' && !isAboutLiveness(reason.name)
+function isWrongResponse(reason: Objection): boolean {
+  return isOfSystem(reason) && reason.type === 'anomaly' && !isAboutLiveness(reason.name)
 }
 
 /** A store may rely on a call that the model lets succeed, so a failure proves nothing once faultline has failed such a call. */
-function withStrayHit(reasons: Reason[], { events }: NodeResult): Reason[] {
+function withStrayHit(reasons: Objection[], { events }: NodeResult): Objection[] {
   const hit = events.filter((event) => event.type === 'disk-hit').find(({ isStray }) => isStray)
-  const problem = reasons.find(isProblem)
-  if (hit === undefined || problem === undefined) return reasons
-  const isEarlier = (reason: Reason): boolean => isProblem(reason) && (reason.timesUs[0] ?? Infinity) < hit.timeUs
-  if (reasons.some(isEarlier)) return reasons.filter((each) => isEarlier(each) || !isProblem(each))
+  const failure = reasons.find(isOfSystem)
+  if (hit === undefined || failure === undefined) return reasons
+  const isEarlier = (reason: Objection): boolean => isOfSystem(reason) && (reason.timesUs[0] ?? Infinity) < hit.timeUs
+  if (reasons.some(isEarlier)) return reasons.filter((each) => isEarlier(each) || !isOfSystem(each))
   const why = hit.effect === 'enospc' ? 'although it needed no space' : "which is outside the node's directory"
   const cause =
     `a disk fault failed a ${hit.call} of ${hit.node} on ${hit.file}, ${why}. strace cannot spare such a call. ` +
-    `If the store need not survive that, name \`disk\` in \`vary.exclude\`. Otherwise this is a bug: ${problem.cause}`
+    `If the store need not survive that, name \`disk\` in \`vary.exclude\`. Otherwise this is a bug: ${summaryText(failure)}`
   return [
     reasonFor('unknown', cause, 'a disk fault failed a call that should succeed'),
-    ...reasons.filter((each) => !isProblem(each)),
+    ...reasons.filter((each) => !isOfSystem(each)),
   ]
 }
 
-function faultMistakes({ result }: NodeFacts): Reason[] {
+function faultMistakes({ result }: NodeFacts): Objection[] {
   return result.evidence.flatMap(({ mistake }) => (mistake === undefined ? [] : setupReason('fault', mistake)))
 }
 
-function anomalies({ decided }: Facts): readonly Reason[] {
-  return decided.problems ?? []
+function anomalies({ decided }: Facts): readonly Objection[] {
+  return decided.failures ?? []
 }
 
-function malformedResponses({ recorded, result }: Facts): Reason[] {
-  const problem = malformedProblem(result, recorded)
-  return problem ? [problem] : []
+function malformedResponses({ recorded, result }: Facts): Objection[] {
+  const failure = malformedFailure(result, recorded)
+  return failure ? [failure] : []
 }
 
-function crashes({ result }: NodeFacts): Reason[] {
-  return crashProblems(result.crashes)
+function crashes({ result }: NodeFacts): Objection[] {
+  return crashFailures(result.crashes)
 }
 
-function runaways({ result }: NodeFacts): Reason[] {
-  return runawayProblems(result.crashes, result.evidence)
+function runaways({ result }: NodeFacts): Objection[] {
+  return runawayFailures(result.crashes, result.evidence)
 }
 
-function harnessFailures({ result }: NodeFacts): Reason[] {
+function harnessFailures({ result }: NodeFacts): Objection[] {
   return harnessReasons(result).filter(({ cause }) => !result.evidence.some(({ mistake }) => mistake === cause))
 }
 
-function workloadMistakes({ decided, measured }: Facts): Reason[] {
+function workloadMistakes({ decided, measured }: Facts): Objection[] {
   return [decided.problem ?? [], measured.mistake ?? []].flat().map((message) => setupReason('workload', message))
 }
 
-function absentNodes({ result }: Facts): Reason[] {
+function absentNodes({ result }: Facts): Objection[] {
   return absenceReasons(result)
 }
 
 /** Without traces, a broken rule is all that explains why a system does not recover, so it comes first. */
-function rulesAndRecovery({ audited, conditions, result }: Facts): Reason[] {
-  const broken = (audited.invariants ?? [audited.invariant ?? []].flat()).map(ruleProblem)
-  const stuck = recoveryProblems(result)
+function rulesAndRecovery({ audited, conditions, result }: Facts): Objection[] {
+  const broken = (audited.invariants ?? [audited.invariant ?? []].flat()).map(ruleFailure)
+  const stuck = recoveryFailures(result)
   return conditions.audited?.invariant === undefined ? [...broken, ...stuck] : [...stuck, ...broken]
 }
 
-function availability({ available }: Facts): Reason[] {
-  return available.anomaly ? [anomalyProblem(available.anomaly, available.timesUs)] : []
+function availability({ available }: Facts): Objection[] {
+  return available.anomaly ? [anomalyFailure(available.anomaly, available.timesUs)] : []
 }
 
-function liveness(facts: Facts): readonly Reason[] {
-  return facts.liveness.problems
+function liveness(facts: Facts): readonly Objection[] {
+  return facts.liveness.failures
 }
 
-function undecidedLiveness(facts: Facts): Reason[] {
+function undecidedLiveness(facts: Facts): Objection[] {
   return facts.liveness.undecided.map((cause) => reasonFor('unknown', cause, 'a majority made no progress'))
 }
 
-function dataRaces({ conditions }: Facts): Reason[] {
-  return raceProblems(conditions.races ?? [])
+function dataRaces({ conditions }: Facts): Objection[] {
+  return raceFailures(conditions.races ?? [])
 }
 
-function misreadResponses({ conditions, misread, result }: Facts): Reason[] {
+function misreadResponses({ conditions, misread, result }: Facts): Objection[] {
   return misread ? [misreadReason(misread, result.responses, conditions.kind?.written)] : []
 }
 
-function undecidedHistory({ decided, guarantee, misread, result }: Facts): Reason[] {
+function undecidedHistory({ decided, guarantee, misread, result }: Facts): Objection[] {
   if (misread) return []
   const { isVacuous, problem, reason } = decided
   return problem === undefined && !isVacuous && hasBegun(result) ? unknownReasons(decided, guarantee, reason) : []
 }
 
-function tooLittleEvidence({ decided, plan, result }: Facts): Reason[] {
+function tooLittleEvidence({ decided, plan, result }: Facts): Objection[] {
   return decided.problem === undefined ? vacuousReasons(decided, plan, result) : []
 }
 
-function untestedAvailability({ available }: Facts): Reason[] {
+function untestedAvailability({ available }: Facts): Objection[] {
   return available.untested ? [reasonFor('vacuous', available.untested, 'availability was not tested')] : []
 }
 
-function untestedOperations({ changes, plan, recorded, result, workload }: Facts): readonly Reason[] {
+function untestedOperations({ changes, plan, recorded, result, workload }: Facts): readonly Objection[] {
   const untried = workload.trial === undefined ? untriedReasons(recorded) : []
   if (untried.length > 0) return untried
   // The recovery has not blamed the system for the writes that failed during its wait.
@@ -181,7 +186,7 @@ function untestedOperations({ changes, plan, recorded, result, workload }: Facts
   return stoppedReasons({ plan, recorded, changes: judged, evidence: result.evidence, responses: result.responses })
 }
 
-function nothingToCheck({ decided: { isVacuous, reason }, result }: Facts): Reason[] {
+function nothingToCheck({ decided: { isVacuous, reason }, result }: Facts): Objection[] {
   return isVacuous && reason && hasBegun(result) ? [reasonFor('vacuous', reason)] : []
 }
 

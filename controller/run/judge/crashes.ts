@@ -1,59 +1,47 @@
-/** Turns the deaths of nodes into problems, one for each name of a crash. */
-import { crashName, crashText, type Death, nameByTopFrame } from '../../../cluster/interfaces/crashes.ts'
+import { crashName, type Death, nameByTopFrame } from '../../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { type FaultEvidence, isStillActive } from '../../../nemesis/plan/plan.ts'
-import { count, moment, shortenedAtWord } from '../../../results/format/figures.ts'
-import { outcomeTitles } from '../../../results/headline/headline.ts'
-import { causeWithLog, occurrences, type Problem } from '../../../results/store/problems.ts'
+import { count, moment } from '../../../results/format/figures.ts'
+import { type Failure, occurrences } from '../../../results/store/failure.ts'
 
-/** In order of their first occurrence. The cause quotes the end of the log of that one. */
-export function crashProblems(deaths: readonly Death[]): Problem[] {
+/** In order of their first occurrence. */
+export function crashFailures(deaths: readonly Death[]): Failure[] {
   const crashes = deaths.filter(({ cause }) => cause !== 'runaway')
-  return byName(crashes).map(({ first, name, symptoms, same }) => {
-    const detail = isOnceEach(same) ? nodesOf(same) : `${nodesOf(same)} (${count(same.length)} crashes)`
-    const times = isOnceEach(same) ? '' : `, ${count(same.length)} times in all`
-    return {
-      outcome: 'node-crash',
-      type: 'crash',
+  return byName(crashes).map(({ first, name, symptoms, same }) => ({
+    type: 'crash',
+    outcome: 'node-crash',
+    ...occurrences(
       name,
-      ...(symptoms.length > 0 && { symptoms }),
-      title: `${outcomeTitles['node-crash']}: ${detail}${first.error === undefined ? '' : ` with ${shortenedAtWord(name, 80)}`}`,
-      ...causeWithLog(`${nodesOf(same)} exited unexpectedly${times} (${crashText(first)})`, first),
-      ...occurrences(same.map(({ timeUs }) => timeUs)),
-    }
-  })
+      same.map(({ timeUs }) => timeUs),
+    ),
+    ...(symptoms.length > 0 && { symptoms }),
+    death: first,
+    nodes: nodesOf(same),
+  }))
 }
 
 /** The node that has exceeded the budget of a simulated run, which has ended the run. */
-export function runawayProblems(deaths: readonly Death[], faults: readonly FaultEvidence[]): Problem[] {
-  const active = faults.filter(isStillActive).map(faultText)
-  const circumstances =
-    active.length === 0 ? 'No fault was active' : `Active faults: ${[...new Set(active)].join('; ')}`
+export function runawayFailures(deaths: readonly Death[], faults: readonly FaultEvidence[]): Failure[] {
+  const activeFaults = faults
+    .filter(isStillActive)
+    .map(({ planned, resolved }) => ({ fault: planned.fault, ...(resolved && { target: resolved.text }) }))
   return deaths
     .filter(({ cause }) => cause === 'runaway')
-    .map((death) => {
-      const { node, timeUs, what } = death
-      const name = crashName(death)
-      return {
-        outcome: 'runaway',
-        type: 'crash',
-        name,
-        title: `${outcomeTitles.runaway}: ${node} with ${shortenedAtWord(name, 80)}`,
-        ...causeWithLog(`${node} ${what} ${circumstances}`, death),
-        ...occurrences([timeUs]),
-      }
-    })
-}
-
-function faultText({ planned, resolved }: FaultEvidence): string {
-  return resolved ? `${planned.fault} (${resolved.text})` : planned.fault
+    .map((death) => ({
+      type: 'crash',
+      outcome: 'runaway',
+      ...occurrences(crashName(death), [death.timeUs]),
+      death,
+      nodes: [death.node],
+      activeFaults,
+    }))
 }
 
 /** Counts the crashes that the definition lists in `expectedCrashes`. */
 export function expectedCrashNotes(events: readonly SystemEvent[]): string[] {
   return expectedCrashes(events).map(({ first, name, same }) => {
     const crashes = same.length === 1 ? '1 expected crash' : `${count(same.length)} expected crashes`
-    return `${crashes} of ${nodesOf(same)}, first at ${moment(first.timeUs)}: ${name}`
+    return `${crashes} of ${nodesOf(same).join(', ')}, first at ${moment(first.timeUs)}: ${name}`
   })
 }
 
@@ -68,10 +56,6 @@ function byName(deaths: readonly Death[]): { name: string; symptoms: string[]; f
   })
 }
 
-function nodesOf(deaths: readonly Death[]): string {
-  return [...new Set(deaths.map(({ node }) => node))].sort().join(', ')
-}
-
-function isOnceEach(deaths: readonly Death[]): boolean {
-  return new Set(deaths.map(({ node }) => node)).size === deaths.length
+function nodesOf(deaths: readonly Death[]): string[] {
+  return [...new Set(deaths.map(({ node }) => node))].sort()
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
-import { causeOfProblem } from '../../../results/findings/origins.ts'
-import { dataRacesIn, raceProblems } from './data-races.ts'
+import { causeOfFailure } from '../../../results/findings/origins.ts'
+import { wordsOf } from '../../../results/headline/words.ts'
+import { dataRacesIn, raceFailures } from './data-races.ts'
 
 const get = `  runtime.mapaccess2_faststr()
       /opt/go/src/internal/runtime/maps/runtime_faststr.go:161 +0x29c
@@ -34,12 +35,12 @@ function problemsIn(logs: Readonly<Record<string, string>>) {
   const lines = Object.entries(logs).flatMap(([node, log]) =>
     log.split('\n').map((text, timeUs) => ({ node, text, timeUs })),
   )
-  return raceProblems(dataRacesIn(lines))
+  return raceFailures(dataRacesIn(lines))
 }
 
 test('a report is a problem with the own frames of both accesses', () => {
-  const problems = problemsIn({ n1: `ready\n${report(get, apply)}\nterm 2` })
-  expect(problems).toMatchObject([
+  const failures = problemsIn({ n1: `ready\n${report(get, apply)}\nterm 2` })
+  expect(failures.map((each) => ({ ...each, ...wordsOf(each) }))).toMatchObject([
     {
       outcome: 'data-race',
       title: 'Data race: main.apply and store.(*Store).get',
@@ -49,7 +50,7 @@ test('a report is a problem with the own frames of both accesses', () => {
       timesUs: [2],
     },
   ])
-  expect(problems.map(causeOfProblem)).toEqual([{ name: 'main-apply-and-store-store-get', layer: 'race' }])
+  expect(failures.map(causeOfFailure)).toEqual([{ name: 'main-apply-and-store-store-get', layer: 'race' }])
 })
 
 test('the name depends neither on the order of the accesses, nor on line numbers or other lines of the log', () => {

@@ -1,24 +1,8 @@
-/** Turns the reports of Go's race detector in the logs of the nodes into problems, one for each pair of functions. */
 import { basename } from 'node:path'
 import { goFramesIn, isWrapper, withoutImportPath } from '../../../cluster/base/go-stacks.ts'
-import { type Stack, stackText } from '../../../cluster/interfaces/stacks.ts'
-import type { NodeId, QuotedLine } from '../../../cluster/interfaces/system.ts'
-import { outcomeTitles } from '../../../results/headline/headline.ts'
-import { occurrences, type Problem } from '../../../results/store/problems.ts'
-
-export interface DataRace {
-  readonly node: NodeId
-  readonly timeUs: number
-  /** The later access comes first. */
-  readonly accesses: readonly Access[]
-}
-
-interface Access {
-  /** Such as `read` or `atomic write`. */
-  readonly kind: string
-  /** Empty if the detector could not restore it. */
-  readonly stack: Stack
-}
+import type { QuotedLine } from '../../../cluster/interfaces/system.ts'
+import { type Failure, occurrences } from '../../../results/store/failure.ts'
+import type { DataRace } from '../../../results/store/outcome.ts'
 
 const accessHead = /^(?:Previous )?((?:atomic )?(?:read|write)) at 0x[\da-f]+ by .*:$/i
 const shownFrames = 3
@@ -40,7 +24,7 @@ export function dataRacesIn(lines: Iterable<QuotedLine>): DataRace[] {
     .filter(({ accesses }) => accesses.length > 0)
 }
 
-function accessesIn(lines: readonly string[]): Access[] {
+function accessesIn(lines: readonly string[]): DataRace['accesses'] {
   return lines.flatMap((line, at) => {
     const kind = accessHead.exec(line)?.[1]?.toLowerCase()
     if (kind === undefined) return []
@@ -56,31 +40,15 @@ function accessesIn(lines: readonly string[]): Access[] {
 }
 
 /** In order of their first occurrence. The name has no line numbers, and does not depend on which access came first. */
-export function raceProblems(races: readonly DataRace[]): Problem[] {
+export function raceFailures(races: readonly DataRace[]): Failure[] {
   const inOrder = races.toSorted((a, b) => a.timeUs - b.timeUs)
-  return [...Map.groupBy(inOrder, nameOf)].flatMap(([name, same]): Problem[] => {
-    const [first] = same
-    if (first === undefined) return []
-    const [later, earlier] = first.accesses.map(accessText)
-    const other = earlier === undefined ? 'an earlier access' : `the earlier ${earlier}`
-    return [
-      {
-        outcome: 'data-race',
-        type: 'race',
-        name,
-        title: `${outcomeTitles['data-race']}: ${name}`,
-        cause: `Go's race detector reported that in ${first.node}, the ${later} was not synchronized with ${other}`,
-        ...occurrences(same.map(({ timeUs }) => timeUs)),
-      },
-    ]
+  return [...Map.groupBy(inOrder, nameOf)].flatMap(([name, same]): Failure[] => {
+    const [race, timesUs] = [same[0], same.map(({ timeUs }) => timeUs)]
+    return race ? [{ type: 'race', outcome: 'data-race', ...occurrences(name, timesUs), race }] : []
   })
 }
 
 function nameOf({ accesses }: DataRace): string {
   const functions = new Set(accesses.flatMap(({ stack }) => stack[0]?.name ?? []))
   return [...functions].sort().join(' and ') || 'unknown functions'
-}
-
-function accessText({ kind, stack }: Access): string {
-  return stack.length === 0 ? `${kind} at an unknown place` : `${kind} at ${stackText(stack)}`
 }

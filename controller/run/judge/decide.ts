@@ -3,9 +3,9 @@ import { appendDamage, type CheckOptions, lostAppends, mapFocus } from 'porcupin
 import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
 import { isModelName, traitsOf } from 'porcupine-ts/models'
 import { countsOf } from '../../../results/store/counts.ts'
+import { anomalyFailure } from '../../../results/store/failure.ts'
 import { shownOperation } from '../../../results/store/operations.ts'
 import type { Anomaly } from '../../../results/store/outcome.ts'
-import { anomalyProblem } from '../../../results/store/problems.ts'
 import {
   decodeUndecided,
   type NamedModel,
@@ -61,10 +61,10 @@ function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: R
   }
   if (typeof found === 'object') {
     const { notes, others = [] } = found
-    const anomaly = anomalyOf(found, guarantee, recorded)
-    const further = others.map((each) => anomalyProblem(anomalyOf(each, guarantee, recorded), each.timesUs))
-    const problems = [anomalyProblem(anomaly, found.timesUs), ...further]
-    return { ...spent(), verdict: 'illegal', anomaly, problems, ...(notes && { notes }) }
+    const failures = [found, ...others].map((each) =>
+      anomalyFailure(anomalyOf(each, guarantee, recorded), each.timesUs),
+    )
+    return { ...spent(), verdict: 'illegal', failures, ...(notes && { notes }) }
   }
   // Without its final reads, such a history shows only that no rule is broken so far.
   if (isInterrupted && (check || (model && traitsOf(model.name).needsFinalReads)))

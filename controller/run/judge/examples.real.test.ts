@@ -2,6 +2,7 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { readRun } from '../../../results/store/load.ts'
 import { launch } from '../../tests/fixtures/launch.ts'
 
@@ -65,7 +66,7 @@ test.each([
   onTestFinished(() => rmSync(root, { recursive: true }))
   const cwd = join(import.meta.dirname, '../../..')
   const { stdout } = await launch(['simulate', '--root', root, ...flags.split(' ')], { cwd })
-  const { clues, why } = readRun(join(root, 'latest')).outcome!
+  const { clues, why } = outcomeJson(readRun(join(root, 'latest')).outcome!)
   expect(stdout).toMatch(shown)
   expect([why, clues?.sources]).toMatchObject([undefined, [source]])
 })

@@ -6,11 +6,11 @@
 
 import { originOf } from '../../../results/analysis/origin/origin.ts'
 import type { RunRecords } from '../../../results/analysis/records/records.ts'
-import { causeOfProblem } from '../../../results/findings/origins.ts'
+import { causeOfFailure } from '../../../results/findings/origins.ts'
 import { namesWithRole } from '../../../results/findings/relation.ts'
+import { type AnomalyFailure, withFaults } from '../../../results/store/failure.ts'
 import { suspectedFaults } from '../../../results/store/origin.ts'
 import type { Anomaly } from '../../../results/store/outcome.ts'
-import { namedSentence, type Problem, withFaults } from '../../../results/store/problems.ts'
 import type { Occurrence, Verdict } from './key-value.ts'
 
 /** The cause of so many of the earliest occurrences is looked for, and of as many that span the fewest faults. */
@@ -18,9 +18,8 @@ const mostCompared = 4
 
 export function withClearestExamples({ occurrencesOf, ...verdict }: Verdict, observed: RunRecords): Verdict {
   if (occurrencesOf === undefined || observed.events.length === 0) return verdict
-  const problems = (verdict.problems ?? []).map((each) => withClearestExample(each, occurrencesOf(each), observed))
-  const anomaly = problems[0]?.anomaly
-  return { ...verdict, ...(anomaly && { anomaly }), problems }
+  const failures = (verdict.failures ?? []).map((each) => withClearestExample(each, occurrencesOf(each), observed))
+  return { ...verdict, failures }
 }
 
 interface Reading {
@@ -36,10 +35,14 @@ interface Reading {
  * Stored findings and known issues depend on the name of the cause, so the new example must have the same one. It may add
  * the role of its node, if that was not observed in the given example.
  */
-function withClearestExample(problem: Problem, others: readonly Occurrence[], observed: RunRecords): Problem {
-  const { anomaly: given } = problem
-  if (given === undefined || others.length === 0) return problem
-  const read = (anomaly: Anomaly): Reading => readingOf({ ...problem, anomaly }, observed)
+function withClearestExample(
+  failure: AnomalyFailure,
+  others: readonly Occurrence[],
+  observed: RunRecords,
+): AnomalyFailure {
+  const { anomaly: given } = failure
+  if (others.length === 0) return failure
+  const read = (anomaly: Anomaly): Reading => readingOf({ ...failure, anomaly }, observed)
   const own = read(given)
   const fits = ({ cause }: Reading): boolean =>
     cause === own.cause || (own.lacksRole && namesWithRole(own.cause).includes(cause))
@@ -51,19 +54,19 @@ function withClearestExample(problem: Problem, others: readonly Occurrence[], ob
     .sort((a, b) => Number(a.cause === own.cause) - Number(b.cause === own.cause) || clearestFirst(a, b))
   const anomaly = best?.diagnose()
   const isAlike = anomaly?.class === given.class && anomaly !== undefined && (anomaly.confirmed || !given.confirmed)
-  return isAlike && fits(read(anomaly)) ? { ...problem, anomaly, cause: namedSentence(anomaly) } : problem
+  return isAlike && fits(read(anomaly)) ? { ...failure, anomaly } : failure
 }
 
 function clearestFirst(a: Reading, b: Reading): number {
   return a.suspects - b.suspects || a.timeUs - b.timeUs
 }
 
-function readingOf(problem: Problem, observed: RunRecords): Reading {
-  const origin = originOf(problem, observed)
+function readingOf(failure: AnomalyFailure, observed: RunRecords): Reading {
+  const origin = originOf(failure, observed)
   const loss = origin.facts.find((fact) => fact.type === 'loss')
-  const { core = [], mentioned } = problem.anomaly ?? {}
+  const { core, mentioned } = failure.anomaly
   const shown = core.filter((_each, at) => mentioned?.includes(at) ?? true)
-  const cause = causeOfProblem({ ...withFaults(problem, observed.faults), origin }).name
+  const cause = causeOfFailure({ ...withFaults(failure, observed.faults), origin }).name
   return {
     cause,
     lacksRole: origin.kind === 'outdated-node' && namesWithRole(cause).length > 0,

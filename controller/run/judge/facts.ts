@@ -8,10 +8,10 @@ import { systems } from '../../../cluster/systems/index.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import type { Inside, RunRecords } from '../../../results/analysis/records/records.ts'
 import { matchedOperations } from '../../../results/store/operations.ts'
+import type { DataRace } from '../../../results/store/outcome.ts'
 import { type Guarantee, guaranteeOf } from '../../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import { availabilityOf } from './availability.ts'
-import type { DataRace } from './data-races.ts'
 import { decide } from './decide.ts'
 import { measure } from './durations.ts'
 import { withClearestExamples } from './examples.ts'
@@ -100,7 +100,7 @@ export function factsOf(plan: Plan, workload: Workload, result: SessionResult, c
     liveness:
       kind && !isInterrupted
         ? livenessOf({ ...result, plan, changes, lagMs, endUs: mainEndUs(plan, result) }, kind)
-        : { problems: [], undecided: [], warnings: [] },
+        : { failures: [], undecided: [], warnings: [] },
   }
 }
 

@@ -7,12 +7,13 @@ import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { crashesIn } from '../../../cluster/interfaces/crashes.ts'
 import { type RunRow, readRow, readRows } from '../../../results/catalog/run-list.ts'
+import { writeOutcome } from '../../../results/headline/outcome-file.ts'
 import { writeReport } from '../../../results/html/write-report.ts'
 import { cleanRun } from '../../../results/store/clean.ts'
 import { endsWithinLine, lockDirectory, reasonOf } from '../../../results/store/disk.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
-import { DamagedRunError, files, readRun, writeOutcome } from '../../../results/store/store.ts'
+import { DamagedRunError, files, readRun } from '../../../results/store/store.ts'
 import { defineWorkload } from '../../../workloads/definition/workload.ts'
 import { workloadNamed } from '../../../workloads/index.ts'
 import { judge } from './judge.ts'
@@ -85,9 +86,13 @@ export function readJudged(dir: string): LoadedRun {
     throw new DamagedRunError(`${join(dir, files.outcome)} is damaged: a new report would say less than the stored one`)
   const { cause, state } = readRow(dirname(dir), basename(dir))
   if (state === 'damaged') throw new DamagedRunError(`${dir} is damaged: ${cause}`)
-  const { anomaly } = outcome ?? {}
-  if (!header || !outcome || !anomaly || anomaly.proof || anomaly.focus || anomaly.guarantee) return run
-  const { proof, core = [] } = decideKeyValue(header.model, history).anomaly ?? {}
+  const [failure] = outcome?.failures ?? []
+  if (!header || !outcome || !failure?.anomaly) return run
+  const { anomaly } = failure
+  if (anomaly.proof || anomaly.focus || anomaly.guarantee) return run
+  const { proof, core = [] } = decideKeyValue(header.model, history).failures?.[0]?.anomaly ?? {}
   const isSame = core.map(({ callUs }) => callUs).join() === anomaly.core.map(({ callUs }) => callUs).join()
-  return proof && isSame ? { ...run, outcome: { ...outcome, anomaly: { ...anomaly, proof } } } : run
+  if (!proof || !isSame) return run
+  const failures = outcome.failures.with(0, { ...failure, anomaly: { ...anomaly, proof } })
+  return { ...run, outcome: { ...outcome, failures } }
 }

@@ -5,6 +5,8 @@ import type { NodeStatus } from '../../../cluster/interfaces/system.ts'
 import { livenessCheckName } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Recovery } from '../../../nemesis/plan/plan.ts'
 import { headlineOf } from '../../../results/headline/headline.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
 import { workloads } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -34,7 +36,7 @@ const brokenInvariant: NonNullable<Conditions['audited']> = {
 }
 const notCaughtUp: Recovery = { servedMs: 40, behind: ['n2: applied 3 of 9'], boundMs: 15_000 }
 
-test('a run without problems is valid, and its cause describes what was proved', () => {
+test('a run without failures is valid, and its cause describes what was proved', () => {
   const status: NodeStatus = {
     node: 'n1',
     role: 'leader',
@@ -47,8 +49,7 @@ test('a run without problems is valid, and its cause describes what was proved',
   const { checker, ...outcome } = judge(plan, workloads.register, left({ nodes: [status] }), calm)
   expect(outcome).toEqual({
     outcome: 'valid',
-    problems: [],
-    traits: [],
+    failures: [],
     verdict: 'valid',
     cause:
       '60 operations succeeded on 6 keys of raft-kv (3 nodes), under 1 fault that took effect. The history shows that each key behaved as a single copy, in an order that respects real time',
@@ -78,7 +79,9 @@ test.each([
   const history = stamped([...stale(), ...again.flat()])
   const operation = { id: 0, process: 0, input: { f: 'read' } as const, output: undefined, call: 0, return: 1 }
   const alarm = { key: 'k0', operation, time: 1, isExact: true, init: { value: null, version: 0 }, operations: [] }
-  const { anomaly, notes } = judge(plan, workloads.register, left({ history, frozen: { alarm, timeUs: 2 } }))
+  const { anomaly, notes } = outcomeJson(
+    judge(plan, workloads.register, left({ history, frozen: { alarm, timeUs: 2 } })),
+  )
   expect(anomaly?.class).toBe(kind)
   expect(notes.some((note) => note.includes('may only have been stale'))).toBe(isNoted)
 })
@@ -163,7 +166,7 @@ test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditio
   ['Ctrl-C in the final phase', 'vacuous', 'interrupted before its final reads', { isInterrupted: true }],
 ])('%s: %s', (_title, outcome, cause, result, conditions = {}) => {
   const judged = judge(plan, workloads.register, left(result), { ...calm, ...conditions })
-  expect([judged.outcome, judged.cause]).toEqual([outcome, expect.stringContaining(cause)])
+  expect([judged.outcome, summaryText(judged)]).toEqual([outcome, expect.stringContaining(cause)])
   expect(judged.notes).toEqual([])
 })
 
@@ -172,8 +175,8 @@ test.each<[OutcomeName, Partial<SessionResult>]>([
   ['invariant', { isInterrupted: true }],
 ])('a broken invariant comes after what clients saw, and before inconclusive outcomes: %s', (outcome, result) => {
   const judged = judge(plan, workloads.register, left(result), { ...calm, audited: brokenInvariant })
-  expect(judged).toMatchObject({ outcome, ...brokenInvariant })
-  expect(judged.problems?.map(({ cause }) => cause).join()).toContain('n1 and n2 both became leader of term 1')
+  expect(outcomeJson(judged)).toMatchObject({ outcome, ...brokenInvariant })
+  expect(judged.failures.map(summaryText).join()).toContain('n1 and n2 both became leader of term 1')
 })
 
 test('a late tester gets a note only if it may have hidden an anomaly', () => {
@@ -190,7 +193,7 @@ test('crashes of one kind are reported once, and the title counts them', () => {
     crash('n3', 'exit 2 at 3003'),
     crash('n2', 'SIGSEGV'),
   ]
-  expect(judge(plan, workloads.register, left({ crashes }))).toMatchObject({
+  expect(outcomeJson(judge(plan, workloads.register, left({ crashes })))).toMatchObject({
     title: 'Node crash: n1, n3 (3 crashes)',
     cause: 'n1, n3 exited unexpectedly, 3 times in all (exit 2 at 1001)',
     problems: [{ count: 3 }, { type: 'crash', cause: 'n2 exited unexpectedly (SIGSEGV)', count: 1 }],
@@ -242,7 +245,9 @@ describe('a node that never came back is not valid', () => {
     ['all nodes run, and none serves', true, notServed, [], 'stuck: 15 s after the last fault, no node answered'],
   ])('%s', (_title, isByCommand, recovery, events, expected) => {
     const absent = { nodes: ['n2'], isByCommand }
-    const { outcome, cause } = judge(plan, workloads.register, left({ events, recovery: { ...recovery, absent } }))
+    const { outcome, cause } = outcomeJson(
+      judge(plan, workloads.register, left({ events, recovery: { ...recovery, absent } })),
+    )
     expect(`${outcome}: ${cause}`).toContain(expected)
   })
 })
@@ -252,7 +257,9 @@ test.each([
   ['an absent node', { ...back, absent: { nodes: ['n2'], isByCommand: false } }],
 ])('a run without faults and with %s names no last fault', (_title, recovery) => {
   for (const evidence of [[], [{ planned: effective.planned }]])
-    expect(judge(plan, workloads.register, left({ evidence, recovery })).cause).toContain('15 s after the main phase')
+    expect(summaryText(judge(plan, workloads.register, left({ evidence, recovery })))).toContain(
+      '15 s after the main phase',
+    )
 })
 
 test.each([
@@ -337,7 +344,7 @@ test('a run is valid if each kind of fault took effect at least once', () => {
   expect([judged.outcome, judged.faults]).toEqual(['valid', { planned: 3, begun: 3, tookEffect: 2 }])
 })
 
-describe('if a run has several problems', () => {
+describe('if a run has several failures', () => {
   const wrongs: [OutcomeName, Partial<SessionResult>, Partial<Conditions>][] = [
     ['illegal', { history: stale() }, {}],
     ['node-crash', { crashes: [crash('n1', 'exit 70')] }, {}],
@@ -353,7 +360,7 @@ describe('if a run has several problems', () => {
   })
 
   test.each(wrongs.slice(0, -1).map(([name], at) => [name, at] as const))(
-    '%s is the outcome, and less severe reasons are problems or notes',
+    '%s is the outcome, and less severe reasons are failures or notes',
     (name, at) => {
       // A history is illegal or undecided, never both.
       const below = wrongs.slice(at).filter(([other]) => name !== 'illegal' || other !== 'unknown')
@@ -364,7 +371,7 @@ describe('if a run has several problems', () => {
       const names = below.map(([other]) => other)
       const isOfSystem = (other: string) => ['illegal', 'node-crash', 'stuck'].includes(other)
       expect(judged.outcome).toBe(name)
-      expect((judged.problems ?? []).map(({ outcome }) => outcome)).toEqual(names.filter(isOfSystem))
+      expect((judged.failures ?? []).map(({ outcome }) => outcome)).toEqual(names.filter(isOfSystem))
       // A proved failure needs no note about a fault without effect.
       const isNoted = (other: string) => !isOfSystem(other) && !(other === 'vacuous' && isOfSystem(name))
       expect(lesser).toEqual(names.slice(1).filter(isNoted))
@@ -381,11 +388,11 @@ test('an interrupted run with an anomaly is illegal', () => {
   )
   expect(judged.outcome).toBe('illegal')
   expect(judged.notes[0]).toContain('the run was interrupted')
-  expect(judged.anomaly).toMatchObject({ key: 'k0', confirmed: true })
+  expect(outcomeJson(judged).anomaly).toMatchObject({ key: 'k0', confirmed: true })
 })
 
 test('an anomaly has a class, a sentence, a core, and the weaker models that the key satisfies', () => {
-  const { anomaly, cause } = judge(plan, workloads.register, left({ history: stale() }), calm)
+  const { anomaly, cause } = outcomeJson(judge(plan, workloads.register, left({ history: stale() }), calm))
   expect(anomaly).toMatchObject({
     class: 'stale read',
     sentence:
@@ -404,8 +411,8 @@ test('an anomaly has a class, a sentence, a core, and the weaker models that the
 test('an outcome says what was known about the nodes only if the events of the system are known', () => {
   const result = left({ history: stale().map((event) => ({ ...event, node: 'n1' })), evidence: [] })
   const events = [{ timeUs: 0, type: 'node-ready', node: 'n2' }] as const
-  expect(judge(plan, workloads.register, { ...result, events }, calm).why).toBe('The run had no faults.')
-  expect(judge(plan, workloads.register, result, calm).why).toBeUndefined()
+  expect(outcomeJson(judge(plan, workloads.register, { ...result, events }, calm)).why).toBe('The run had no faults.')
+  expect(outcomeJson(judge(plan, workloads.register, result, calm)).why).toBeUndefined()
 })
 
 test('an anomaly before any fault points to check-system, if the system has a definition file', () => {
@@ -432,7 +439,7 @@ test('the nodes of the operations are explained that the sentence is about', () 
     { timeUs: 0, type: 'node-ready', node: 'n1' },
     { timeUs: 1500, type: 'node-paused', node: 'n1' },
   ] as const
-  const { anomaly, why } = judge(plan, workloads.register, left({ history: stamped(lost), events }), calm)
+  const { anomaly, why } = outcomeJson(judge(plan, workloads.register, left({ history: stamped(lost), events }), calm))
   expect(anomaly).toMatchObject({ class: 'lost acknowledged write', mentioned: [1, 2] })
   expect(anomaly?.focus).toEqual({ wrong: 2, flaw: 'outdated', value: 5, found: null, source: 1 })
   expect(anomaly?.proof?.at(-1)).toMatchObject({ op: 2, text: 'expected 5, got absent' })
@@ -446,8 +453,14 @@ test('an anomaly with a name is preferred to one that has none', () => {
   const cas = { process: 1, f: 'cas', key: 'k9', value: [null, 1] }
   const refused = [{ ...cas, type: 'invoke' } as const, { ...cas, type: 'ok', output: { swapped: false } } as const]
   const judged = (history: HistoryEvent[]) => judge(plan, workloads.register, left({ history: stamped(history) }), calm)
-  expect(judged([...served(60), ...stamped(refused)]).anomaly).toMatchObject({ key: 'k9', class: 'no order' })
-  expect(judged([...stale(), ...stamped(refused)]).anomaly).toMatchObject({ key: 'k0', class: 'stale read' })
+  expect(outcomeJson(judged([...served(60), ...stamped(refused)])).anomaly).toMatchObject({
+    key: 'k9',
+    class: 'no order',
+  })
+  expect(outcomeJson(judged([...stale(), ...stamped(refused)])).anomaly).toMatchObject({
+    key: 'k0',
+    class: 'stale read',
+  })
 })
 
 test('a key that lost an append is named rather than one with a stale read, after the size of the damage', () => {
@@ -464,7 +477,7 @@ test('a key that lost an append is named rather than one with a stale read, afte
       { ...op, type: 'ok', output: f === 'read' ? { value } : {} },
     ]
   })
-  const { anomaly, cause } = judge(plan, workloads.append, left({ history: stamped(history) }), calm)
+  const { anomaly, cause } = outcomeJson(judge(plan, workloads.append, left({ history: stamped(history) }), calm))
   expect(anomaly).toMatchObject({ key: 'k1', class: 'lost acknowledged write', confirmed: true })
   expect(cause).toBe(
     'lost acknowledged write, 1 of 4 acknowledged appends (25 %): c0 got the acknowledgement of an append of "1 " to k1 at 0.001 s. No later read contains it.',
@@ -474,17 +487,19 @@ test('a key that lost an append is named rather than one with a stale read, afte
 test.each([{ maxConfigurations: 0 }, { timeLimitMs: 0 }])(
   'an undecided history (%o) is unknown, with advice for each key',
   (limits) => {
-    const { outcome, undecided, cause } = judge(plan, workloads.register, left({ history: served(60, 10) }), {
-      ...calm,
-      limits,
-    })
+    const { outcome, undecided, cause } = outcomeJson(
+      judge(plan, workloads.register, left({ history: served(60, 10) }), {
+        ...calm,
+        limits,
+      }),
+    )
     expect(outcome).toBe('unknown')
     expect(undecided?.map(({ key }) => key)).toEqual(['k0', 'k1', 'k2'])
     expect(cause).toContain('. Undecided on key k0: ')
   },
 )
 
-/** Returns a result without problems, except for the given fields. */
+/** Returns a result without failures, except for the given fields. */
 function left(wrong: Partial<SessionResult>): SessionResult {
   return {
     history: events,
@@ -573,7 +588,7 @@ test.each<[OutcomeName, Partial<SessionResult>]>([
   ['valid', {}],
 ])('after an error of an overlay, a run is %s and has no problem of the store (%#)', (outcome, result) => {
   const judged = judge(plan, workloads.register, left({ ...result, writeError: { kind: 'overlay', message: 'EXDEV' } }))
-  expect(judged).toMatchObject({ outcome, problems: [] })
+  expect(judged).toMatchObject({ outcome, failures: [] })
   expect(headlineOf(judged).title.includes('overlay')).toBe(outcome === 'harness')
 })
 
@@ -594,7 +609,7 @@ test.each<[OutcomeName, isStray: boolean, Partial<SessionResult>]>([
 ])('a run is %s after a failed write that was stray: %s (%#)', (outcome, isStray, result) => {
   const hit = { timeUs: 1, type: 'disk-hit', node: 'n1', effect: 'enospc', file: 'db', call: 'write' } as const
   const judged = judge(plan, workloads.register, left({ ...result, events: [{ ...hit, ...(isStray && { isStray }) }] }))
-  expect([judged.outcome, judged.problems.length > 0]).toEqual([outcome, !isStray])
+  expect([judged.outcome, judged.failures.length > 0]).toEqual([outcome, !isStray])
 })
 
 test('a failure that showed before a stray hit stands', () => {
@@ -608,6 +623,6 @@ test.each<Partial<SessionResult>>([{}, { crashes: [crash('n1', 'exit 1')] }, { h
   (result) => {
     const writeError = { kind: 'write', message: 'n1 tried to write' } as const
     const judged = judge(plan, workloads.register, left({ ...result, writeError }))
-    expect(judged).toMatchObject({ outcome: 'harness', problems: [], setupError: writeError })
+    expect(judged).toMatchObject({ outcome: 'harness', failures: [], setupError: writeError })
   },
 )

@@ -1,5 +1,3 @@
-/** Decides the outcome of a run. `facts.ts` analyses the run, and `checks.ts` ranks what is wrong with it. */
-import type { AuditResult } from '../../../cluster/interfaces/system.ts'
 import { effectsText, noDataText } from '../../../nemesis/faults/node-faults.ts'
 import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type Plan, tookEffect } from '../../../nemesis/plan/plan.ts'
@@ -9,15 +7,15 @@ import { timedOutPlays } from '../../../results/analysis/coverage/timed-out-play
 import { originOf } from '../../../results/analysis/origin/origin.ts'
 import { moment, plural } from '../../../results/format/figures.ts'
 import { warningText } from '../../../results/headline/headline.ts'
-import { explain } from '../../../results/headline/why.ts'
+import { summaryText } from '../../../results/headline/words.ts'
+import { type Failure, withFaults, withUniqueIds } from '../../../results/store/failure.ts'
 import { faultCounts } from '../../../results/store/fault-counts.ts'
-import { hasNotBegun, type Outcome } from '../../../results/store/outcome.ts'
-import { isProblem, type Problem, type Reason, withFaults } from '../../../results/store/problems.ts'
+import { hasNotBegun, type Outcome, type Reason } from '../../../results/store/outcome.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
-import { reasonsOf } from './checks.ts'
+import { isOfSystem, type Objection, reasonsOf } from './checks.ts'
 import { expectedCrashes } from './crashes.ts'
 import { type Conditions, type Facts, factsOf } from './facts.ts'
-import { explainFailedTrial } from './first-election.ts'
+import { originOfFailedTrial } from './first-election.ts'
 import type { Verdict } from './key-value.ts'
 import { failoverOf } from './liveness/failover.ts'
 import { maelstromNotes } from './maelstrom-notes.ts'
@@ -39,23 +37,22 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   return withAlarm(outcomeOf(facts, reasonsOf(facts)), result, conditions.kept ?? '')
 }
 
-function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
+function outcomeOf(facts: Facts, reasons: readonly Objection[]): Outcome {
   const { audited, changes, conditions, decided, guarantee, liveness, plan, result } = facts
   const {
     problem: _problem,
     reason: _reason,
     isVacuous: _isVacuous,
     notes: _notes,
-    problems: anomalies = [],
+    failures: _failures,
     ...verdict
   } = decided
   const { events, evidence, livenessResults, isInterrupted, repetitions } = result
   const { durations } = facts.measured
   const { rules } = conditions
   const [worst] = reasons
-  const problems = withOrigins(reasons.filter(isProblem), facts)
+  const failures = withUniqueIds(withOrigins(reasons.filter(isOfSystem), facts))
   const outcome = worst?.outcome ?? 'valid'
-  const [headline] = worst !== undefined && isProblem(worst) ? problems : []
   // Only a black box has a baseline. The faults of the built-in store fit its timeouts.
   const absences = livenessResults?.flatMap((each) => each.absences) ?? []
   const failover = result.baseline && failoverOf({ changes, evidence, events, absences, nodes: plan.system.nodes })
@@ -70,23 +67,20 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
   // The audit has recognized no append because there was none, so its advice on fields would mislead.
   const isLeaderless = result.startError !== undefined && rules?.messages?.leaderlessVotingMs !== undefined
   const tolerated = expectedCrashes(events).flatMap(({ name, symptoms }) => [name, ...symptoms])
-  const payloadNeed = headline && payloadNeedOf(plan, headline, result.payloads)
+  const cause = (): string => `${validCause(plan, verdict, result)}. The history shows that ${guarantee.text}`
+  // Faults depose leaders, so it says little that one is elected again and again.
+  const readings = audited.readings?.filter(({ name }) => name !== 'flapping-leader') ?? []
   return {
     ...verdict,
-    ...(headline?.anomaly && anomalies.length === 0 && { anomaly: headline.anomaly }),
-    ...withoutFlapping(audited),
-    outcome,
-    ...(worst?.title && { title: worst.title }),
-    ...(worst?.isOfIdleFault && { isOfIdleFault: true }),
-    cause: worst?.cause ?? `${validCause(plan, verdict, result)}. The history shows that ${guarantee.text}`,
-    problems,
-    ...(warnings.length > 0 && { warnings }),
+    ...(worst === undefined
+      ? { outcome: 'valid', cause: cause(), ...(warnings.length > 0 && { warnings }) }
+      : decidedBy(worst, facts)),
+    failures: failures.map((failure, at) => {
+      const payloadNeed = at === 0 && failure.outcome === outcome && payloadNeedOf(plan, failure, result.payloads)
+      return payloadNeed ? { ...failure, payloadNeed } : failure
+    }),
+    ...(readings.length > 0 && { readings }),
     ...(tolerated.length > 0 && { expectedCrashes: tolerated }),
-    traits: [],
-    ...(headline && explain(headline)),
-    ...(payloadNeed && { payloadNeed }),
-    ...(worst?.setupError?.kind === 'trial' && explainFailedTrial(facts)),
-    ...(worst?.setupError && { setupError: worst.setupError }),
     ...(facts.misread && { misreadResponses: suspectsIn(facts.misread.splits).length }),
     ...(isInterrupted && { isInterrupted }),
     ...(result.openWaitMs !== undefined && { openWaitMs: result.openWaitMs }),
@@ -108,11 +102,16 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
     ...(durations.length > 0 && { durations }),
     nodes: result.nodes,
     faults: faultCounts(evidence),
-    notes: [...allNotes(facts, reasons, problems), ...missedAims],
+    notes: [...allNotes(facts, reasons, failures), ...missedAims],
   }
 }
 
-function withOrigins(problems: readonly Problem[], { conditions, outside, plan, result }: Facts): Problem[] {
+function decidedBy(worst: Objection, facts: Facts): Reason | Pick<Failure, 'outcome'> {
+  if (isOfSystem(worst)) return { outcome: worst.outcome }
+  return { ...worst, ...(worst.setupError?.kind === 'trial' && originOfFailedTrial(facts)) }
+}
+
+function withOrigins(failures: readonly Failure[], { conditions, outside, plan, result }: Facts): Failure[] {
   const { begunScenarios, evidence } = result
   // A killed controller leaves no record of when its faults began.
   const areFaultsKnown = evidence.length === 0 || result.events.length > 0
@@ -120,37 +119,37 @@ function withOrigins(problems: readonly Problem[], { conditions, outside, plan, 
     ...outside,
     ...conditions.inside,
   }
-  const withTest = (problem: Problem): Problem => {
-    const test = begunScenarios && exposingTest(plan, begunScenarios, problem)
-    return test ? { ...problem, test } : problem
+  const withTest = (failure: Failure): Failure => {
+    const test = begunScenarios && exposingTest(plan, begunScenarios, failure)
+    return test ? { ...failure, test } : failure
   }
   // The cause of a data race is in its two stacks, and not in the state of the cluster.
-  const hasOrigin = ({ type }: Problem): boolean => type !== 'race' && result.events.length > 0
-  return problems
+  const hasOrigin = ({ type }: Failure): boolean => type !== 'race' && result.events.length > 0
+  return failures
     .map(withTest)
     .map((each) => (areFaultsKnown ? withFaults(each, evidence) : each))
     .map((each) => (hasOrigin(each) ? { ...each, origin: originOf(each, observed) } : each))
 }
 
-function allNotes(facts: Facts, reasons: readonly Reason[], problems: readonly Problem[]): string[] {
+function allNotes(facts: Facts, reasons: readonly Objection[], failures: readonly Failure[]): string[] {
   const { available, conditions, decided, liveness, plan, result } = facts
   const { counts, notes = [], verdict } = decided
   const [worst] = reasons
   const outcome = worst?.outcome ?? 'valid'
-  const hasFailed = worst !== undefined && isProblem(worst)
+  const hasFailed = worst !== undefined && isOfSystem(worst)
   return [
-    ...(facts.misread ? [] : misreadNotes(plan, problems)),
+    ...(facts.misread ? [] : misreadNotes(plan, failures)),
     ...notes,
-    ...payloadNotes(plan, problems, result.payloads),
+    ...payloadNotes(plan, failures, result.payloads),
     ...progressNotes(result),
     ...(outcome === 'valid' && lacksData(result) ? [noDataText] : []),
     // Only a valid run has warnings, but an exempt stall may be the reason why a run proves nothing.
     ...(outcome === 'vacuous' ? liveness.warnings.filter(({ kind }) => kind === 'no-progress').map(warningText) : []),
     ...shortenedNotes(result, plan),
-    ...(problems.length > 0 ? [...undoneNameNotes(problems, result.events), ...segmentNotes(plan, problems)] : []),
+    ...(failures.length > 0 ? [...undoneNameNotes(failures, result.events), ...segmentNotes(plan, failures)] : []),
     ...reasons
       .slice(1)
-      .filter((each) => !isProblem(each))
+      .filter((each): each is Reason => !isOfSystem(each))
       // A failure can end a run before its faults take effect. It is proved all the same.
       .filter((each) => !hasFailed || !each.isOfIdleFault)
       // A run with a proven failure is not vacuous, so these notes do not say so.
@@ -168,12 +167,6 @@ function allNotes(facts: Facts, reasons: readonly Reason[], problems: readonly P
 /** Whether no power cut has met data. A single one may only have come before a node's first write. */
 function lacksData({ evidence }: SessionResult): boolean {
   return evidence.some(({ hasNoData }) => hasNoData) && !effectiveKinds(evidence).includes('power')
-}
-
-/** Faults depose leaders, so it says little that one is elected again and again. */
-function withoutFlapping({ readings = [], ...rest }: AuditResult): AuditResult {
-  const kept = readings.filter(({ name }) => name !== 'flapping-leader')
-  return kept.length === 0 ? rest : { ...rest, readings: kept }
 }
 
 function validCause(plan: Plan, { counts }: Omit<Verdict, 'problem'>, result: SessionResult): string {
@@ -205,16 +198,16 @@ function withAlarm(outcome: Outcome, { frozen }: SessionResult, kept: string): O
   const note =
     `--fail-fast: the history became illegal${where} at ${moment(alarm.time)}, and all nodes were frozen at ` +
     `${moment(timeUs)}${kept}`
-  const isLost = judged.anomaly?.class === 'lost acknowledged write'
+  const isLost = judged.failures[0]?.name === 'lost acknowledged write'
   const notes = [note, ...(isLost ? [unprovenLossNote] : []), ...judged.notes]
   if (judged.verdict !== 'valid') return { ...judged, notes }
   const cause = `the monitor reported a violation${where} at ${moment(alarm.time)}, but the history is linearizable`
-  const { setupError: _replaced, warnings: _ofValid, ...others } = judged
+  const { setupError: _replaced, origin: _origin, warnings: _ofValid, ...others } = judged
   return {
     ...others,
     outcome: 'harness',
     title: 'Bug in faultline',
     cause,
-    notes: judged.problems.length > 0 ? notes : [`also ${judged.outcome}: ${judged.cause}`, ...notes],
+    notes: judged.failures.length > 0 ? notes : [`also ${judged.outcome}: ${summaryText(judged)}`, ...notes],
   }
 }

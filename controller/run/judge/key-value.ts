@@ -4,14 +4,14 @@ import { adviseUnknown, type CheckOptions, type Examination, examine, focusIn, u
 import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
 import { focusedProof } from 'porcupine-ts/visualize'
 import { countsOf } from '../../../results/store/counts.ts'
+import { type AnomalyFailure, anomalyFailure } from '../../../results/store/failure.ts'
 import { matchedOperations, type ShownOperation, shownOperation } from '../../../results/store/operations.ts'
 import type { Anomaly, Outcome } from '../../../results/store/outcome.ts'
-import { anomalyProblem, type Problem } from '../../../results/store/problems.ts'
 import { runLimits } from '../../../workloads/checking/model.ts'
 
 /** The checker's part of an outcome. */
-export type Verdict = Pick<Outcome, 'verdict' | 'anomaly' | 'undecided' | 'checker' | 'counts'> & {
-  readonly problems?: readonly Problem[]
+export type Verdict = Pick<Outcome, 'verdict' | 'undecided' | 'checker' | 'counts'> & {
+  readonly failures?: readonly AnomalyFailure[]
   /** The reason if the history could not be checked. */
   readonly problem?: string
   /** Why the check of a workload has not decided. */
@@ -20,8 +20,8 @@ export type Verdict = Pick<Outcome, 'verdict' | 'anomaly' | 'undecided' | 'check
   readonly isVacuous?: boolean
   /** What else the check has to say, such as what it did not examine. */
   readonly notes?: readonly string[]
-  /** The other occurrences of a problem, the earliest first. */
-  readonly occurrencesOf?: (problem: Problem) => readonly Occurrence[]
+  /** The other occurrences of a failure, the earliest first. */
+  readonly occurrencesOf?: (failure: AnomalyFailure) => readonly Occurrence[]
 }
 
 export interface Occurrence {
@@ -47,16 +47,15 @@ export function decideKeyValue(
       { limits, recorded, listsOccurrences: true },
     )
     const ms = performance.now() - startMs - spent.explainMs
-    const problems = anomalies.map((each) => anomalyProblem(anomalyOf(each, recorded), each.times))
+    const failures = anomalies.map((each) => anomalyFailure(anomalyOf(each, recorded), each.times))
     const note = unexaminedNote(spent.unexamined)
-    const anomaly = problems[0]?.anomaly
-    const occurrencesOf = (problem: Problem): Occurrence[] =>
-      occurrencesIn(anomalies[problems.indexOf(problem)], recorded)
+    const occurrencesOf = (failure: AnomalyFailure): Occurrence[] =>
+      occurrencesIn(anomalies[failures.indexOf(failure)], recorded)
     return {
       counts,
       verdict,
       checker: { configurations: spent.explored, ms, partitions: spent.partitionCount },
-      ...(anomaly && { anomaly, problems, occurrencesOf }),
+      ...(failures.length > 0 && { failures, occurrencesOf }),
       ...(note !== undefined && { notes: [note] }),
       ...(verdict === 'unknown' && { undecided: undecided.map(adviseUnknown) }),
     }

@@ -1,5 +1,6 @@
 import type { HistoryEvent, Json } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { workloads } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { watcherIfAny } from '../session/watcher.ts'
@@ -37,17 +38,17 @@ test.each<[string, Json, boolean, string, string]>([
   ['has a hole, but no final polls', withHole, true, 'illegal', 'skipped entry, 1 of 60'],
   ['has a malformed result', [[0.5, 100]], false, 'harness', 'poll needs entries of a position'],
 ])('a run of a log that %s has its outcome', (_, polled, isInterrupted, outcome, cause) => {
-  expect(judged(polled, isInterrupted)).toMatchObject({ outcome, cause: expect.stringContaining(cause) })
+  expect(outcomeJson(judged(polled, isInterrupted))).toMatchObject({ outcome, cause: expect.stringContaining(cause) })
 })
 
 test('the outcome has the two operations of its anomaly, and a problem for each further kind', () => {
-  const { anomaly, problems } = judged(withHole.toReversed())
+  const { anomaly, problems: failures } = outcomeJson(judged(withHole.toReversed()))
   expect(anomaly).toMatchObject({ class: 'lost write', key: 'k' })
   expect(anomaly?.core.map(({ text }) => text)).toEqual([
     'send k 107 -> position 7',
     'poll k from 0 -> [59,159] [58,158] [57,157] … [1,101] [0,100] (59 entries)',
   ])
-  expect(problems?.map(({ name }) => name)).toEqual(['lost write', 'reordered entries'])
+  expect(failures?.map(({ name }) => name)).toEqual(['lost write', 'reordered entries'])
 })
 
 test.each<[string, Json, unknown]>([

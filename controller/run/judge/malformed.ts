@@ -1,13 +1,13 @@
 /** Reports the responses whose result had the wrong type, although the same operation had worked before. */
 import type { Matched } from 'porcupine-ts/formats'
 import { moment } from '../../../results/format/figures.ts'
+import { anomalyFailure, type Failure } from '../../../results/store/failure.ts'
 import { describeRequest, shownOperation } from '../../../results/store/operations.ts'
-import { anomalyProblem, type Problem } from '../../../results/store/problems.ts'
 import { shownResponse } from './responses.ts'
 import type { SessionResult } from './session-result.ts'
 
 /** The history has no result for these operations, so the checker cannot find them. */
-export function malformedProblem({ responses }: SessionResult, recorded: readonly Matched[]): Problem | undefined {
+export function malformedFailure({ responses }: SessionResult, recorded: readonly Matched[]): Failure | undefined {
   const { first, timesUs } = responses?.malformed ?? {}
   const operation = first && recorded.find(({ completion }) => completion?.index === first.completion.index)
   if (first === undefined || operation === undefined) return undefined
@@ -16,7 +16,7 @@ export function malformedProblem({ responses }: SessionResult, recorded: readonl
   const text = first.response.texts?.at(-1)
   const request = describeRequest(operation.invocation)
   const quote = text === undefined ? '' : ` The response was: ${shownResponse(text)}`
-  return anomalyProblem(
+  return anomalyFailure(
     {
       key,
       class: 'malformed response',

@@ -1,9 +1,10 @@
 /** Quotes the responses that a definition seems to misread, and words the lines that it lacks. */
+
 import { advice, operationOf } from '../../../cluster/definitions/clients/advice.ts'
 import type { Written } from '../../../cluster/interfaces/system-kind.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { shownOperation } from '../../../results/store/operations.ts'
-import type { Reason } from '../../../results/store/problems.ts'
+import type { Reason } from '../../../results/store/outcome.ts'
 import type { Responses } from '../../../workloads/clients/responses.ts'
 import { hasMarks, kindOf, type Mark } from './misread/kinds.ts'
 import { type Misread, type Split, suspectsIn } from './misread/misread.ts'

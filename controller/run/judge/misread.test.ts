@@ -5,6 +5,8 @@ import { addSecret } from '../../../cluster/base/secrets.ts'
 import { conditionsOf } from '../../../cluster/definitions/clients/conditions.ts'
 import type { Received } from '../../../cluster/interfaces/operation.ts'
 import type { Written } from '../../../cluster/interfaces/system-kind.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import { Responses } from '../../../workloads/clients/responses.ts'
 import { workloadNamed } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -92,8 +94,9 @@ test.each<[string, Partial<Store>, string]>([
   ['increments', { workload: 'counter' }, '{ $body: OK }'],
 ])('a misread refusal is no anomaly, and the advice makes the store pass: %s', (_, given, line) => {
   const store = { ...refusing, ...given }
-  const { cause, ...outcome } = run(store)
-  expect(outcome).toMatchObject({ outcome: 'harness', verdict: 'unknown', problems: [] })
+  const outcome = run(store)
+  const cause = summaryText(outcome)
+  expect(outcome).toMatchObject({ outcome: 'harness', verdict: 'unknown', failures: [] })
   expect(cause).toContain(line)
   const lines = [...cause.matchAll(/operations\.(\w+) this line:\n(.*)/g)].map(([, f, text]) => [f, parse(text!)])
   const advised = run(store, Object.fromEntries(lines))
@@ -132,19 +135,19 @@ test.each<[string, Store]>([
 })
 
 test('beside refusals, only the real loss is reported, with the advice as a note', () => {
-  const { notes, outcome, problems } = run({ ...refusing, lostAt: 58 })
-  expect([outcome, problems.map(({ count }) => count)]).toEqual(['illegal', [1]])
-  expect(problems[0]?.cause).toContain('58')
+  const { notes, outcome, failures } = run({ ...refusing, lostAt: 58 })
+  expect([outcome, failures.map(({ count }) => count)]).toEqual(['illegal', [1]])
+  expect(summaryText(failures[0]!)).toContain('58')
   expect(notes.join()).toContain('ok: { $body: OK }')
 })
 
 test('a definition in TypeScript gets advice for its function', () => {
-  expect(run(refusing, {}, 'TypeScript').cause).toContain('operations.write must throw an error unless')
+  expect(summaryText(run(refusing, {}, 'TypeScript'))).toContain('operations.write must throw an error unless')
 })
 
 test.each(['correct-horse', 'horse:staple'])('the advice has no part of the secret %s', (secret) => {
   addSecret(secret, '{env.TOKEN}')
-  const { cause } = run({ ...refusing, done: () => `OK ${secret}` })
+  const { cause } = outcomeJson(run({ ...refusing, done: () => `OK ${secret}` }))
   expect(cause).toContain('/^OK')
   expect(cause).not.toContain('horse')
 })

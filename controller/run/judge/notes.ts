@@ -11,9 +11,9 @@ import { baselineNotes, isFollowersRefusal, unservedNote } from '../../../nemesi
 import { unclearNotes } from '../../../nemesis/recovery/refusals.ts'
 import { moment, plural } from '../../../results/format/figures.ts'
 import { quoted } from '../../../results/format/shell.ts'
+import type { Failure } from '../../../results/store/failure.ts'
+import { isAboutLiveness } from '../../../results/store/failure.ts'
 import { noticeableLagMs } from '../../../results/store/outcome.ts'
-import type { Problem } from '../../../results/store/problems.ts'
-import { isAboutLiveness } from '../../../results/store/problems.ts'
 import { contactIn } from '../../../workloads/clients/responses.ts'
 import { expectedCrashNotes } from './crashes.ts'
 import { electionsIn } from './liveness/failover.ts'
@@ -24,11 +24,11 @@ const untestedWriteNote =
   'only reads have shown the recovery, because the clients did not go on writing at the leader, or at every node'
 
 /** Loopback rarely splits or merges segments, so such a failure may look impossible. */
-export function segmentNotes({ world }: Plan, problems: readonly Problem[]): string[] {
+export function segmentNotes({ world }: Plan, failures: readonly Failure[]): string[] {
   // A broken rule, a storm and a wrong result have their own evidence.
-  const isUnexplained = ({ name, outcome }: Problem): boolean =>
+  const isUnexplained = ({ name, outcome }: Failure): boolean =>
     outcome === 'node-crash' || outcome === 'stuck' || name === 'damaged value' || isAboutLiveness(name)
-  if (!problems.some(isUnexplained) || problems.some(({ type }) => type === 'rule')) return []
+  if (!failures.some(isUnexplained) || failures.some(({ type }) => type === 'rule')) return []
   const how = [...(world?.splitsSegments ? ['split'] : []), ...(world?.mergesSegments ? ['merged'] : [])]
   if (how.length === 0) return []
   return [
@@ -75,9 +75,9 @@ function nonVoterNotes({ events }: SessionResult): string[] {
 }
 
 /** A definition that takes a refusal for a success makes a correct system look illegal, and needs no fault for that. */
-export function misreadNotes({ system, workload }: Plan, problems: readonly Problem[]): string[] {
-  const isEarly = ({ isAfterFault, type }: Problem): boolean => type === 'anomaly' && isAfterFault === false
-  if (!isDefinitionFile(system.name) || !problems.some(isEarly)) return []
+export function misreadNotes({ system, workload }: Plan, failures: readonly Failure[]): string[] {
+  const isEarly = ({ isAfterFault, type }: Failure): boolean => type === 'anomaly' && isAfterFault === false
+  if (!isDefinitionFile(system.name) || !failures.some(isEarly)) return []
   return [
     `an anomaly showed before any fault, so the definition may misread a response. To test that, run: npx faultline check-system ${quoted(system.name)} --workload ${quoted(workload.name)}`,
   ]

@@ -7,9 +7,9 @@ import { type Plan, payloadsOf } from '../../../nemesis/plan/plan.ts'
 import { writtenBy } from '../../../results/analysis/records/values.ts'
 import { count, moment, plural } from '../../../results/format/figures.ts'
 import { fatalText } from '../../../results/headline/payloads.ts'
+import { anomalyFailure, type Failure } from '../../../results/store/failure.ts'
 import { shownOperation } from '../../../results/store/operations.ts'
 import type { PayloadNeed } from '../../../results/store/payload-need.ts'
-import { anomalyProblem, type Problem } from '../../../results/store/problems.ts'
 import { payloadGap } from '../../../results/text/payload-gap.ts'
 import type { PayloadFacts } from '../../../workloads/payloads/wrapper.ts'
 import type { Verdict } from './key-value.ts'
@@ -42,15 +42,15 @@ export function withDamagedValues(verdict: Verdict, recorded: readonly Matched[]
     confirmed: false,
   }
   const calls = new Set(reads.map((each) => `${each.shown.process} ${each.shown.callUs}`))
-  const others = (verdict.problems ?? []).filter(
-    (problem) => !problem.anomaly?.core.some(({ callUs, process }) => calls.has(`${process} ${callUs}`)),
+  const others = (verdict.failures ?? []).filter(
+    (failure) => !failure.anomaly.core.some(({ callUs, process }) => calls.has(`${process} ${callUs}`)),
   )
   const timesUs = reads.map((each) => each.timeUs)
-  return { ...verdict, verdict: 'illegal', anomaly, problems: [anomalyProblem(anomaly, timesUs), ...others] }
+  return { ...verdict, verdict: 'illegal', failures: [anomalyFailure(anomaly, timesUs), ...others] }
 }
 
 /** What a failed run alone shows. Only a definition can limit payloads, and the built-in stores take all of them. */
-export function payloadNeedOf(plan: Plan, { anomaly }: Problem, facts?: PayloadFacts): PayloadNeed | undefined {
+export function payloadNeedOf(plan: Plan, { anomaly }: Failure, facts?: PayloadFacts): PayloadNeed | undefined {
   const written = payloadsOf(plan)
   const definition = plan.system.name
   if (written === undefined || !isDefinitionFile(definition)) return undefined
@@ -62,15 +62,15 @@ export function payloadNeedOf(plan: Plan, { anomaly }: Problem, facts?: PayloadF
   return { definition, written: { ...written, ...(limit && { limit }) }, ...(value && { value }) }
 }
 
-export function payloadNotes(plan: Plan, problems: readonly Problem[], facts?: PayloadFacts): string[] {
+export function payloadNotes(plan: Plan, failures: readonly Failure[], facts?: PayloadFacts): string[] {
   const { fatal = [], kinds } = payloadsOf(plan) ?? {}
   const gap = payloadGap(plan.acceptedPayloads)
-  const keys = new Set(problems.flatMap(({ anomaly }) => anomaly?.key ?? []))
+  const keys = new Set(failures.flatMap(({ anomaly }) => anomaly?.key ?? []))
   const empty = [...(facts?.empty ?? [])].filter(([key]) => keys.has(key))
   return [
     ...(kinds ? [`the clients wrote payloads (${kinds.join(', ')}), and the history has their numbers`] : []),
     // The headline of a failed run says it.
-    ...(problems.length > 0 ? [] : fatal).map((each) => `in the probe of this plan, ${fatalText(each)}`),
+    ...(failures.length > 0 ? [] : fatal).map((each) => `in the probe of this plan, ${fatalText(each)}`),
     ...empty.map(([key, number]) => `the value ${number} of key ${key} was the empty string`),
     ...(gap ? [gap.text] : []),
   ]

@@ -6,16 +6,14 @@ import type { NodeId } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { noDataText } from '../../../nemesis/faults/node-faults.ts'
 import { hasFailed, isOfLivenessCheck, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
-import { type FaultEvidence, type HungNodes, type Plan, tookEffect } from '../../../nemesis/plan/plan.ts'
-import { refusalsText } from '../../../nemesis/recovery/refusals.ts'
+import { type FaultEvidence, type HungNodes, type Plan, type Recovery, tookEffect } from '../../../nemesis/plan/plan.ts'
 import { linkFaults } from '../../../nemesis/registry.ts'
 import { ofNode, spansAt, timelineOf } from '../../../results/analysis/timeline/timeline.ts'
 import { count, plural } from '../../../results/format/figures.ts'
-import { stillServedText } from '../../../results/headline/facts.ts'
-import { outcomeTitles } from '../../../results/headline/headline.ts'
+import { hungText, outcomeTitles, waitText } from '../../../results/headline/words.ts'
 import { invokedCount } from '../../../results/store/counts.ts'
-import type { OutcomeName, SetupError } from '../../../results/store/outcome.ts'
-import type { Problem, Reason } from '../../../results/store/problems.ts'
+import { type Failure, occurrences } from '../../../results/store/failure.ts'
+import type { FailedRecovery, Reason, SetupError } from '../../../results/store/outcome.ts'
 import type { Guarantee } from '../../../workloads/definition/guarantee.ts'
 import type { Verdict } from './key-value.ts'
 import { mainEndUs, type NodeResult, type SessionResult } from './session-result.ts'
@@ -39,7 +37,7 @@ const tellingTries = 3
 const enoughEffects = 3
 
 /** `detail` follows the name of the outcome in the title. */
-export function reasonFor(outcome: OutcomeName, cause: string, detail?: string): Reason {
+export function reasonFor(outcome: Reason['outcome'], cause: string, detail?: string): Reason {
   return { outcome, cause, ...(detail && { title: `${outcomeTitles[outcome]}: ${detail}` }) }
 }
 
@@ -75,12 +73,12 @@ export function absenceReasons({
   events,
   evidence,
   recovery,
-}: Pick<SessionResult, 'crashes' | 'events' | 'recovery'> & { readonly evidence: Beginnings }): Reason[] {
+}: Pick<SessionResult, 'crashes' | 'events' | 'recovery'> & { readonly evidence: Beginnings }): (Reason | Failure)[] {
   if (recovery?.absent === undefined) return []
   const { absent, behind, boundMs, servedMs } = recovery
-  const notBack = `${boundMs / 1000} s after ${recoveryStartText(evidence)}, ${absent.nodes.join(', ')} had not come back`
+  const notBack = `${waitText(boundMs, hadFault(evidence))}, ${absent.nodes.join(', ')} had not come back`
   if (!absent.isByCommand) {
-    if (behind.length > 0 || crashes.length > 0) return [] // These are problems already.
+    if (behind.length > 0 || crashes.length > 0) return [] // These are failures already.
     return absent.nodes.every((node) => hasDamagedFiles(node, events))
       ? [
           reasonFor(
@@ -89,7 +87,7 @@ export function absenceReasons({
             'damaged nodes did not come back',
           ),
         ]
-      : [stuck('node did not come back', notBack, `${absent.nodes.join(', ')} did not come back`)]
+      : [failedRecovery('node did not come back', recovery, evidence)]
   }
   const title = 'A fault was not undone'
   const { starting } = timelineOf(events)
@@ -110,10 +108,8 @@ export function absenceReasons({
 
 type Beginnings = readonly Pick<FaultEvidence, 'beganUs'>[]
 
-/** The moment from which the time for the recovery counts. */
-function recoveryStartText(evidence: Beginnings): string {
-  const hadFault = evidence.some(({ beganUs }) => beganUs !== undefined)
-  return hadFault ? 'the last fault' : 'the main phase, in which no fault began'
+function hadFault(evidence: Beginnings): boolean {
+  return evidence.some(({ beganUs }) => beganUs !== undefined)
 }
 
 /** A correct node may refuse to work with damaged files. */
@@ -129,28 +125,26 @@ function hadDiskError(node: NodeId, events: readonly SystemEvent[]): boolean {
   return ofNode(disks, node).some(({ how, toUs }) => how !== 'slow' && toUs > startedUs)
 }
 
-/** A hung node may also be behind or unreadable. That is one problem, so the hang is then only a note. */
-export function recoveryProblems(result: SessionResult): Problem[] {
-  const problems = serviceProblems(result)
-  const { hung } = result.recovery ?? {}
-  if (problems.length > 0 || hung === undefined || exemptionFor(hung, result) !== undefined) return problems
-  return [
-    stuck('hung node', hungText(hung), `${hung.nodes.join(', ')} stopped ${hung.refusals ? 'serving' : 'responding'}`),
-  ]
+/** A hung node may also be behind or unreadable. That is one failure, so the hang is then only a note. */
+export function recoveryFailures(result: SessionResult): Failure[] {
+  const failures = serviceFailures(result)
+  const { evidence, recovery } = result
+  if (failures.length > 0 || !recovery?.hung || exemptionFor(recovery.hung, result) !== undefined) return failures
+  return [failedRecovery('hung node', recovery, evidence)]
 }
 
 /** Whether a stall has failed the run, and was not over at its end. */
 export function endsStalled(result: SessionResult): boolean {
   const { isInterrupted, isRecoveryUndecided = false, livenessResults = [] } = result
   const lacksProgress = livenessResults.some(({ absences }) => absences.some(hasFailed))
-  return !isInterrupted && (recoveryProblems(result).length > 0 || (lacksProgress && isRecoveryUndecided))
+  return !isInterrupted && (recoveryFailures(result).length > 0 || (lacksProgress && isRecoveryUndecided))
 }
 
-/** Names the hung nodes that are not reported as a separate problem. */
+/** Names the hung nodes that are not reported as a separate failure. */
 export function hungNotes(result: SessionResult): string[] {
   const { hung } = result.recovery ?? {}
   if (hung === undefined) return []
-  if (serviceProblems(result).length > 0) return [hungText(hung)]
+  if (serviceFailures(result).length > 0) return [hungText(hung)]
   const exemption = exemptionFor(hung, result)
   return exemption === undefined ? [] : [`${hungText(hung)}. This does not count as stuck, because ${exemption}`]
 }
@@ -158,17 +152,11 @@ export function hungNotes(result: SessionResult): string[] {
 /** Says why a failed recovery may have had less than its whole time. */
 export function shortWaitNotes(result: SessionResult): string[] {
   const { silent } = result.recovery ?? {}
-  if (silent === undefined || recoveryProblems(result).length === 0) return []
+  if (silent === undefined || recoveryFailures(result).length === 0) return []
   const why = silent.isHangKnown
     ? 'An earlier run of the campaign has waited for the whole limit, so this one did not'
     : 'Later waits were cut short for that reason'
   return [`${silent.nodes.join(', ')} let every request time out for ${Math.round(silent.forMs / 1000)} s. ${why}`]
-}
-
-function hungText({ forMs, nodes, refusals }: HungNodes): string {
-  const when = `for ${forMs / 1000} s at the end of the run`
-  if (refusals === undefined) return `${nodes.join(', ')} had responded earlier, but let every request time out ${when}`
-  return `${nodes.join(', ')} had worked earlier, but failed every request ${when}. The last errors were ${refusalsText(refusals)}`
 }
 
 function exemptionFor(
@@ -182,43 +170,22 @@ function exemptionFor(
   return nodes.every((node) => hasDamagedFiles(node, events)) ? 'faultline had damaged files there' : undefined
 }
 
-function serviceProblems({ evidence, recovery, unread }: SessionResult): Problem[] {
+function serviceFailures({ evidence, recovery, unread }: SessionResult): Failure[] {
   if (!recovery) return []
-  const since = recoveryStartText(evidence)
-  if (unread.length > 0 && recovery.servedMs !== undefined) {
-    const some = unread.slice(0, 3).join(', ')
-    return [
-      stuck(
-        'unreadable keys',
-        `after the recovery, ${plural(unread.length, 'key')} could not be read (${some}${unread.length > 3 ? ' …' : ''})`,
-        `${plural(unread.length, 'key')} unreadable`,
-      ),
-    ]
+  const { servedMs, caughtUpMs, behind } = recovery
+  if (servedMs === undefined) return [failedRecovery('no service', recovery, evidence)]
+  if (unread.length > 0) {
+    const some = { count: unread.length, keys: unread.slice(0, 3) }
+    return [{ ...failedRecovery('unreadable keys', recovery, evidence), unread: some }]
   }
-  const { servedMs, caughtUpMs, behind, boundMs, stillServed } = recovery
-  if (servedMs === undefined) {
-    const others = stillServed ? `. ${stillServedText(stillServed)}` : ''
-    return [
-      stuck(
-        'no service',
-        `${boundMs / 1000} s after ${since}, ${behind.join('; ')}${others}`,
-        `no ${stillServed ? 'full ' : ''}service within ${boundMs / 1000} s`,
-      ),
-    ]
-  }
-  if (caughtUpMs !== undefined || behind.length === 0) return []
-  return [
-    stuck(
-      'nodes still behind',
-      `${boundMs / 1000} s after ${since}, some nodes had not caught up (${behind.join('; ')})`,
-      `nodes still behind after ${boundMs / 1000} s`,
-    ),
-  ]
+  return caughtUpMs !== undefined || behind.length === 0
+    ? []
+    : [failedRecovery('nodes still behind', recovery, evidence)]
 }
 
 /** A failed recovery is a state at the end of the run, so it has no time. */
-function stuck(name: string, cause: string, detail: string): Problem {
-  return { ...reasonFor('stuck', cause, detail), type: 'recovery', name, count: 1, timesUs: [] }
+export function failedRecovery(name: FailedRecovery['name'], wait: Recovery, evidence: Beginnings) {
+  return { type: 'recovery', outcome: 'stuck', ...occurrences(name, []), wait, hadFault: hadFault(evidence) } as const
 }
 
 export function unknownReasons(

@@ -1,7 +1,5 @@
-/** Tells the reader about the writes that were sent again, because the history has one operation for all attempts. */
 import { moment, plural } from '../../../results/format/figures.ts'
 import type { Anomaly } from '../../../results/store/outcome.ts'
-import { namedSentence } from '../../../results/store/problems.ts'
 import type { Repetitions } from '../../../workloads/clients/repeated-writes.ts'
 import type { Verdict } from './key-value.ts'
 
@@ -10,14 +8,13 @@ export function withRepetitions(verdict: Verdict, repetitions: Repetitions | und
   if (repetitions === undefined || repetitions.writes.length === 0) return verdict
   const { acknowledged, writes } = repetitions
   const note = `faultline repeated ${plural(writes.length, 'write')} with the same client id and serial, and ${plural(acknowledged, 'repetition')} succeeded. The history has one operation for each write, which ends with its first acknowledgement`
-  const problems = verdict.problems?.map((problem) => {
-    const anomaly = problem.anomaly && explained(problem.anomaly, repetitions)
-    return anomaly && anomaly !== problem.anomaly ? { ...problem, anomaly, cause: namedSentence(anomaly) } : problem
-  })
+  const failures = verdict.failures?.map((failure) => ({
+    ...failure,
+    anomaly: explained(failure.anomaly, repetitions),
+  }))
   return {
     ...verdict,
-    ...(verdict.anomaly && { anomaly: explained(verdict.anomaly, repetitions) }),
-    ...(problems && { problems }),
+    ...(failures && { failures }),
     notes: [...(verdict.notes ?? []), note],
   }
 }

@@ -1,5 +1,6 @@
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
+import { summaryText } from '../../../results/headline/words.ts'
 import { runModel } from '../session/model-cluster.fixture.ts'
 import { type OperationsRun, stoppedReasons } from './stopped-operations.ts'
 
@@ -73,7 +74,7 @@ test('such a run is no pass, and its cause has the error', () => {
         request.f === 'delete' ? { type: 'fail', error: 'broken', contact: 'responded' } : undefined,
     },
   })
-  expect([outcome.outcome, outcome.cause]).toEqual([
+  expect([outcome.outcome, summaryText(outcome)]).toEqual([
     'vacuous',
     expect.stringMatching(/^delete never took effect\. It failed \d+ times .* at n1, was: broken$/),
   ])

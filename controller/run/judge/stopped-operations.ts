@@ -2,11 +2,12 @@
  * Finds the operations that have stopped working. A failed operation fits every history, so the checker cannot notice them.
  * Reads are left out, because the recovery and the final reads demand them.
  */
+
 import type { Matched } from 'porcupine-ts/formats'
 import type { FaultEvidence, Plan } from '../../../nemesis/plan/plan.ts'
 import { isAcknowledgedWrite } from '../../../nemesis/triggers.ts'
 import { moment, plural } from '../../../results/format/figures.ts'
-import type { Reason } from '../../../results/store/problems.ts'
+import type { Reason } from '../../../results/store/outcome.ts'
 import { contactIn, type Responses } from '../../../workloads/clients/responses.ts'
 import { reasonFor, shortTimeoutMs } from './reasons.ts'
 

@@ -2,16 +2,18 @@
  * Checks the sentences of a cause against the records of a simulated run. It reads only the sentences, and shares no code
  * with `results/analysis/origin/`, so that a mistake there does not recur here.
  */
+
 import { type Matched, matched } from 'porcupine-ts/formats'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import type { Problem } from '../../../results/store/problems.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
+import type { Failure } from '../../../results/store/failure.ts'
 import type { SimulatedRun } from '../simulate/simulate.ts'
 
 export type Records = Pick<SimulatedRun, 'events' | 'evidence' | 'history' | 'nodes' | 'outcome'>
 
 /** Returns the sentences that are false, or of a form that is not known here. */
-export function falseSentences(why: string, { anomaly, timesUs }: Problem, run: Records): string[] {
-  const { invariant } = run.outcome
+export function falseSentences(why: string, { anomaly, timesUs }: Failure, run: Records): string[] {
+  const { invariant } = outcomeJson(run.outcome)
   const responses = (anomaly?.core ?? []).flatMap(({ node = '', returnUs: us }) => (us ? { node, us } : []))
   const failedUs = anomaly === undefined ? (timesUs[0] ?? Infinity) : Math.max(...responses.map(({ us }) => us))
   const reader: Reader = {
@@ -29,7 +31,7 @@ export function falseSentences(why: string, { anomaly, timesUs }: Problem, run: 
 }
 
 /** Whether each node that gave a response of the example was the leader at that moment, as far as it had reported. */
-export function isOnlyAtLeaders({ anomaly }: Problem, run: Records): boolean {
+export function isOnlyAtLeaders({ anomaly }: Failure, run: Records): boolean {
   const reads = (anomaly?.core ?? []).filter(({ f }, at) => f === 'read' && (anomaly?.mentioned?.includes(at) ?? true))
   return reads.every(({ node = '', returnUs: us = 0 }) => termLedAt(run, { node, us }) !== undefined)
 }
@@ -85,7 +87,7 @@ const forms: readonly (readonly [string, Check])[] = [
   [
     'The first Raft invariant broke at TIME: it',
     ([time], reader) => {
-      const { timeUs = Number.NaN } = reader.run.outcome.invariant ?? {}
+      const { timeUs = Number.NaN } = outcomeJson(reader.run.outcome).invariant ?? {}
       return isAt(time, timeUs) && usOf(time) <= reader.failedUs + 500
     },
   ],

@@ -3,10 +3,11 @@ import { expect, test } from 'vitest'
 import { bugs } from '../../../cluster/systems/raft-kv.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
-import { causeOfProblem } from '../../../results/findings/origins.ts'
+import { causeOfFailure } from '../../../results/findings/origins.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { explain } from '../../../results/headline/why.ts'
+import type { Failure } from '../../../results/store/failure.ts'
 import { migratedPlan } from '../../../results/store/migrations/plan.ts'
-import type { Problem } from '../../../results/store/problems.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { storedPlan } from '../../tests/fixtures/stored-plans.ts'
 import { runSimulated } from '../simulate/simulate.ts'
@@ -49,16 +50,16 @@ test.each(cases)(
   { tags: ['long'] },
   async ({ bug, source }) => {
     const run = await runSimulated(planFor(bug, source))
-    const { problems = [] } = run.outcome
-    expect(problems).not.toEqual([])
+    const { failures = [] } = run.outcome
+    expect(failures).not.toEqual([])
     // Known issues and stored findings depend on these names.
     expect(failuresOf('raft-kv', run.outcome).map(({ signature }) => signature)).toMatchSnapshot()
-    expect(problems.map(({ origin }) => origin?.kind).join(' ')).toMatchSnapshot()
-    for (const problem of problems) {
+    expect(failures.map(({ origin }) => origin?.kind).join(' ')).toMatchSnapshot()
+    for (const problem of failures) {
       const { why = '', circumstances = [] } = explain(problem)
       expect(falseSentences([why, ...circumstances].join(' '), problem, run)).toEqual([])
       expect(
-        why.replace(run.outcome.invariant?.sentence ?? '\0', 'it').split(/(?<=\.) (?=[A-Zn])/).length,
+        why.replace(outcomeJson(run.outcome).invariant?.sentence ?? '\0', 'it').split(/(?<=\.) (?=[A-Zn])/).length,
       ).toBeLessThanOrEqual(3)
     }
   },
@@ -79,10 +80,10 @@ test.each(frequentBugs)(
       const seed = `v6-${number}`
       const options = { system: 'raft-kv-blind', systemOptions: { bug }, isSimulated: true, seed, durationMs: 12_000 }
       const run = await runSimulated(planOf(options))
-      for (const problem of run.outcome.problems ?? []) {
+      for (const problem of run.outcome.failures ?? []) {
         const { why = '', circumstances = [] } = explain({ ...problem, ...withoutClues(problem) })
         expect.soft(falseSentences([why, ...circumstances].join(' '), problem, run), seed).toEqual([])
-        if (causeOfProblem(problem).name === 'stale-read-from-follower')
+        if (causeOfFailure(problem).name === 'stale-read-from-follower')
           expect(isOnlyAtLeaders(problem, run), seed).toBe(false)
         explained++
       }
@@ -92,14 +93,14 @@ test.each(frequentBugs)(
 )
 
 /** The sentences about messages have their own tests. */
-function withoutClues({ origin }: Problem): Pick<Problem, 'origin'> {
+function withoutClues({ origin }: Failure): Pick<Failure, 'origin'> {
   const { clues: _clues, ...facts } = origin!
   return { origin: facts }
 }
 
 test('the check refuses a cause with another node or time, or with a guess', { tags: ['slow'] }, async () => {
   const run = await runSimulated(planFor('unconditional-truncate', 0))
-  const { why = '', problems: [problem] = [] } = run.outcome
+  const { why = '', problems: [problem] = [] } = outcomeJson(run.outcome)
   expect(why).toMatch(
     /^The value was last read via n1 at \S+ s, and first missing via n3 at \S+ s\. In between, n1 died \(SIGKILL\)\.$/,
   )

@@ -3,14 +3,14 @@
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { ruleNamed } from '../../../cluster/messages/audit/rules/rules.ts'
 import type { OriginKind } from '../../../results/store/origin.ts'
-import type { Problem } from '../../../results/store/outcome.ts'
+import type { Failure } from '../../../results/store/outcome.ts'
 
 /** These causes explain an anomaly without any loss of data. */
 const otherCauses: readonly OriginKind[] = ['outdated-node', 'follower', 'isolation-level', 'other-key', 'no-fault']
 
-export function undoneNameNotes(problems: readonly Problem[], events: readonly SystemEvent[]): string[] {
+export function undoneNameNotes(failures: readonly Failure[], events: readonly SystemEvent[]): string[] {
   const cuts = events.filter((event) => event.type === 'node-dead')
-  const relevant = cuts.filter((cut) => problems.some((problem) => mayFollowFrom(problem, cut)))
+  const relevant = cuts.filter((cut) => failures.some((failure) => mayFollowFrom(failure, cut)))
   const changes = [...new Set(relevant.flatMap(({ undoneNames = [] }) => undoneNames))]
   if (changes.length === 0) return []
   const list = changes.slice(0, 4).join(', ') + (changes.length > 4 ? ` and ${changes.length - 4} more` : '')
@@ -19,10 +19,10 @@ export function undoneNameNotes(problems: readonly Problem[], events: readonly S
   ]
 }
 
-function mayFollowFrom(problem: Problem, cut: { readonly node: string; readonly timeUs: number }): boolean {
-  const { origin, rule, timesUs, type } = problem
-  const lossAt = ruleNamed(rule)?.brokenByLossAt
-  // A problem that occurred before the cut does not need it.
+function mayFollowFrom(failure: Failure, cut: { readonly node: string; readonly timeUs: number }): boolean {
+  const { invariant, origin, timesUs, type } = failure
+  const lossAt = ruleNamed(invariant?.rule)?.brokenByLossAt
+  // A failure that occurred before the cut does not need it.
   if (cut.timeUs > (timesUs[0] ?? Infinity) || lossAt === 'no-node') return false
   if (type === 'anomaly') return origin === undefined || !otherCauses.includes(origin.kind)
   // A crash or a lapse of memory points to the node's own files.

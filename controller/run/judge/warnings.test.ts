@@ -2,6 +2,7 @@ import type { Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import { headlineOf, warningText } from '../../../results/headline/headline.ts'
+import { changedOutcome, validRun } from '../../../results/store/examples.fixture.ts'
 import { type FailoverRun, failoverOf } from './liveness/failover.ts'
 import { type ValidRun, warningsOf as warningsWith } from './warnings.ts'
 
@@ -78,7 +79,7 @@ test.each([
 test('the headline names the warnings', () => {
   const counts = { ok: 90, fail: 906, info: 0 }
   const warnings = warningsOf({ counts, changes: stalled.flat(), evidence: [fault('n1', 2, 5)], events: [], nodes: 3 })
-  expect(headlineOf({ outcome: 'valid', cause: '', warnings })).toMatchObject({
+  expect(headlineOf(changedOutcome(validRun({ ops: 10 }).outcome, { warnings }))).toMatchObject({
     title: 'No anomaly found, but few operations succeeded and no failover was tested',
     cause: expect.stringMatching(/^Only 90 of 996 operations succeeded.* Faults of up to 3.0 s stopped all writes/),
   })
@@ -97,7 +98,7 @@ test.each([
     events,
     nodes: 3,
   })
-  expect(headlineOf({ outcome: 'valid', cause: '', warnings }).cause).toContain(text)
+  expect(headlineOf(changedOutcome(validRun({ ops: 10 }).outcome, { warnings })).cause).toContain(text)
 })
 
 test.each([

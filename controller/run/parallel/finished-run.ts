@@ -10,6 +10,8 @@ import { failuresOf } from '../../../results/findings/failures.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { explanationOf, storedHeadlineOf } from '../../../results/headline/headline.ts'
+import { explain as causeOf } from '../../../results/headline/why.ts'
+import { failureIn } from '../../../results/store/failure.ts'
 import { DamagedRunError, readRun } from '../../../results/store/load.ts'
 import { isFailure, type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { hintsOf } from '../../../results/text/campaign/hints.ts'
@@ -163,7 +165,7 @@ export function finishedRun(
     group,
     workload: asWord(plan.workload.name),
     outcome: outcome.outcome,
-    ...(outcome.outcome !== 'valid' && { traits: outcome.traits ?? [] }),
+    ...(outcome.outcome !== 'valid' && { traits: causeOf(failureIn(outcome) ?? outcome).traits }),
     ...(outcome.outcome !== 'valid' || outcome.warnings
       ? storedHeadlineOf(outcome)
       : { cause: explanationOf(outcome) }),

@@ -10,9 +10,8 @@ import { scratchRequests } from '../../../cluster/interfaces/workload-spec.ts'
 import type { ConfirmedField } from '../../../cluster/messages/audit/assumptions/confirmed-fields.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { type Baseline, hasTimedOut, measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
-import type { Reason } from '../../../results/store/problems.ts'
 import type { Parts } from '../../planning/inputs/parts.ts'
-import { nodeReasonsOf } from '../judge/checks.ts'
+import { nodeReasonsOf, type Objection } from '../judge/checks.ts'
 import { cutMs } from './experiments.ts'
 import { type Failover, measureFailover, type NoFailover } from './failover.ts'
 import { checkHealthy } from './healthy.ts'
@@ -41,7 +40,7 @@ export interface ProbeFacts {
   readonly startMs?: number
   readonly startError?: StartError
   /** What the judge of runs says about the nodes before any fault, such as a crash. */
-  readonly failures: readonly Reason[]
+  readonly failures: readonly Objection[]
   readonly baseline?: Baseline
   /** Problems in the responses of the nodes to `leads`. */
   readonly leaders: readonly Finding[]
@@ -112,7 +111,7 @@ export async function examine(
   return { ...facts, failover: await measureFailover(system, { change, requestMs: probes.timeoutMs, limitMs }) }
 }
 
-function nodeFailures({ parts, system }: Cluster, events: readonly SystemEvent[]): Reason[] {
+function nodeFailures({ parts, system }: Cluster, events: readonly SystemEvent[]): Objection[] {
   const crashes = crashesIn(events, { mayExitIfRemoved: parts.system.isBlackBox })
   const harness = events.flatMap((each) => (each.type === 'harness' ? each.what : []))
   const writeError = system.writeError?.()

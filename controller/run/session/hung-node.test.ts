@@ -44,7 +44,7 @@ describe.each(Object.entries(firstWaits))('if the first long wait is for %s', { 
 
 describe('after a majority has not served', { tags: ['slow'] }, () => {
   const plan = firstWaits['a majority']
-  const problemsOf = (model: Model) => runModel({ model, plan }).outcome.problems.map(({ name }) => name)
+  const problemsOf = (model: Model) => runModel({ model, plan }).outcome.failures.map(({ name }) => name)
 
   test('the report says how long the node was silent', () => {
     const { notes } = runModel({ model: { hangs }, plan }).outcome
@@ -65,7 +65,7 @@ describe('after a majority has not served', { tags: ['slow'] }, () => {
       plan: { examination, end: { recovery: 'open' } },
     } as const
     const { outcome } = runModel(run)
-    expect(outcome.problems.map(({ name }) => name)).toEqual(['no progress'])
+    expect(outcome.failures.map(({ name }) => name)).toEqual(['no progress'])
     expect(outcome.notes).toContainEqual(expect.stringContaining('did not test for a stall'))
   })
 })

@@ -1,4 +1,5 @@
 /** @module-tag slow */
+
 import { describe, expect, test } from 'vitest'
 import { contactOf } from '../../../cluster/definitions/clients/client-errors.ts'
 import { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
@@ -7,6 +8,8 @@ import { RaftReader } from '../../../cluster/messages/raft/reader.ts'
 import { historyTimeUs, type LivenessCheck, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { explanationOf } from '../../../results/headline/headline.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import { type Model, type ModelRun, runModel } from './model-cluster.fixture.ts'
 
 const away = (task: 'leader-away' | 'followers-away' | 'lead' | 'restart', fault = 'partition') => ({
@@ -32,7 +35,7 @@ function fault(name: string, nodes: string, atMs: number, forMs: number, livenes
 
 /** The outcome, and the names of its problems or warnings. */
 function verdictOf(run: ModelRun): string {
-  const { outcome, problems = [], warnings = [] } = runModel(run).outcome
+  const { outcome, problems = [], warnings = [] } = outcomeJson(runModel(run).outcome)
   const kinds = warnings.map(({ kind }) => kind).filter((kind) => kind !== 'few-successes')
   return [outcome, ...problems.map(({ name }) => name), ...kinds].join(', ')
 }
@@ -214,7 +217,7 @@ describe('after a burst of faults', () => {
       },
     }
     const { outcome } = runModel({ model, plan: burst([catchUp]) })
-    expect([outcome.outcome, outcome.cause]).toEqual(['stuck', expect.stringContaining('n3: applied')])
+    expect([outcome.outcome, summaryText(outcome)]).toEqual(['stuck', expect.stringContaining('n3: applied')])
     expect(verdictOf({ model, plan: burst([]) })).toBe('valid')
   })
 
@@ -311,7 +314,7 @@ describe('a node that needs long to catch up', () => {
     const plan: Partial<Plan> = { faults: restart([catchUp]), end: hasOpenRecovery ? { recovery: 'open' } : {} }
     const { evidence, history, outcome } = runModel({ model: slow(Infinity), plan })
     const seconds = outcome.recovery!.boundMs / 1000
-    expect(outcome.cause).toContain(`${seconds} s after the last fault, some nodes`)
+    expect(summaryText(outcome)).toContain(`${seconds} s after the last fault, some nodes`)
     // The final reads begin one second after the recovery.
     const readUs = history.find(({ timeUs }) => timeUs > 5e6)!.timeUs
     expect((readUs - 1e6 - evidence[0]!.endedUs!) / 1e6 - seconds).toBeCloseTo(0.5, 0)
@@ -427,7 +430,7 @@ describe('after its restart, a node', () => {
   })
 
   test('is named with its error', () => {
-    const { cause, title } = runModel({ model: failing('read ECONNRESET'), plan }).outcome
+    const { cause, title } = outcomeJson(runModel({ model: failing('read ECONNRESET'), plan }).outcome)
     expect([title, cause]).toEqual([
       'No recovery: n3 stopped serving',
       expect.stringContaining('"read ECONNRESET" at n3'),

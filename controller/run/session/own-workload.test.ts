@@ -1,9 +1,11 @@
 /** @module-tag slow */
+
 import * as v from 'valibot'
 import { describe, expect, expectTypeOf, onTestFinished, test } from 'vitest'
 import { Scheduler } from '../../../cluster/runtimes/sim/scheduler.ts'
 import { defineSystem, defineWorkload, type SystemDefinition, type WorkloadDefinition } from '../../../index.ts'
 import { basicFaults as faults } from '../../../nemesis/registry.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { timeLimitsMs } from '../../../workloads/definition/guard.ts'
 import { workloadOptions } from '../../../workloads/definition/options.ts'
 import { readWorkload } from '../../../workloads/definition/read-workload.ts'
@@ -57,7 +59,7 @@ function run(changes: Partial<WorkloadDefinition> = {}, answer = server()) {
     done: (ended) => (result = ended),
   }).start()
   while (result === undefined && clock.step());
-  return { ...judge(plan, workload, result!), history: result!.history, calls: system.calls }
+  return { ...outcomeJson(judge(plan, workload, result!)), history: result!.history, calls: system.calls }
 }
 
 test('a correct system is valid although responses are lost, and gets no request that is not recorded', () => {

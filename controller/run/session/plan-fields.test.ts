@@ -106,7 +106,7 @@ test.each([
           state = 'breaking'
         }),
     })
-    expect([outcome.problems.map(({ type }) => type), seconds < 60]).toEqual([types, isBrief])
+    expect([outcome.failures.map(({ type }) => type), seconds < 60]).toEqual([types, isBrief])
     expect(outcome.notes.join().includes('did not test for a stall')).toBe(stalls && isBrief)
   },
 )

@@ -10,6 +10,8 @@ import { Scheduler } from '../../../cluster/runtimes/sim/scheduler.ts'
 import { SimSystem } from '../../../cluster/systems/raft-kv.fixture.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { triggerEventOf } from '../../../nemesis/triggers.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import { workloadOptions } from '../../../workloads/definition/options.ts'
 import { keysPerBatch } from '../../../workloads/generators/generator.ts'
 import { workloadNamed, workloads } from '../../../workloads/index.ts'
@@ -302,9 +304,9 @@ describe('after the faults, every key is read at every node', () => {
       { program: replicas(answerOfLast) },
     )
     const judged = judge(run.plan, workloads.register, run.end())
-    expect([judged.outcome, judged.anomaly?.class]).toEqual([outcome, kind])
+    expect([judged.outcome, outcomeJson(judged).anomaly?.class]).toEqual([outcome, kind])
     if (kind === 'replicas that differ')
-      expect(judged.cause).toMatch(/k1 .*n1 returned \d+, n2 returned \d+, n3 returned absent/)
+      expect(summaryText(judged)).toMatch(/k1 .*n1 returned \d+, n2 returned \d+, n3 returned absent/)
   })
 })
 

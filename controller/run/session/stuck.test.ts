@@ -1,9 +1,11 @@
 /** @module-tag slow */
+
 import { expect, test } from 'vitest'
 import type { Request, TxnPart } from '../../../cluster/interfaces/operation.ts'
 import type { NodeStatus } from '../../../cluster/interfaces/system.ts'
 import { Scheduler } from '../../../cluster/runtimes/sim/scheduler.ts'
 import { basicFaults as faults } from '../../../nemesis/registry.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { type Answer, type Call, type Script, ScriptedSystem } from '../../../workloads/fixtures/scripted-system.ts'
 import { workloadNamed } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -93,7 +95,10 @@ function run(describe: (isLate: () => boolean) => Cluster) {
   session.start()
   if (interruptAtUs) scheduler.after(interruptAtUs, () => session.interrupt())
   while (result === undefined && scheduler.step());
-  return { ...judge(plan, workloadNamed(workload), result!), asked: new Set(system.calls.map(({ node }) => node)) }
+  return {
+    ...outcomeJson(judge(plan, workloadNamed(workload), result!)),
+    asked: new Set(system.calls.map(({ node }) => node)),
+  }
 }
 
 const refusal: Answer = { type: 'fail', error: 'not primary', contact: 'responded' }

@@ -1,10 +1,12 @@
 /** @module-tag slow */
+
 import { describe, expect, test } from 'vitest'
 import type { Json, Request } from '../../../cluster/interfaces/operation.ts'
 import { Scheduler } from '../../../cluster/runtimes/sim/scheduler.ts'
 import { defineWorkload } from '../../../index.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { basicFaults as faults } from '../../../nemesis/registry.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { steadyOps } from '../../../workloads/definition/api.ts'
 import { workloadOptions } from '../../../workloads/definition/options.ts'
 import type { Workload, WorkloadDefinition } from '../../../workloads/definition/workload.ts'
@@ -101,7 +103,7 @@ describe.each<[string, string | Workload]>([
   ['an own workload without a probe', ownWorkload({})],
 ])('with %s, a cluster that still serves reads', (_title, workload) => {
   test.each<Answer>([refusal, 'silent'])('is stuck if it accepts no write: %j', (answer) => {
-    const { cause, outcome } = run(workload, { lateWrite: () => answer })
+    const { cause, outcome } = outcomeJson(run(workload, { lateWrite: () => answer }))
     expect([outcome, cause]).toEqual(['stuck', expect.stringContaining('no write succeeded (last error: ')])
   })
 

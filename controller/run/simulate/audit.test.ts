@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { type Plan, withEnd } from '../../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { auditPanel } from '../../../results/html/run/panels/audit.ts'
 import { violationLines } from '../../../results/text/run/audit.ts'
 import { judged } from '../../investigate/verify/judged.ts'
@@ -24,14 +25,16 @@ test('a bug that clients do not see is named from the messages, and the audit do
   const { outcome } = audited
   expect(blind.outcome.outcome).toBe('valid')
   expect(audited.history).toEqual(blind.history)
-  expect(outcome).toMatchObject({ outcome: 'invariant', invariant: { rule: 'leader-contradicts-itself' } })
+  expect(outcomeJson(outcome)).toMatchObject({ outcome: 'invariant', invariant: { rule: 'leader-contradicts-itself' } })
   expect(failuresOf('store', outcome).map(({ signature }) => signature)).toEqual(['store/invariant/leader-append-only'])
   expect(violationLines(outcome).slice(1)).toEqual([
     expect.stringMatching(/^ {2}\d\.\d+ s n\d → n\d \{"type":"/),
     expect.stringMatching(/^ {2}\d\.\d+ s n\d → n\d \{"type":"append-request"/),
     expect.stringContaining('(Raft, section 5.3; rule leader-contradicts-itself)'),
   ])
-  expect(auditPanel(outcome)?.markup).toContain(`href="#message-${outcome.invariant?.lines?.[0]?.messageId}"`)
+  expect(auditPanel(outcome)?.markup).toContain(
+    `href="#message-${outcomeJson(outcome).invariant?.lines?.[0]?.messageId}"`,
+  )
 })
 
 test('--fail-fast and the tries of a search end at the violation', { tags: ['slow'] }, async () => {
@@ -40,7 +43,7 @@ test('--fail-fast and the tries of a search end at the violation', { tags: ['slo
   expect([frozen.outcome.outcome, shortened.outcome.outcome]).toEqual(['invariant', 'invariant'])
   expect(frozen.outcome.notes[0]).toMatch(/^--fail-fast: a message broke the rule leader-contradicts-itself at/)
   for (const timeUs of [frozen.frozen?.timeUs, shortened.shortened?.timeUs])
-    expect(timeUs! - frozen.outcome.invariant!.timeUs).toBeLessThan(500_000)
+    expect(timeUs! - outcomeJson(frozen.outcome).invariant!.timeUs).toBeLessThan(500_000)
 })
 
 test('a run with an open pace ends two failovers after the violation', { tags: ['slow'] }, async () => {
@@ -50,12 +53,12 @@ test('a run with an open pace ends two failovers after the violation', { tags: [
     end: { ...buggy.end, hasOpenPace: true },
     examination: [],
   })
-  expect(shortened!.timeUs - outcome.invariant!.timeUs).toSatisfy((us: number) => us >= 2e6 && us < 3e6)
+  expect(shortened!.timeUs - outcomeJson(outcome).invariant!.timeUs).toSatisfy((us: number) => us >= 2e6 && us < 3e6)
 })
 
 test('correct nodes break no rule, and all their messages are understood', { tags: ['slow'] }, async () => {
   const { outcome } = await runSimulated(planOf(options))
-  expect(outcome).toMatchObject({ outcome: 'valid', audited: { uncheckedRules: [] } })
+  expect(outcomeJson(outcome)).toMatchObject({ outcome: 'valid', audited: { uncheckedRules: [] } })
   expect(outcome.audited?.understood).toBe(outcome.audited?.messages)
 })
 

@@ -1,9 +1,11 @@
 /** Simulates Node.js programs under the faults that change a cluster, and under the faults of their definitions. */
+
 import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { effectiveKinds, type Plan } from '../../../nemesis/plan/plan.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import { readRun } from '../../../results/store/load.ts'
 import { plansOfCommand } from '../../planning/planner/commands.fixture.ts'
 import { launch } from '../../tests/fixtures/launch.ts'
@@ -56,7 +58,7 @@ test('a node is wiped only when all have caught up, and no fault begins until it
     '--faults wipe,kill --time 5 --set snapshotEvery=10',
   )
   const run = await runSimulated({ ...plan, faults })
-  expect(run.outcome.outcome, run.outcome.cause).toBe('valid')
+  expect(run.outcome.outcome, summaryText(run.outcome)).toBe('valid')
   const nodes = ['n1', 'n2', 'n3']
   const begun = run.evidence.flatMap(({ beganUs, endedUs = Infinity, planned }) =>
     beganUs === undefined ? [] : { beganUs, endedUs, fault: planned.fault },
@@ -135,7 +137,7 @@ export default { ...loadDefinition('${inYaml('{ begin: unused }')}'), faults: [d
     ],
   ])('in %s reaches the simulated node if it only sends requests', async (_language, definition) => {
     const run = await simulate(definition(), '--faults own:n1 --time 4')
-    expect(run.outcome.outcome, run.outcome.cause).toBe('valid')
+    expect(run.outcome.outcome, summaryText(run.outcome)).toBe('valid')
     expect(ownEvidence(run)[0]?.effect).toContain('LEADER')
   })
 
@@ -143,12 +145,12 @@ export default { ...loadDefinition('${inYaml('{ begin: unused }')}'), faults: [d
     const marker = join(root, 'marker')
     const system = inTypeScript(`() => String(execFileSync('touch', ['${marker}']))`)
     const run = await simulate(system, '--faults own:n1,pause:n2 --time 8')
-    expect(run.outcome.outcome, run.outcome.cause).toBe('valid')
+    expect(run.outcome.outcome, summaryText(run.outcome)).toBe('valid')
     expect(ownEvidence(run)[0]).toMatchObject({ isUnsimulated: true, unconfirmed: expect.stringContaining('process') })
     expect(existsSync(marker)).toBe(false)
 
     const { outcome } = await simulate(system, '--faults own:n1 --time 4')
-    expect([outcome.outcome, outcome.cause]).toEqual([
+    expect([outcome.outcome, summaryText(outcome)]).toEqual([
       'vacuous',
       expect.stringMatching(/own is unconfirmed: .*process/),
     ])

@@ -1,8 +1,10 @@
 /** @module-tag slow */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
+import { summaryText } from '../../../results/headline/words.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { simulateToStore } from './explain.ts'
 import { runSimulated } from './simulate.ts'
@@ -43,7 +45,7 @@ test('an illegal run stops in a costly stall, with the beginning of its history,
   const plan = planWith('drops')
   const whole = await runSimulated(plan, { ending: { stallCpuMs: Infinity } })
   const stopped = await simulateToStore(plan, { ending: { stallCpuMs: 0 } })
-  expect([whole.outcome.outcome, whole.cutoff], whole.outcome.cause).toEqual(['illegal', undefined])
+  expect([whole.outcome.outcome, whole.cutoff], summaryText(whole.outcome)).toEqual(['illegal', undefined])
   expect([stopped.outcome.outcome, stopped.cutoff?.isInStall]).toEqual(['illegal', true])
   expect(stopped.outcome.notes).toContainEqual(expect.stringContaining('did not wait out a stall'))
   expect(stopped.seconds).toBeLessThan(whole.seconds - 5)

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { changedOutcome } from '../../../results/store/examples.fixture.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
 import { inOtherWorld } from '../../commands/investigate/replay.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -31,14 +32,14 @@ describe('a run differs', () => {
       { evidence: evidence.with(0, { planned: evidence[0]!.planned, skipped: 'it rained' }) },
       ['evidence of fault 0'],
     ],
-    ['in the outcome', { outcome: { ...outcome!, outcome: 'stuck' } }, ['outcome']],
+    ['in the outcome', { outcome: changedOutcome(outcome, { outcome: 'stuck' }) }, ['outcome']],
     ['in everything', { history: [], events: [], evidence: [] }, ['op 0', 'system event 0', 'evidence of fault 0']],
   ])('%s', (_title, changed, expected) => {
     expect(differences({ ...recorded(), ...changed }, run).map(({ what }) => what)).toEqual(expected)
   })
 
   test('and both sides are shown', () => {
-    const changed = { ...recorded(), outcome: { ...outcome!, outcome: 'stuck' as const } }
+    const changed = { ...recorded(), outcome: changedOutcome(outcome, { outcome: 'stuck' }) }
     expect(differences(changed, run)).toEqual([{ kind: 'outcome', what: 'outcome', recorded: 'stuck', now: 'passed' }])
   })
 

@@ -1,9 +1,12 @@
 /** @module-tag slow */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
 import { projectWith } from '../../../cluster/definitions/project/project.fixture.ts'
 import { readFindings } from '../../../results/findings/store.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
+import { cluesIn } from '../../../results/store/failure.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { launch } from '../../tests/fixtures/launch.ts'
@@ -63,7 +66,7 @@ test.for([
   const { exitCode, stderr, stdout } = await launch(command.split(' '), { cwd })
   const plays = readFileSync(join(cwd, 'plays'), 'utf8').trim().split('\n')
   expect([exitCode, plays.slice(plays.indexOf(outcome))], stdout + stderr).toEqual([1, [outcome, outcome]])
-  const { clues, notes } = readWithoutHistory(join(cwd, 'results/runs/latest')).outcome!
+  const { clues, notes } = outcomeJson(readWithoutHistory(join(cwd, 'results/runs/latest')).outcome!)
   expect(notes.join()).not.toContain('played only once')
   if (outcome === 'illegal') expect(clues?.trail).toBeDefined()
 })
@@ -87,9 +90,9 @@ test('a failure is stored unexplained after a signal, and only `replay` explains
   const stored = () => readWithoutHistory(dir).outcome!
 
   expect((await launch(['report', dir], { cwd })).stdout).toContain('played only once')
-  expect([stored().outcome, stored().clues?.trail]).toEqual(['illegal', undefined])
+  expect([stored().outcome, cluesIn(stored())?.trail]).toEqual(['illegal', undefined])
 
   expect((await launch(['replay', dir], { cwd })).stdout).toMatch(/^identical.*store.cjs:\d+/ms)
-  expect(stored().clues?.trail).toBeDefined()
+  expect(cluesIn(stored())?.trail).toBeDefined()
   expect(stored().notes.join()).not.toContain('played only once')
 })

@@ -3,11 +3,13 @@
  * play also shows whether the failure repeats. A program can leave state behind in a used process, or read something that
  * the simulation does not control.
  */
+
 import { isDeepStrictEqual } from 'node:util'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { failureTimes } from '../../../results/store/messages.ts'
+import { failureTimes } from '../../../results/headline/moments.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import { isFailure, type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
 import { WaitInterrupted } from '../project-turn.ts'
@@ -71,8 +73,8 @@ export async function simulateToStore(plan: Plan, options: SimulateOptions = {})
 }
 
 /** Endless loops and leaks are measured, and a tape would change their measurements. Their reports have their lines already. */
-export function needsStacks({ outcome, problems, setupError }: Outcome): boolean {
-  if (outcome === 'runaway') return problems.some(({ name }) => storms.includes(name))
+export function needsStacks({ outcome, failures, setupError }: Outcome): boolean {
+  if (outcome === 'runaway') return failures.some(({ name }) => storms.includes(name))
   return outcomes[outcome].exitCode === 1 || setupError?.kind === 'trial'
 }
 
@@ -84,7 +86,9 @@ async function playAgain(plan: Plan, first: FirstPlay, watching: ExplainOptions)
     inNewProcess: true,
     hashes: true,
     isStored: true,
-    keepsMessagesAt: failureTimes(first.outcome, [], Number.POSITIVE_INFINITY).filter(Number.isFinite),
+    keepsMessagesAt: failureTimes({ outcome: first.outcome, events: [] }, Number.POSITIVE_INFINITY).filter(
+      Number.isFinite,
+    ),
   }
   const again = await runSimulated(plan, { ...options, takesStacks: needsStacks(first.outcome) })
   if (!isIsolated(plan.system.name) || areSame(first, again)) return again
@@ -118,8 +122,11 @@ function areSame(first: FirstPlay, again: SimulatedRun): boolean {
   return first.digest === again.digest && isDeepStrictEqual(first.history, again.history)
 }
 
-function failureText({ seed }: Plan, { outcome, cause }: Outcome): string | undefined {
-  return outcomes[outcome].exitCode === 1 ? `seed ${seed} was ${outcome}: ${readable(cause, 300)}` : undefined
+function failureText({ seed }: Plan, judged: Outcome): string | undefined {
+  const { outcome } = judged
+  return outcomes[outcome].exitCode === 1
+    ? `seed ${seed} was ${outcome}: ${readable(summaryText(judged), 300)}`
+    : undefined
 }
 
 /** Shows the first event in which two runs differ, from shortly before the difference. Empty if there is none. */

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { withEnd } from '../../../nemesis/plan/plan.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { workloads } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { judge } from '../judge/judge.ts'
@@ -16,7 +17,7 @@ test('a run of nodes with a bug is frozen within a second after the first violat
   const { outcome, history, events, frozen } = await runSimulated(freezingIf(true, buggy))
   expect([whole.outcome.outcome, outcome.outcome]).toEqual(['illegal', 'illegal'])
   const { alarm, timeUs } = frozen!
-  expect(alarm).toMatchObject({ isExact: true, key: outcome.anomaly!.key })
+  expect(alarm).toMatchObject({ isExact: true, key: outcomeJson(outcome).anomaly!.key })
   expect(timeUs - alarm.time).toBeLessThan(1_000_000)
   expect(history.length).toBeLessThan(whole.history.length)
   // Up to the violation the run is the same.
@@ -86,5 +87,5 @@ test('a plan that ends at a broken rule stops at the second leader of a term', a
   const system = { system: 'raft-kv-blind', systemOptions: { bug: 'rpc-failure-counts-as-vote' } }
   const plan = planOf({ ...system, hasScenarios: true, seed: 'v6-2', isSimulated: true })
   const { outcome, shortened } = await runSimulated(withEnd(plan, { atBrokenRule: 'heal' }))
-  expect(outcome.invariant).toMatchObject({ name: 'election-safety', timeUs: shortened?.timeUs })
+  expect(outcomeJson(outcome).invariant).toMatchObject({ name: 'election-safety', timeUs: shortened?.timeUs })
 })

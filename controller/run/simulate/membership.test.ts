@@ -1,4 +1,5 @@
 /** @module-tag slow */
+
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../cluster/base/random.ts'
 import type { Target } from '../../../cluster/interfaces/fault-target.ts'
@@ -6,6 +7,7 @@ import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { faultsOf, type Plan, type PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { builtInFaults } from '../../../nemesis/registry.ts'
 import { timelineOf } from '../../../results/analysis/timeline/timeline.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import { memberStates } from '../../../results/html/run/panels/lane-states.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { checkedPlan } from '../../planning/inputs/read-plan.ts'
@@ -53,7 +55,7 @@ test('removals that an isolated leader never commits wipe no node, and leave the
   expect(states.filter((state) => state === 'leaving')).toHaveLength(4)
   expect(new Set(states)).toEqual(new Set(['leaving', 'member']))
   expect(run.nodes).toHaveLength(5)
-  expect([run.outcome.outcome, run.outcome.cause]).toEqual([
+  expect([run.outcome.outcome, summaryText(run.outcome)]).toEqual([
     'vacuous',
     expect.stringContaining('membership is unconfirmed'),
   ])

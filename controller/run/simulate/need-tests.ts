@@ -5,7 +5,8 @@
 import type { PayloadKind } from '../../../cluster/interfaces/payloads.ts'
 import { faultsOf, type Plan, withPayloads } from '../../../nemesis/plan/plan.ts'
 import { diskHarmOf, usesControl } from '../../../nemesis/registry.ts'
-import { type Outcome, outcomes } from '../../../results/store/outcome.ts'
+import { failureIn } from '../../../results/store/failure.ts'
+import { type Failure, type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { withoutKind } from '../../planning/inputs/fewer-faults.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
 import { WaitInterrupted } from '../project-turn.ts'
@@ -15,19 +16,20 @@ import { Interrupted, isIsolated, runSimulated, type SimulateOptions } from './s
 type Try = (plan: Plan) => Promise<Outcome>
 
 /** The fields that the tests have decided. `undefined` removes one. */
-type Needs = { [Field in 'payloadNeed' | 'diskNeed']?: Outcome[Field] | undefined }
+type Needs = { [Field in 'payloadNeed' | 'diskNeed']?: Failure[Field] | undefined }
 
 /** A stall gets no tests, because each of them could wait it out again. A failed recovery after a worse failure is no stall. */
 export async function withNeedTests(plan: Plan, outcome: Outcome, options: SimulateOptions): Promise<Outcome> {
-  const [worst] = outcome.problems
+  const worst = failureIn(outcome)
   const isStall = worst?.type === 'recovery' || worst?.name === 'no progress'
-  if (isStall || !isIsolated(plan.system.name)) return outcome
+  if (worst === undefined || isStall || !isIsolated(plan.system.name)) return outcome
   const tried: Try = async (other) => (await runSimulated(other, options)).outcome
   try {
-    const needs = { ...(await payloadTests(outcome, plan, tried)), ...(await diskTest(outcome, plan, tried)) }
-    const { payloadNeed, diskNeed, ...others } = { ...outcome, ...needs }
+    const needs = { ...(await payloadTests(worst, plan, tried)), ...(await diskTest(worst, plan, tried)) }
+    const { payloadNeed, diskNeed, ...others } = { ...worst, ...needs }
     const tested = { ...others, ...(payloadNeed && { payloadNeed }), ...(diskNeed && { diskNeed }) }
-    return diskNeed?.passesWithout === false ? withoutStrikes(tested) : tested
+    const failure = diskNeed?.passesWithout === false ? withoutStrikes(tested) : tested
+    return { ...outcome, failures: outcome.failures.with(0, failure) }
   } catch (error) {
     // A test that cannot run must not cost the finding.
     if (error instanceof Interrupted || error instanceof WaitInterrupted || error instanceof NotSimulated)
@@ -36,11 +38,11 @@ export async function withNeedTests(plan: Plan, outcome: Outcome, options: Simul
   }
 }
 
-async function payloadTests(outcome: Outcome, plan: Plan, tried: Try): Promise<Needs> {
-  const { payloadNeed } = outcome
+async function payloadTests(failure: Failure, plan: Plan, tried: Try): Promise<Needs> {
+  const { payloadNeed } = failure
   if (payloadNeed === undefined) return {}
   const withNumbers = await tried(withPayloads(plan, 'none'))
-  if (failsAlike(withNumbers, outcome)) return { payloadNeed: undefined }
+  if (failsAlike(withNumbers, failure)) return { payloadNeed: undefined }
   if (withNumbers.outcome !== 'valid') return {}
   const failsWith: PayloadKind[] = []
   for (const kind of payloadNeed.written.kinds) {
@@ -52,8 +54,8 @@ async function payloadTests(outcome: Outcome, plan: Plan, tried: Try): Promise<N
 }
 
 /** All of them are left out, because a later one could bring out the same bug. A slow disk damages nothing, and stays. */
-async function diskTest(outcome: Outcome, plan: Plan, tried: Try): Promise<Needs> {
-  const { strikes = [] } = outcome.clues ?? {}
+async function diskTest(failure: Failure, plan: Plan, tried: Try): Promise<Needs> {
+  const { strikes = [] } = failure.origin?.clues ?? {}
   if (strikes.length === 0) return {}
   const hasDeath = strikes.some(({ type }) => type === 'death')
   const kills = (fault: string): boolean => usesControl(fault, 'diskSteps') || usesControl(fault, 'crashPoint')
@@ -61,17 +63,16 @@ async function diskTest(outcome: Outcome, plan: Plan, tried: Try): Promise<Needs
   const faults = [...new Set(harmful.map(({ fault, target }) => `${fault}:${target.pick}`))]
   const without = await tried(faults.reduce(withoutKind, plan))
   const passesWithout = without.outcome === 'valid'
-  return passesWithout || failsAlike(without, outcome) ? { diskNeed: { faults, passesWithout } } : {}
+  return passesWithout || failsAlike(without, failure) ? { diskNeed: { faults, passesWithout } } : {}
 }
 
 /** The struck calls of a failure that does not need them are innocent code. */
-function withoutStrikes(outcome: Outcome): Outcome {
-  const [first, ...others] = outcome.problems
-  if (first?.origin?.clues === undefined) return outcome
-  const { strikes: _strikes, ...clues } = first.origin.clues
-  return { ...outcome, clues, problems: [{ ...first, origin: { ...first.origin, clues } }, ...others] }
+function withoutStrikes(failure: Failure): Failure {
+  if (failure.origin?.clues === undefined) return failure
+  const { strikes: _strikes, ...clues } = failure.origin.clues
+  return { ...failure, origin: { ...failure.origin, clues } }
 }
 
-function failsAlike(other: Outcome, { problems: [first] }: Outcome): boolean {
-  return other.problems.some(({ name }) => name === first?.name)
+function failsAlike(other: Outcome, failure: Failure): boolean {
+  return other.failures.some(({ name }) => name === failure.name)
 }

@@ -1,9 +1,11 @@
 /** Simulates definitions whose nodes are Node.js programs, as the commands and the library do. */
+
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
+import { summaryText } from '../../../results/headline/words.ts'
 import { hintsOf } from '../../../results/text/campaign/hints.ts'
 import { tryPlans } from '../../investigate/try-plans.ts'
 import { run } from '../../library/run.ts'
@@ -53,7 +55,7 @@ describe('the verdict', () => {
     const title = `of ${store} with ${JSON.stringify(systemOptions)} and the faults [${faults}] is ${expected}`
     test(title, { tags: store === 'raft' ? ['slow'] : [] }, async () => {
       const { outcome } = await simulate(join(stores, `${store}.yaml`), { systemOptions, faults, faultLengthMs: 1200 })
-      expect(outcome.outcome, outcome.cause).toBe(expected)
+      expect(outcome.outcome, summaryText(outcome)).toBe(expected)
       expect(outcome.faults.tookEffect > 0).toBe(faults.length > 0)
     })
   }
@@ -66,7 +68,7 @@ describe('the verdict', () => {
     'crash-point:before-write:n1',
   ])('of a correct store is valid after %s has taken effect', { tags: ['slow'] }, async (fault) => {
     const { outcome } = await simulate(join(stores, 'primary.yaml'), { faults: [fault], faultLengthMs: 1200 })
-    expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual(['valid', true])
+    expect([outcome.outcome, outcome.faults.tookEffect > 0], summaryText(outcome)).toEqual(['valid', true])
   })
 })
 
@@ -87,7 +89,7 @@ describe('the disk work of a store', { tags: ['long'] }, () => {
     ['ignores-errors', errors, 'illegal'],
   ])('with the bug %s under %j is %s', async (bug, options, expected) => {
     const { outcome } = await simulate(join(stores, 'compacting.yaml'), { ...options, systemOptions: { bug } })
-    expect(outcome.outcome, outcome.cause).toBe(expected)
+    expect(outcome.outcome, summaryText(outcome)).toBe(expected)
     expect(outcome.faults.tookEffect).toBeGreaterThan(0)
     expect(outcome.notes.join().includes('POSIX')).toBe(bug === 'no-directory-sync' && expected !== 'valid')
   })
@@ -139,7 +141,9 @@ test('a start that runs out of time after all nodes are ready blames no node', {
   const steps = [...'abcdefghij'].map((name) => `${name}: { request: POST /write }`)
   writeFileSync(system, `${definition}steps: { ${steps.join(', ')} }`)
   const { outcome } = await simulate(system, { faults: [], systemOptions: { delay: 19_000 } })
-  expect(outcome.cause).toMatch(/ran out of time. The nodes needed [\d.]+ s of the 150 s .*`startTimeoutMs: 60000`/s)
+  expect(summaryText(outcome)).toMatch(
+    /ran out of time. The nodes needed [\d.]+ s of the 150 s .*`startTimeoutMs: 60000`/s,
+  )
 })
 
 test.for(['tsx', 'ts-node'])('a missing %s gets the advice to install it', { tags: ['slow'] }, async (launcher) => {
@@ -187,7 +191,7 @@ test('nodes can destroy their HTTP/2 sessions while these write', { tags: ['long
   )
   const plan = planOf({ ...short, system, isSimulated: true, faults: [], durationMs: 3000 })
   const { outcome } = await runSimulated({ ...plan, world: { mergesSegments: true } })
-  expect(outcome.outcome, outcome.cause).toBe('valid')
+  expect(outcome.outcome, summaryText(outcome)).toBe('valid')
 })
 
 test('earlier runs in the same process do not change a run', { tags: ['slow'] }, async () => {

@@ -2,6 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { bugs } from '../../../cluster/systems/raft-kv.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import { migratedPlan } from '../../../results/store/migrations/plan.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
 import { sampled } from '../../../scripts/case-count.ts'
@@ -42,8 +44,8 @@ describe.each(files)('%s', (file) => {
 
   test('has the expected outcome', sampled(files.indexOf(file)), async () => {
     const run = await runSimulated(plan)
-    expect([run.outcome.outcome, run.outcome.cause]).toEqual([regression.expect.outcome, expect.any(String)])
-    expect(run.outcome.invariant?.name).toBe(regression.expect.invariant)
+    expect([run.outcome.outcome, summaryText(run.outcome)]).toEqual([regression.expect.outcome, expect.any(String)])
+    expect(outcomeJson(run.outcome).invariant?.name).toBe(regression.expect.invariant)
     expect(refusedIn(run)).toBeGreaterThanOrEqual(regression.expect.appendsRefused ?? 0)
     expect(run.steps).toBeLessThan(regression.expect.maxEvents ?? Number.POSITIVE_INFINITY)
   })
@@ -54,7 +56,7 @@ describe.each(files)('%s', (file) => {
     const { bug: _bug, ...system } = plan.system
     const run = await runSimulated({ ...plan, system })
     const promise = guaranteeOf(workloadNamed(plan.workload.name), plan.workload.options).text
-    expect([run.outcome.outcome, run.outcome.cause]).toEqual(['valid', expect.stringContaining(promise)])
+    expect([run.outcome.outcome, summaryText(run.outcome)]).toEqual(['valid', expect.stringContaining(promise)])
     if (regression.expect.appendsRefused !== undefined) {
       expect(refusedIn(run)).toBeLessThan(regression.expect.appendsRefused / 4)
     }

@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import { readRun } from '../../../results/store/store.ts'
 import { caseCount } from '../../../scripts/case-count.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -34,7 +36,7 @@ async function pasted(command: string) {
 }
 
 function outcomeIn(root: string) {
-  const { outcome, cause } = readRun(realpathSync(join(cwd, root, 'latest'))).outcome ?? {}
+  const { outcome, cause } = outcomeJson(readRun(realpathSync(join(cwd, root, 'latest'))).outcome!)
   return { outcome, cause }
 }
 
@@ -196,7 +198,7 @@ test('for a single seed the whole report is printed, with the fingerprint of its
 test('with --plan, the plan in the file is simulated unchanged', { tags: ['long'] }, async () => {
   const plan = planOf({ seed: '2', bug: 'leader-local-read', durationMs: 10_000 })
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify(plan))
-  const { outcome, cause } = (await runSimulated(plan)).outcome
+  const { outcome, cause } = outcomeJson((await runSimulated(plan)).outcome)
   const { code, out } = await typed('simulate', '--plan', 'plan.json', '--root', 'plan')
   expect([code, outcomeIn('plan')]).toEqual([outcome === 'illegal' ? 1 : 0, { outcome, cause }])
   expect(out).toContain('npx faultline simulate --plan plan.json')
@@ -233,7 +235,7 @@ describe('replay of a simulated run', () => {
         `^identical: ${history.length} history events, \\d+ system events, the evidence of \\d+ faults?, and the outcome\n`,
       ),
     )
-    expect(out).toContain(`passed: No anomaly found. ${outcome?.cause}`)
+    expect(out).toContain(`passed: No anomaly found. ${summaryText(outcome!)}`)
     expect(code).toBe(0)
   })
 

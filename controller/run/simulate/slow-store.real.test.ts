@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { summaryText } from '../../../results/headline/words.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { recoveryMsOf } from '../session/slow-operations.ts'
@@ -19,7 +20,7 @@ test.for([
     const options = { system, systemOptions: { delay }, opTimeoutMs, durationMs: 20 * delay, faults: [] }
     const plan = planOf({ ...options, seed: 'v6-plain-1', clients: 3, isSimulated: true })
     const { outcome } = await runSimulated(plan)
-    expect(`${outcome.outcome} ${outcome.cause}`).toMatch(expected)
+    expect(`${outcome.outcome} ${summaryText(outcome)}`).toMatch(expected)
   },
 )
 
@@ -39,6 +40,6 @@ test.each([0, 10])(
     const options = { opTimeoutMs: 0.01, durationMs: 500, clients: 2, faults: [], sessionTtl }
     const plan = planOf({ ...options, seed: 'v6-plain-1', isSimulated: true })
     const { outcome } = await runSimulated(plan)
-    expect(outcome.outcome, outcome.cause).toBe('vacuous')
+    expect(outcome.outcome, summaryText(outcome)).toBe('vacuous')
   },
 )

@@ -1,6 +1,8 @@
 /** Runs the recipe for SQLite in docs/node-simulation.md. */
+
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { summaryText } from '../../../results/headline/words.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated } from './simulate.ts'
 
@@ -18,5 +20,5 @@ test.for([
   const faultLengthMs = fault.startsWith('disk-step') ? 7000 : 1200
   const options = { faults: [fault], systemOptions: { api, synchronous }, durationMs: 10_000, faultLengthMs }
   const { outcome } = await runSimulated(planOf({ ...short, ...options }))
-  expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual([expected, true])
+  expect([outcome.outcome, outcome.faults.tookEffect > 0], summaryText(outcome)).toEqual([expected, true])
 })

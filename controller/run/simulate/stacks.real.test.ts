@@ -1,12 +1,15 @@
 /** The places in the user's code that the report of a simulated failure shows. */
+
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { placesOf } from '../../../results/headline/places.ts'
 import { trailLines } from '../../../results/headline/trail.ts'
+import { cluesIn } from '../../../results/store/failure.ts'
 import { readRun } from '../../../results/store/load.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -74,7 +77,7 @@ const withStacks = (system: string, options?: Partial<PlanOptions>): Promise<Sim
 
 /** The places in the code, without directories and times. */
 function clues({ outcome }: SimulatedRun): string[] {
-  return placesOf(outcome.clues).map(({ text }) =>
+  return placesOf(cluesIn(outcome)).map(({ text }) =>
     text.replace(/\/[\w/-]*\/store-\w+\//g, '').replace(/ at [\d.]+ s/, ''),
   )
 }
@@ -102,7 +105,7 @@ test('the repetition of a failure takes the stack of the wrong response, and sta
   expect(clues(repeated)[0]).toMatch(
     /^The response of n\d to the \w+ was sent from reply \(store.mjs:11\) ← serve \(store.mjs:1[69]\)$/,
   )
-  expect(trailLines(repeated.outcome.clues!.trail!).join('\n')).toMatch(
+  expect(trailLines(cluesIn(repeated.outcome)!.trail!).join('\n')).toMatch(
     /responds.*sent from reply store.mjs:11 ← serve store.mjs:1[69]/,
   )
   expect([repeated.digest, repeated.history]).toEqual([plain.digest, plain.history])
@@ -133,7 +136,7 @@ test.each(['tsx', 'a built bundle'])(
     expect(clues(run)[0]).toMatch(/ was sent from reply \(src\/store.mts:14\) ← serve \(src\/store.mts:(19|22)\)$/)
     expect(run.messages?.[0]?.stack?.[0]).toMatchObject({ name: 'onWrite', line: 15 })
     const stored = storeSimulated(planFor(system), run, { root: join(dir, 'runs') })
-    expect(printedCode(stored.dir, run.outcome.clues, true)[1]).toMatch(/> 14 │ function reply/)
+    expect(printedCode(stored.dir, cluesIn(run.outcome), true)[1]).toMatch(/> 14 │ function reply/)
   },
 )
 
@@ -148,7 +151,9 @@ test('the frames of a bundle with `webpack://` sources are those of the source, 
   esbuild.buildSync({ ...build, entryPoints: [join(system, '../src/store.mjs')] })
   writeFileSync(`${outfile}.map`, readFileSync(`${outfile}.map`, 'utf8').replace('"../src/', '"webpack://kv/./src/'))
   const { outcome } = await runSimulated(planFor(system))
-  expect(JSON.stringify(outcome.problems)).toMatch(/scheduling callbacks at onWrite \(\S*src\/store.mjs:12\)/)
+  expect(JSON.stringify(outcomeJson(outcome).problems)).toMatch(
+    /scheduling callbacks at onWrite \(\S*src\/store.mjs:12\)/,
+  )
 })
 
 test.each([
@@ -161,7 +166,7 @@ test.each([
   const run = await withStacks(project({ 'store.mjs': store({ onWrite: tells.fetch, onPeer }) }), {
     workload: 'register',
   })
-  const { origin } = run.outcome.problems!.find(({ type }) => type === 'crash')!
+  const { origin } = run.outcome.failures!.find(({ type }) => type === 'crash')!
   expect(origin?.clues).toMatchObject({
     handling: { texts: ['/peer'] },
     quoted: [{ text: '/peer {}' }],
@@ -172,7 +177,7 @@ test.each([
 test('a crash in a timer is not blamed on the message that set the timer', async () => {
   const onPeer = "if (++writes > 3) setTimeout(() => { throw new Error('bad') }, 1)"
   const run = await withStacks(project({ 'store.mjs': store({ onWrite: tells.fetch, onPeer }) }))
-  const { origin } = run.outcome.problems!.find(({ type }) => type === 'crash')!
+  const { origin } = run.outcome.failures!.find(({ type }) => type === 'crash')!
   expect([origin?.clues?.handling, origin?.clues?.sources[0]?.type]).toEqual([undefined, 'crash'])
 })
 
@@ -185,7 +190,7 @@ test.each([
     faults: ['crash-point:before-write:n1'],
     durationMs: 8000,
   })
-  const { origin } = run.outcome.problems!.find(({ type }) => type === 'crash')!
+  const { origin } = run.outcome.failures!.find(({ type }) => type === 'crash')!
   expect(origin?.clues?.sources).toMatchObject([{ type: 'crash', stack: [{ line: 6 }] }])
   expect(trailLines(origin!.clues!.trail!).join('\n')).toMatch(
     /n1 (truncates|creates) state.*store.mjs:12.*\n.*n1 dies.*\n.*reads state \(0 bytes\)/,

@@ -7,6 +7,7 @@ import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { FindingName } from '../../../results/findings/finding.ts'
 import { stacksOf } from '../../../results/headline/code.ts'
+import { outcomeJson, writeOutcome } from '../../../results/headline/outcome-file.ts'
 import { writeReport } from '../../../results/html/write-report.ts'
 import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
 import type { Environment } from '../../../results/store/run.ts'
@@ -62,7 +63,7 @@ export function storeSimulated(plan: Plan, run: SimulatedRun, options: StoreOpti
   stored.writeEvidence(run.evidence)
   const { messages = [], outcome } = run
   const isUnexplained = run.logs !== undefined && isFailure(outcome.outcome) && !run.isExplained
-  stored.writeOutcome(isUnexplained ? { ...outcome, notes: [...outcome.notes, unexplainedNote] } : outcome)
+  writeOutcome(stored.dir, isUnexplained ? { ...outcome, notes: [...outcome.notes, unexplainedNote] } : outcome)
   if (messages.length > 0) stored.writeMessages(messages)
   if (isFailure(run.outcome.outcome)) writeRegression(stored.dir, plan, run.outcome)
   return { dir: stored.dir, ...writeReport(stored.dir, undefined, options.finding) }
@@ -89,7 +90,8 @@ export function writeLogs(dir: string, logs: NonNullable<SimulatedRun['logs']>):
 }
 
 /** Writes the plan as a file for `regressions/`. Nodes with a known bug must fail again, and correct nodes must be fixed. */
-function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }: Outcome): void {
+function writeRegression(dir: string, plan: Plan, judged: Outcome): void {
+  const { outcome, cause, invariant } = outcomeJson(judged)
   const failure = { outcome, ...(invariant && { invariant: invariant.name }) }
   const expect = plan.system.bug === undefined ? { outcome: 'valid' } : failure
   const regression = { note: `${outcome} with seed ${plan.seed}: ${cause}`, plan, expect }

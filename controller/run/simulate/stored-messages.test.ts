@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { readRun } from '../../../results/store/store.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { explain } from './explain.ts'
@@ -26,7 +27,7 @@ async function findFailing(): Promise<{ plan: Plan; run: SimulatedRun }> {
   for (let seed = 1; seed <= 40; seed++) {
     const plan = planOf({ seed: String(seed), bug: 'leader-local-read', durationMs: 6_000 })
     const run = await runSimulated(plan)
-    if (run.outcome.anomaly) return { plan, run }
+    if (outcomeJson(run.outcome).anomaly) return { plan, run }
   }
   throw new Error('the bug was not seen')
 }
@@ -40,7 +41,7 @@ test('the messages around a failure are stored, on the history’s clock and in 
   const { dir } = storeSimulated(plan, await explain(plan, run), options())
   const loaded = readRun(dir)
   const { messages = [] } = loaded
-  const failedUs = run.outcome.anomaly!.core.at(-1)!.returnUs!
+  const failedUs = outcomeJson(run.outcome).anomaly!.core.at(-1)!.returnUs!
   expect(messages.length).toBeGreaterThan(50)
   const near = messages.filter(({ sentUs }) => sentUs > failedUs - 100_000 && sentUs <= failedUs)
   expect(near.at(-1)!.id! - near[0]!.id!).toBe(near.length - 1)

@@ -3,6 +3,7 @@
 import type { Refusal } from '../../../cluster/interfaces/runtime.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import { NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
 import { noFacts, type ProbeFacts } from '../probe/facts.ts'
 import { probe } from '../probe.ts'
@@ -25,13 +26,16 @@ export async function trialOf({ scenarios, sweep, ...plan }: Plan, signal?: Abor
     const first = await runSimulated(calm, { signal })
     const { history, outcome, unrepeatedFailure } = await explain(calm, first, { signal })
     if (signal?.aborted) return {}
-    const runaway = outcome.problems?.find((problem) => problem.outcome === 'runaway')
-    if (runaway) return { runaway: readable(runaway.cause, 3000) }
+    const runaway = outcome.failures.find((failure) => failure.outcome === 'runaway')
+    if (runaway) return { runaway: readable(summaryText(runaway), 3000) }
     // A store that needs a server outside its definition starts, but serves nothing.
     // A misread response is no fault of the simulation.
     const hasRun = outcome.outcome !== 'harness' || outcome.misreadResponses !== undefined
     if (hasRun && history.some(({ type }) => type === 'ok')) return { unrepeatedFailure }
-    return { why: `in simulation, ${readable(outcome.cause, 3000)}`, ...(outcome.setupError && { isOfSetup: true }) }
+    return {
+      why: `in simulation, ${readable(summaryText(outcome), 3000)}`,
+      ...(outcome.setupError && { isOfSetup: true }),
+    }
   } catch (error) {
     if (error instanceof NotSimulated) return error.refusal
     if (error instanceof Interrupted) return {}

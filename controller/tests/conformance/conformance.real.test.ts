@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import type { kvWorkloads } from '../../../workloads/index.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -30,7 +32,7 @@ describe.concurrent.each(Object.entries(faultSets))('%s', (workload, faults) => 
     const settings = { durationMs: 6_000, opTimeoutMs: 3_000, clients: 80, workloadOptions: { rate: 3 } }
     // This seed plays the other faults before the node dies, so their effect does not depend on a quick restart.
     const { outcome } = await run({ seed: 'plain-47', system: 'single-copy', workload, faults, ...settings })
-    expect([outcome.verdict, outcome.outcome, outcome.cause], outcome.cause).toEqual([
+    expect([outcome.verdict, outcome.outcome, summaryText(outcome)], summaryText(outcome)).toEqual([
       'valid',
       'valid',
       expect.stringContaining('single copy'),
@@ -44,6 +46,6 @@ describe.concurrent.each(Object.entries(faultSets))('%s', (workload, faults) => 
       { seed: '1', system: 'stale-replica', workload, faults: [], ...settings },
       { failFast: true },
     )
-    expect([outcome.outcome, outcome.anomaly?.confirmed]).toEqual(['illegal', true])
+    expect([outcome.outcome, outcomeJson(outcome).anomaly?.confirmed]).toEqual(['illegal', true])
   })
 })

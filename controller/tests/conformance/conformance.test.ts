@@ -4,6 +4,8 @@ import { describe, expect, test } from 'vitest'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import { basicFaults as faults } from '../../../nemesis/registry.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import { caseCount, sampled } from '../../../scripts/case-count.ts'
 import { kvWorkloads } from '../../../workloads/index.ts'
 import { withTasks } from '../../planning/inputs/fewer-faults.ts'
@@ -26,7 +28,7 @@ describe.each(workloadNames)('%s', (workload) => {
         const { outcome } = await runSimulated(
           planOf({ isSimulated: true, seed, system: 'single-copy', workload, faults: set, durationMs }),
         )
-        expect([outcome.outcome, outcome.cause]).toEqual(['valid', expect.stringContaining('single copy')])
+        expect([outcome.outcome, summaryText(outcome)]).toEqual(['valid', expect.stringContaining('single copy')])
         expect(outcome.counts.ok).toBeGreaterThan(200)
       }
     },
@@ -38,7 +40,7 @@ describe.each(workloadNames)('%s', (workload) => {
     async (_name, set) => {
       for (const seed of seeds) {
         const { outcome } = await runSimulated(planOf({ isSimulated: true, seed, workload, faults: set, durationMs }))
-        expect([outcome.outcome, outcome.cause]).toEqual(['valid', expect.stringContaining('single copy')])
+        expect([outcome.outcome, summaryText(outcome)]).toEqual(['valid', expect.stringContaining('single copy')])
         expect(outcome.recovery?.caughtUpMs).toBeLessThan(5_000)
       }
     },
@@ -49,7 +51,7 @@ describe.each(workloadNames)('%s', (workload) => {
       const { outcome } = await runSimulated(
         planOf({ isSimulated: true, seed, system: 'stale-replica', workload, faults: [], durationMs }),
       )
-      expect([outcome.outcome, outcome.anomaly?.confirmed]).toEqual(['illegal', true])
+      expect([outcome.outcome, outcomeJson(outcome).anomaly?.confirmed]).toEqual(['illegal', true])
     }
   })
 })

@@ -56,7 +56,7 @@ test('a crash before the clients begin is a failure of the system, with its erro
 }, async () => {
   const { outcome, stdout } = await run(storeWith("throw new Error('no entry ' + process.pid)"))
   expect(outcome?.outcome).toBe('node-crash')
-  expect(outcome?.problems).toMatchObject([{ type: 'crash', name: 'Error: no entry N in Server.serve' }])
+  expect(outcome?.failures).toMatchObject([{ type: 'crash', name: 'Error: no entry N in Server.serve' }])
   expect(stdout).toMatch(/The log of n1 ends with:\n.*at Server\.serve/s)
 })
 

@@ -3,12 +3,14 @@
  *
  * @module-tag slow
  */
+
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { whyNoPower } from '../../../cluster/machine/disk/power/power-cuts.ts'
 import { noDataAdvice, noDataText } from '../../../nemesis/faults/node-faults.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { latest } from '../../../results/store/run.ts'
 import { killAll, launch } from '../fixtures/launch.ts'
@@ -36,7 +38,7 @@ async function play(command: string, flags: string, moreFields = '') {
   const words = `${command} --system ./store.yaml --seed plain-1 --time 10 --calm 2 --fault-length 1 --root runs ${flags}`
   const { exitCode, stdout } = await launch(words.split(' '), { cwd })
   const { evidence, outcome } = readWithoutHistory(join(cwd, 'runs', latest))
-  return { exitCode, stdout, evidence, ...outcome }
+  return { exitCode, stdout, evidence, ...outcomeJson(outcome!) }
 }
 
 describe.each(['simulate', 'run'])('%s', (command) => {

@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, realpathSync, rmSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { readRun } from '../../../results/store/load.ts'
 import { killAll, launch, processesOf } from '../fixtures/launch.ts'
 
@@ -26,7 +27,7 @@ test('a run of nodes with a bug ends at the first violation, with all nodes froz
   // The old leader may serve a second stale read before it is frozen, and no final read shows the write again.
   const isLossNoted = outcome?.notes.some((note) => note.includes('may only have been stale'))
   const kind = isLossNoted ? 'lost acknowledged write' : 'stale read'
-  expect(outcome?.anomaly).toMatchObject({ class: kind, confirmed: true })
+  expect(outcomeJson(outcome!).anomaly).toMatchObject({ class: kind, confirmed: true })
   expect(stdout).not.toContain('still running')
   const [, violatedS = '', frozenS = ''] =
     /illegal on key k\d+ at (\d+\.\d{3}) s, and all nodes were frozen at (\d+\.\d{3}) s; their files are in nodes\/ and their logs in logs\/$/.exec(

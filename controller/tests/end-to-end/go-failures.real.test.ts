@@ -3,12 +3,13 @@
  *
  * @module-tag slow
  */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test, vi } from 'vitest'
 import { isInstalled } from '../../../cluster/definitions/check-definition.ts'
 import { goMod, goProjectWith, hasGo } from '../../../cluster/definitions/project/go/go.fixture.ts'
-import type { Outcome } from '../../../results/store/outcome.ts'
+import type { outcomeJson } from '../../../results/headline/outcome-file.ts'
 import { launch } from '../fixtures/launch.ts'
 
 const source = readFileSync(join(import.meta.dirname, '../fixtures/stores/flawed.go'), 'utf8')
@@ -32,7 +33,7 @@ operations:
     cwd,
     path,
     read,
-    outcome: (): Outcome => JSON.parse(read('outcome.json')),
+    outcome: (): ReturnType<typeof outcomeJson> => JSON.parse(read('outcome.json')),
     async typed(line: string) {
       const { exitCode, stderr, stdout } = await launch(line.split(' '), { cwd })
       return { exitCode, screen: stdout + stderr }

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runReal } from '../../run/run.ts'
@@ -28,7 +29,7 @@ function run(program: string, workload: string, options: Partial<PlanOptions> = 
 test('a partition affects a counter whose nodes talk only when a client reads', long, async () => {
   const options = { nodes: 3, faults: ['partition'], durationMs: 8_000 }
   const { outcome } = await run('counter-asks-on-read', 'g-counter', options)
-  expect(outcome.outcome, outcome.cause).toBe('valid')
+  expect(outcome.outcome, summaryText(outcome)).toBe('valid')
   expect(outcome.faults.tookEffect).toBeGreaterThan(0)
 })
 
@@ -42,12 +43,12 @@ test("a program that forwards to n0 needs Maelstrom's names", long, async () => 
   await expect(refused).rejects.toThrow(UsageError)
   await expect(refused).rejects.toThrow(/sent messages to n0, which does not exist.*--set maelstromNames=true/)
   const { outcome } = await run('log-leader-n0', 'kafka', { nodes: 2, systemOptions: { maelstromNames: true } })
-  expect(outcome.outcome, outcome.cause).toBe('valid')
+  expect(outcome.outcome, summaryText(outcome)).toBe('valid')
 })
 
 test("a log in which a client's later send gets a lower offset is illegal", long, async () => {
   const { outcome } = await run('log-swaps-pairs', 'kafka', { clients: 2 })
-  expect(outcome.outcome, outcome.cause).toBe('illegal')
+  expect(outcome.outcome, summaryText(outcome)).toBe('illegal')
 })
 
 test('offsets above 2^53 are refused with their limit, and no other workload is suggested', async () => {

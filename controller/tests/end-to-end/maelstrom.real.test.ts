@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { outcomeJson } from '../../../results/headline/outcome-file.ts'
+import { summaryText } from '../../../results/headline/words.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runReal } from '../../run/run.ts'
@@ -51,7 +53,7 @@ async function runs(...[workload, program, fault, anomaly]: Case): Promise<void>
   const { outcome } = await runReal(plan, options)
   // On a busy machine, a short fault may have no effect.
   const found = outcome.outcome === 'vacuous' ? outcome.verdict : outcome.outcome
-  expect([found, outcome.anomaly?.sentence]).toEqual(
+  expect([found, outcomeJson(outcome).anomaly?.sentence]).toEqual(
     anomaly === undefined ? ['valid', undefined] : ['illegal', expect.stringContaining(anomaly)],
   )
 }
@@ -95,7 +97,7 @@ test.concurrent('a partition of nodes that send each other nothing is no reason 
   const options = { faults: ['partition'], durationMs: 5_000, workloadOptions: { rate: 50 } }
   const { outcome } = await runProgram('proxy.js lin-kv', options)
   expect(outcome.verdict).toBe('valid')
-  expect([outcome.cause, ...outcome.notes].join()).not.toContain('had no effect')
+  expect([summaryText(outcome), ...outcome.notes].join()).not.toContain('had no effect')
   expect(outcome.notes).toContain('the nodes sent each other no message, so the fault partition could not affect them')
 })
 

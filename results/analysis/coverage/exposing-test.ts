@@ -2,7 +2,7 @@
 import { strikeName } from '../../../nemesis/failpoints/names.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { BegunScenario, PlannedScenario } from '../../../nemesis/plan/scenario.ts'
-import type { ExposingTest, Problem } from '../../store/outcome.ts'
+import type { ExposingTest, Failure } from '../../store/outcome.ts'
 import { longRun, stableLeader } from './suite-rows.ts'
 import { ownSteps } from './tally.ts'
 
@@ -13,7 +13,7 @@ import { ownSteps } from './tally.ts'
 export function exposingTest(
   { scenarios, workload }: Plan,
   begun: readonly BegunScenario[],
-  { timesUs: [firstUs = Infinity] }: Pick<Problem, 'timesUs'>,
+  { timesUs: [firstUs = Infinity] }: Pick<Failure, 'timesUs'>,
 ): ExposingTest | undefined {
   if (scenarios === undefined) return undefined
   const ids = begun.flatMap(({ id, timeUs }) => (timeUs <= firstUs ? id : []))

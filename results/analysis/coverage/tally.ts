@@ -10,7 +10,7 @@ import type { BeginStep, PlannedScenario } from '../../../nemesis/plan/scenario.
 import { diskHarmOf, linkFaults, nameIn, usesControl } from '../../../nemesis/registry.ts'
 import { type Amounts, amountsOf } from '../../store/counts.ts'
 import { faultCounts } from '../../store/fault-counts.ts'
-import { type AuditCoverage, type Outcome, outcomes } from '../../store/outcome.ts'
+import { type AuditCoverage, type Outcome, outcomes, type Reason } from '../../store/outcome.ts'
 import { missedAimText, scenarioAims } from './scenario-aims.ts'
 import { timedOutText } from './timed-out-plays.ts'
 import { vainWaitsIn } from './vain-waits.ts'
@@ -80,7 +80,8 @@ export const emptyTally: Tally = {
 
 export interface CountedRun {
   readonly plan: Plan
-  readonly outcome: Pick<Outcome, 'outcome' | 'cause' | 'verdict' | 'counts' | 'messages' | 'examinations' | 'audited'>
+  readonly outcome: Pick<Outcome, 'outcome' | 'verdict' | 'counts' | 'messages' | 'examinations' | 'audited'> &
+    Partial<Pick<Reason, 'cause'>>
   readonly evidence: readonly FaultEvidence[]
 }
 

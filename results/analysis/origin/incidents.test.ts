@@ -116,11 +116,7 @@ test.each([
   const events = [leads, at(18, killed), at(19, { type: 'node-started', node })]
   const symptom = anomaly(kind, [op(20, 'read', node)])
   const origin = originOf(symptom, { operations: [op(20, 'read', node)], faults: [], events })
-  const explanation = explain({
-    type: 'anomaly',
-    origin,
-    anomaly: { class: kind, core: [], key: 'k', sentence: '', confirmed: true },
-  })
+  const explanation = explain({ origin, anomaly: { class: kind, core: [], key: 'k', sentence: '', confirmed: true } })
   expect(explanation.why?.includes('n1 was not the leader')).toBe(isCause)
 })
 
@@ -139,7 +135,7 @@ test.each([
 function explained(symptom: Symptom, { events = [], ...observed }: Partial<RunRecords>) {
   const started = nodes.map((each) => at(-1, { type: 'node-started', node: each }))
   const origin = originOf(symptom, { operations: [], faults: [hold], events: [...started, ...events], ...observed })
-  return explain({ type: symptom.type, origin })
+  return explain({ origin })
 }
 
 function anomaly(kind: string, operations: readonly Matched[]): Symptom {

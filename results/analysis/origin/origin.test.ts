@@ -2,7 +2,7 @@ import type { HistoryEvent, Json, Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
-import { causeOfProblem } from '../../findings/origins.ts'
+import { causeOfFailure } from '../../findings/origins.ts'
 import { anomalyTitle } from '../../headline/headline.ts'
 import { explain } from '../../headline/why.ts'
 import { shownOperation } from '../../store/operations.ts'
@@ -71,7 +71,7 @@ test('a write that its leader acknowledged after it had stepped down is blamed f
       faults: [fault('partition', 0.5, 0.7), fault('pause', 2, 3)],
     },
   )
-  const { why } = explain({ type: 'anomaly', origin })
+  const { why } = explain({ origin })
   expect(why).toMatch(
     /^n1 acknowledged the write at 1.000 s, although it had stepped down by 0.800 s, while that request was open\./,
   )
@@ -119,7 +119,7 @@ test('a stall that began before its liveness check says so, and quotes the logs'
         [21, 22, 23].map((atS) => ({ node: 'n2', timeUs: atS * 1e6, text: `vote denied in term ${atS}` })),
     },
   )
-  expect(explain({ type: 'anomaly', origin })).toMatchObject({
+  expect({ ...explain({ origin }), clues: origin.clues }).toMatchObject({
     why: 'The writes had already stopped at 1.000 s, before faultline took nodes away to check that.',
     clues: { errors: [{ node: 'n2', count: 3, text: 'vote denied in term 21' }] },
   })
@@ -179,8 +179,8 @@ test.each([
   const events = [...started, leader(0.1, 'n1', 1), leader(1, 'n2', 2)]
   const symptom = { type: 'anomaly', timesUs: [], anomaly } as const
   const origin = originOf(symptom, { operations, events, faults: [fault('partition', 0.5, 5)] })
-  const problem = { ...symptom, outcome: 'illegal', name: lost, cause: '', count: 1, origin } as const
-  expect([causeOfProblem(problem).name, anomalyTitle(anomaly, { problems: [problem] })]).toEqual([name, title])
+  const problem = { ...symptom, outcome: 'illegal', name: lost, id: '', count: 1, origin } as const
+  expect([causeOfFailure(problem).name, anomalyTitle(anomaly, origin)]).toEqual([name, title])
 })
 
 test('a value that returns was not lost', () => {
@@ -269,7 +269,7 @@ test('a write that failed is not said to be acknowledged', () => {
 
 test('a stuck run whose final reads succeeded claims no outage', () => {
   const origin = originOf({ type: 'recovery', timesUs: [] }, { operations: [read(2, 1)], events: [], faults: [] })
-  expect(explain({ type: 'recovery', origin }).why).toContain('Some other requests still succeeded at 2.000 s.')
+  expect(explain({ origin }).why).toContain('Some other requests still succeeded at 2.000 s.')
 })
 
 test('a stuck run says since when nothing succeeded, and what each node last reported', () => {
@@ -279,7 +279,7 @@ test('a stuck run says since when nothing succeeded, and what each node last rep
   const statuses = [{ node: 'n1', role: 'candidate', term: 8, leader: undefined, commit: 5, applied: 4, counters: {} }]
   const observed = { operations: [read(2, 1), refused], events, faults: [], statuses }
   const origin = originOf({ type: 'recovery', timesUs: [] }, observed)
-  const { why = '', circumstances = [] } = explain({ type: 'recovery', origin })
+  const { why = '', circumstances = [] } = explain({ origin })
   expect(circumstances).toHaveLength(2)
   expect([...why.split(/(?<=\.) /), ...circumstances]).toEqual([
     'No operation succeeded after 2.000 s, for the last 7 s of the run.',
@@ -300,7 +300,7 @@ function explained(
   const { events = [], faults = [fault('kill', 0, 0.1)] } = observed
   const symptom = { type: 'anomaly', timesUs: [], anomaly: { class: kind, core } } as const
   const origin = originOf(symptom, { operations, events: [...started, ...events], faults })
-  return { kind: origin.kind, ...explain({ type: 'anomaly', origin }) }
+  return { kind: origin.kind, ...explain({ origin }) }
 }
 
 function op(atS: number, f: string, value?: Json, output: Json = {}): Matched {

@@ -5,6 +5,7 @@
 
 import type { Matched } from 'porcupine-ts/formats'
 import { isKind, type KnownKind, lostWrites } from '../../store/anomaly-kinds.ts'
+import { isAboutLiveness } from '../../store/failure.ts'
 import { shownOperation } from '../../store/operations.ts'
 import {
   type Fact,
@@ -15,7 +16,6 @@ import {
   type Response,
   requestViewOf,
 } from '../../store/origin.ts'
-import { isAboutLiveness } from '../../store/problems.ts'
 import type { Trail } from '../../store/trail.ts'
 import {
   brokenBefore,

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { peerLinks } from '../../../cluster/interfaces/controls.ts'
 import type { ReportedEvent, SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import { causeOfProblem } from '../../findings/origins.ts'
+import { causeOfFailure } from '../../findings/origins.ts'
 import { explain } from '../../headline/why.ts'
 import { lanesOf } from '../../html/run/panels/lanes.ts'
 import { shownOperation } from '../../store/operations.ts'
@@ -56,7 +56,7 @@ test.each<[string, string, SystemEvent[]]>([
 ])('if n1 %s, its read after the election of n2 is a %s', (_title, name, own) => {
   const events = [...started, ...own, successor].sort((a, b) => a.timeUs - b.timeUs)
   const problem = problemOf(events, 'n2', 'n1')
-  expect(causeOfProblem(problem).name).toBe(name)
+  expect(causeOfFailure(problem).name).toBe(name)
   expect(/still acted as leader/.test(explain(problem).why ?? '')).toBe(name === deposed)
   const [lane] = lanesOf({ events, evidence: [] }, { fromUs: 9e6, toUs: 10e6 })
   expect(lane?.bars.some(({ state }) => state === 'leader')).toBe(name === deposed)
@@ -65,16 +65,16 @@ test.each<[string, string, SystemEvent[]]>([
 
 test('the role is open if the next poll shows a step-down, or if no node reports roles', () => {
   for (const events of [[polled, successor, follows(10.1)], isolated])
-    expect(causeOfProblem(problemOf([...started, ...events], 'n2', 'n1')).name).toBe(open)
+    expect(causeOfFailure(problemOf([...started, ...events], 'n2', 'n1')).name).toBe(open)
 })
 
 test('a leader that is still isolated since its last poll is a deposed leader', () => {
   const events = [...started, polled, ...isolated, successor, follows(10.1)]
-  expect(causeOfProblem(problemOf(events, 'n2', 'n1')).name).toBe(deposed)
+  expect(causeOfFailure(problemOf(events, 'n2', 'n1')).name).toBe(deposed)
 })
 
 test('the name has the role of the node that gave the old value', () => {
-  expect(causeOfProblem(problemOf([...started, polled, ...isolated, successor], 'n1', 'n3')).name).toBe(follower)
+  expect(causeOfFailure(problemOf([...started, polled, ...isolated, successor], 'n1', 'n3')).name).toBe(follower)
 })
 
 /** The first node returns a value at 9 s, and the second one lacks it at 10 s. */
@@ -90,5 +90,5 @@ function problemOf(events: readonly SystemEvent[], ...readers: [string, string])
   const anomaly = { class: name, key: 'k', sentence: '', confirmed: true, core: operations.map(shownOperation) }
   const symptom = { type: 'anomaly', timesUs: [], anomaly } as const
   const origin = originOf(symptom, { operations, events, faults: [] })
-  return { ...symptom, outcome: 'illegal', name, cause: '', count: 1, origin } as const
+  return { ...symptom, outcome: 'illegal', name, id: '', count: 1, origin } as const
 }

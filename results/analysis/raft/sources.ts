@@ -1,9 +1,9 @@
 /** Decides how far a run's messages can be read as the state of Raft. */
+
 import type { MessageRule } from '../../../cluster/interfaces/audit-settings.ts'
-import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
 import { isWipe, type SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { systems } from '../../../cluster/systems/index.ts'
-import type { Outcome } from '../../store/outcome.ts'
+import { brokenRules } from '../../store/failure.ts'
 import type { LoadedRun } from '../../store/run.ts'
 import type { Incident, RaftSources } from './states.ts'
 
@@ -46,11 +46,6 @@ export function raftData(run: Pick<LoadedRun, 'events' | 'messages' | 'outcome' 
       return isSnapshot ? { node, timeUs, index: event.index } : []
     }),
   }
-}
-
-/** The first violation of each rule. */
-export function brokenRules(outcome: Outcome | undefined): readonly BrokenInvariant[] {
-  return outcome?.invariants ?? (outcome?.invariant ? [outcome.invariant] : [])
 }
 
 /** Once a fault has damaged a file, the audit of messages no longer notices a false acknowledgement. */

@@ -12,7 +12,7 @@ import type { FaultEvidence, Recovery } from '../../../nemesis/plan/plan.ts'
 import type { PayloadFacts } from '../../../workloads/payloads/wrapper.ts'
 import type { ShownOperation } from '../../store/operations.ts'
 import type { Response } from '../../store/origin.ts'
-import type { Anomaly, Problem } from '../../store/outcome.ts'
+import type { Anomaly, Failure } from '../../store/outcome.ts'
 import { endOf } from '../../store/statistics.ts'
 import { lagOf } from '../timeline/reigns.ts'
 import { hasLink, type Timeline, timelineOf } from '../timeline/timeline.ts'
@@ -22,7 +22,7 @@ import { withoutFailed } from './values.ts'
 export const nearUs = 1_000_000
 
 /** The fields of a problem that its cause depends on. */
-export interface Symptom extends Pick<Problem, 'type' | 'timesUs'> {
+export interface Symptom extends Pick<Failure, 'type' | 'timesUs'> {
   readonly anomaly?: Pick<Anomaly, 'class' | 'core' | 'mentioned' | 'focus'>
 }
 

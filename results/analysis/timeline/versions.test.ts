@@ -47,5 +47,5 @@ test('the cause of a crash names the removal of that node, and of no other', () 
 
 function whyOf(type: 'crash' | 'rule', timeUs: number, all: readonly SystemEvent[]): string | undefined {
   const origin = originOf({ type, timesUs: [timeUs] }, { events: all, faults: [], operations: [] })
-  return explain({ type, origin }).why
+  return explain({ origin }).why
 }

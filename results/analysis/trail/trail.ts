@@ -4,7 +4,7 @@
  */
 
 import type { Matched } from 'porcupine-ts/formats'
-import { isMessageStorm } from '../../store/problems.ts'
+import { isMessageStorm } from '../../store/failure.ts'
 import { type Row, type Subject, type Trail, trailLinesAtMost, type ValueSubject } from '../../store/trail.ts'
 import { brokenBefore, type Records, runawayKind } from '../records/records.ts'
 import { stallOf } from '../records/stalls.ts'

@@ -14,9 +14,8 @@ import {
 import { findingTitle } from '../../findings/advice.ts'
 import type { CampaignRun } from '../../findings/finding.ts'
 import { isOpen, statusWord } from '../../findings/rows.ts'
-import { count, outcomeWord, plural } from '../../format/figures.ts'
+import { asSentence, count, outcomeWord, plural } from '../../format/figures.ts'
 import { type Html, html, type Part } from '../../format/html.ts'
-import { asSentence } from '../../headline/headline.ts'
 import { outcomes } from '../../store/outcome.ts'
 import { blindSpotLines } from '../../text/campaign/blind-spots.ts'
 import { type Caveat, caveatsOf } from '../../text/campaign/caveats.ts'
@@ -62,7 +61,7 @@ export function campaignPage(campaign: ShownCampaign, place: Place): Page {
 ${open.map((finding) => findingCard(finding, place))}
 ${overviewPanels(summary, overview, links)}
 ${unseen.map((finding) => findingCard(finding, place))}
-${suitePanels(summary, links)}
+${suitePanels(summary, place)}
 ${others.length === 0 ? undefined : html`<h2 class="group">Findings that do not fail this campaign</h2>`}
 ${others.map((finding) => briefCard(finding, links))}
 <h2 class="group">Details</h2>
@@ -177,14 +176,14 @@ function notices({ summary, state }: ShownCampaign): string[] {
 }
 
 /** One table for each mode, with the tests that need attention first. */
-function suitePanels(summary: CampaignSummary, links: Links): Part {
+function suitePanels(summary: CampaignSummary, place: Place): Part {
   return [...Map.groupBy(summary.tests ?? [], ({ mode }) => mode)].map(([mode, own]) => {
     const rows = testStates
       .flatMap((state) => inState(own, state))
       .map((test) => [
         html`<code>${testTitle(test)}</code>`,
         stateWord(test.state),
-        failureOfTest(test, summary, links) ?? withCode(test.why ?? ''),
+        failureOfTest(test, summary, place) ?? withCode(test.why ?? ''),
         test.kind === 'scenario' ? (test.aim ?? scenarioText(test.name)) : '',
       ])
     const table = html`<p class="note">${sharedRunsText}</p><div class="tested">${tableOf(['test', 'state', 'why', 'aim'], rows)}</div>`
@@ -196,11 +195,12 @@ const sharedRunsText =
   'Several tests share a run. A test passes only by its own turn, so a fault of another test or of a random run does not count for it.'
 
 /** The finding of a failed test, and its run. */
-function failureOfTest(test: TestRow, { findings = [], runs }: CampaignSummary, links: Links): Part {
+function failureOfTest(test: TestRow, { findings = [], runs }: CampaignSummary, place: Place): Part {
+  const { links } = place
   const run = runs.find(({ id }) => id === test.run)
   if (run === undefined) return undefined
   const own = findings.find(({ signature }) => signature === run.signature)
-  const report = own ? reportOfFinding(own, links, runName(run)) : links.report(runName(run))
+  const report = own ? reportOfFinding(own, place, runName(run)) : links.report(runName(run))
   return [own && [linked(links.finding(own.signature), findingTitle(own)), ' in '], linked(report, run.id)]
 }
 

@@ -1,8 +1,9 @@
 /** The files of a campaign's site. All paths are relative to the directory of the campaign. */
+
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { word } from '../../findings/signatures.ts'
+import { word } from '../../store/failure.ts'
 import { campaignIndex } from '../../store/run.ts'
 import { writeAtomically } from '../../store/store.ts'
 

@@ -1,71 +1,69 @@
 /** The list of findings. Each card says what broke, whether it is new, and what to run. */
 import { join } from 'node:path'
 import { findingTitle, nextSteps } from '../../findings/advice.ts'
+import { failureIdOf } from '../../findings/failures.ts'
 import type { Confirmation, Sighting } from '../../findings/finding.ts'
-import { anchorOf } from '../../findings/resolve.ts'
 import { revisionsText } from '../../findings/revisions.ts'
 import {
   backText,
   confirmationText,
-  detailsOf,
   exampleText,
   type FindingRow,
+  headlineOfRow,
   isOpen,
   issueText,
+  keptHeadline,
   retestText,
-  shownOutcome,
   statusWord,
 } from '../../findings/rows.ts'
+import { storedRun } from '../../findings/shown-run.ts'
 import { failureNamed } from '../../findings/signatures.ts'
 import { count, plural } from '../../format/figures.ts'
 import { type Html, html, type Part } from '../../format/html.ts'
 import { testLines } from '../../headline/exposing-test.ts'
-import { headlineOf } from '../../headline/headline.ts'
 import { lookOf } from '../../store/outcome.ts'
 import { timeText } from '../../text/campaign/of-campaign.ts'
+import { anchorOf } from '../run/links.ts'
 import { commandBox } from '../run/page-script.ts'
 import { definitions, type Links, linked, type Place } from './frame.ts'
 import { hasDirectory, isNew, lastSeen, runName, type ShownFinding, shownName } from './shown.ts'
 
 export const sightingsAtMost = 14
 
-export function findingCard(finding: ShownFinding, { root, links }: Place): Html {
+export function findingCard(finding: ShownFinding, place: Place): Html {
+  const { root, links } = place
   const { row } = finding
   const steps = nextSteps(row, root).slice(0, row.status === 'not seen' ? undefined : 1)
   const stored = hasDirectory(root, shownName(row)) ? { ...row, newestDir: join(root, shownName(row)) } : undefined
-  const headline = headlineOf(stored && shownOutcome(stored))
-  const clues = [...testLines(headline.test), ...headline.clues.map(({ text }) => text)]
+  const { cause, clues, example, output, test } = stored ? headlineOfRow(stored) : keptHeadline(row)
+  const lines = [...testLines(test), ...clues.map(({ text }) => text)]
+  // The error of a setup goes on in its further lines, so that cut is marked.
+  const story = [example, cause, row.outcome === 'harness' && output.length > 0 && '…'].filter(Boolean).join(' ')
   const facts = definitions({
     name: html`<code>${row.signature}</code>${issueText(row)}`,
-    ...standingFacts(finding, links),
+    ...standingFacts(finding, place),
     next: steps.length === 0 ? undefined : steps.map(({ command, purpose }) => [`${purpose}:`, commandBox(command)]),
   })
   return card(
     finding,
     links,
-    html`<p class="story">${withoutOutput(row)}</p>${clues.map((text) => html`<p class="output clues">${text}</p>`)}${facts}`,
+    html`<p class="story">${story}</p>${lines.map((text) => html`<p class="output clues">${text}</p>`)}${facts}`,
   )
 }
 
 /** The facts that the card and the page of a finding share. */
-export function standingFacts(finding: ShownFinding, links: Links): Record<string, Part> {
-  const { row } = finding
-  const described = row.newestDir && reportOfFinding(row, links)
+export function standingFacts(finding: ShownFinding, place: Place): Record<string, Part> {
+  const [{ row }, { links }] = [finding, place]
+  const described = row.newestDir && reportOfFinding(row, place)
   return {
     seen: seenSince(finding, links),
     back: backText(row),
     revision: revisionsText(row),
     // Later failures may not have been stored, so it is not always the newest.
     'described run': described && linked(described, shownName(row)),
-    reproducer: reproducerText(row, links),
+    reproducer: reproducerText(row, place),
     retest: retestText(row),
   }
-}
-
-/** Leaves out clues and quoted logs. The error of a setup goes on in its further lines, so that cut is marked. */
-function withoutOutput(row: FindingRow): string {
-  const [sentences = '', ...output] = detailsOf(row).split('\n')
-  return row.outcome === 'harness' && output.length > 0 ? `${sentences} …` : sentences
 }
 
 /** A card in two lines. The page of the finding has the rest. */
@@ -116,25 +114,27 @@ function seenSince(finding: ShownFinding, links: Links): Html {
 }
 
 /** The report of a run, which opens with this finding even if the run has a worse one. */
-export function reportOfFinding(row: FindingRow, links: Links, run = shownName(row)): string | undefined {
-  const report = links.report(run)
-  return report && `${report}#${anchorOf(row.signature)}`
+export function reportOfFinding(row: FindingRow, { links, root }: Place, name = shownName(row)): string | undefined {
+  const report = links.report(name)
+  const run = hasDirectory(root, name) ? storedRun(join(root, name)) : undefined
+  const id = (name === shownName(row) ? row.failureId : undefined) ?? (run && failureIdOf(row, run))
+  return report && id ? `${report}#${anchorOf(id)}` : report
 }
 
-function reproducerText(row: FindingRow, links: Links): Part {
+function reproducerText(row: FindingRow, place: Place): Part {
   const { confirmation, dir, isShrunk } = row
   if (dir === undefined) return 'none is stored'
-  const href = reportOfFinding(row, links, runName(row))
+  const href = reportOfFinding(row, place, runName(row))
   const size = exampleText(row)
   return [
     href === undefined ? 'no report' : linked(href, 'report'),
     size && ` · ${isShrunk ? 'shrunk to ' : ''}${size}`,
-    confirmation && html` · found in simulation, ${confirmationLink(confirmation, links)}`,
+    confirmation && html` · found in simulation, ${confirmationLink(confirmation, row, place)}`,
   ]
 }
 
-function confirmationLink({ run = '', ...unnamed }: Confirmation, links: Links): Part {
-  return linked(links.report(run), confirmationText(unnamed))
+function confirmationLink({ run = '', ...unnamed }: Confirmation, row: FindingRow, place: Place): Part {
+  return linked(reportOfFinding(row, place, run), confirmationText(unnamed))
 }
 
 function mark(sighting: Sighting): Html {

@@ -1,4 +1,5 @@
 /** The page of a finding: what broke and why, what to run, since when and how often it occurs, and its runs. */
+
 import { findingTitle, type NextStep, nextSteps } from '../../findings/advice.ts'
 import type { CampaignRun } from '../../findings/finding.ts'
 import { issuesFile, linesExempting } from '../../findings/issues-file.ts'
@@ -8,6 +9,7 @@ import {
   type FindingRow,
   isOpen,
   issueText,
+  keptHeadline,
   otherTexts,
   statusWord,
   symptomsText,
@@ -16,6 +18,7 @@ import {
 import { plural, shortened } from '../../format/figures.ts'
 import { type Html, html } from '../../format/html.ts'
 import { commandOn } from '../../format/shell.ts'
+import type { Headline } from '../../headline/headline.ts'
 import { outcomes } from '../../store/outcome.ts'
 import { revisionText } from '../../store/run.ts'
 import { timeText } from '../../text/campaign/of-campaign.ts'
@@ -28,18 +31,19 @@ import { type Excerpt, lastSeen, runName, type ShownFinding, shownName } from '.
 
 const runsAtMost = 20
 
-export function findingPage(finding: ShownFinding, excerpt: Excerpt | undefined, { root, links }: Place): Page {
+export function findingPage(finding: ShownFinding, excerpt: Excerpt | undefined, place: Place): Page {
+  const { root, links } = place
   const { row } = finding
   const title = findingTitle(row)
   const body = html`<section class="panel verdict tone-${toneOf(row)}">
 <p>${statusBadge(row)} <span class="class">${row.signature}${issueText(row)}</span></p>
 <h1>${title}</h1>
-${story(row, excerpt, links.report(shownName(row)))}
-${facts(finding, links)}
+${story(excerpt ?? keptHeadline(row), links.report(shownName(row)))}
+${facts(finding, place)}
 ${nextSteps(row, root).map(step)}
 </section>
 ${excerpt?.code}
-${excerpt && runPanel(row, excerpt, reportOfFinding(row, links))}
+${excerpt && runPanel(row, excerpt, reportOfFinding(row, place))}
 ${historyPanel(finding, links)}
 ${runsPanel(finding, links)}
 <section class="panel"><h2>Other steps</h2>${otherSteps(row, root).map(step)}</section>
@@ -47,17 +51,15 @@ ${commandsNote(root)}`
   return { title, body }
 }
 
-function story(row: FindingRow, excerpt: Excerpt | undefined, report: string | undefined): Html {
-  const [first = '', ...lines] = detailsOf(row).split('\n')
-  const headline = excerpt ?? { example: first, cause: '', faults: [], clues: [], advice: [], trail: [], output: lines }
+function story(headline: Headline, report: string | undefined): Html {
   return html`${leadOf(headline)}${quotesOf(headline, report)}`
 }
 
-function facts(finding: ShownFinding, links: Links): Html {
+function facts(finding: ShownFinding, place: Place): Html {
   const { row } = finding
   const last = lastSeen(finding) ?? row
   return definitions({
-    ...standingFacts(finding, links),
+    ...standingFacts(finding, place),
     symptoms: symptomsText(last),
     'other failures': otherTexts({ ...row, ...last }).join('\n'),
     'in common': row.common,

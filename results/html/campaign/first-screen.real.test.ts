@@ -1,4 +1,5 @@
 /** The first screens of a campaign's page and of a finding's report, in Chromium. */
+
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -7,7 +8,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { notRunReasons, type TestRow, whyTooFewResults } from '../../analysis/coverage/suite-rows.ts'
 import { freshRoot, makeRun } from '../../catalog/runs.fixture.ts'
 import { html } from '../../format/html.ts'
-import { illegalRun } from '../../store/examples.fixture.ts'
+import { writeOutcome } from '../../headline/outcome-file.ts'
+import { crashNamed, failedWith, illegalRun } from '../../store/examples.fixture.ts'
 import { type CampaignFacts, campaignSummary } from '../../text/campaign/of-campaign.ts'
 import { browserPath, launchBrowser, reportReady, watchedPage } from '../browser/browser.fixture.ts'
 import { trailPanel } from '../run/panels/trail.ts'
@@ -142,14 +144,12 @@ describe.skipIf(browserPath === undefined)(`the first screen${missing}`, { tags:
   test('of a report shows the finding whose link was followed, and not a worse failure of its run', async () => {
     const illegal = illegalRun({ ops: 10 }).outcome!
     const crash = {
-      type: 'crash',
       outcome: 'node-crash',
-      name: 'boom',
       title: 'Node crash: n1',
       cause: 'n1 exited',
     } as const
     const stored = makeRun(root, { name: 'both', outcome: 'illegal' })
-    stored.writeOutcome({ ...illegal, problems: [...illegal.problems, { ...crash, count: 1, timesUs: [9e6] }] })
+    writeOutcome(stored.dir, failedWith(illegal, ...illegal.failures, crashNamed('boom', 9e6)))
     writeReport(stored.dir)
     const seen = {
       campaign: 'b',

@@ -5,13 +5,13 @@ import { basename, join } from 'node:path'
 import { causeOf, findingNamed } from '../../findings/causes.ts'
 import type { CampaignRun, Finding, Sighting } from '../../findings/finding.ts'
 import { isSame } from '../../findings/relation.ts'
-import { headedBy } from '../../findings/resolve.ts'
-import { type FindingRow, shownDir } from '../../findings/rows.ts'
+import { type FindingRow, shownDir, shownIdOf } from '../../findings/rows.ts'
 import { storedRun } from '../../findings/shown-run.ts'
 import { type Html, html } from '../../format/html.ts'
 import { type Code, type CodeOf, excerptsOf } from '../../headline/code.ts'
 import { type Headline, headlineOf } from '../../headline/headline.ts'
 import { mainPlace, type Place } from '../../headline/places.ts'
+import { cluesIn } from '../../store/failure.ts'
 import { readRun } from '../../store/load.ts'
 import { endOfRun, files } from '../../store/run.ts'
 import type { CampaignSummary } from '../../text/campaign/of-campaign.ts'
@@ -96,14 +96,15 @@ export function readExcerpt({ row }: ShownFinding, root: string, codeOf?: CodeOf
   const dir = join(root, shownName(row))
   try {
     if (!mayLoad(dir)) return undefined
-    const run = headedBy(row, readRun(dir))
+    const run = readRun(dir)
     if (run.outcome === undefined) return undefined
-    const [place, code] = [mainPlace(run.outcome.clues), codeOf?.(run)]
+    const id = shownIdOf(row, run)
+    const [place, code] = [mainPlace(cluesIn(run.outcome, id)), codeOf?.(run)]
     const measured = (row.newestDir === undefined ? run : reproducerOf(row, root))?.outcome?.reproducer
     return {
-      ...headlineOf(run.outcome),
+      ...headlineOf(run.outcome, id),
       code: place && code && codePanel(place, code),
-      picture: failurePicture(run, endOfRun(run)),
+      picture: failurePicture(run, endOfRun(run), id),
       experiments: reproducerLines(measured && { ...measured, ...row.rate }),
     }
   } catch {

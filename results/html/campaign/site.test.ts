@@ -5,6 +5,7 @@ import { listed, readRows } from '../../catalog/run-list.ts'
 import { freshRoot, makeDirectory, makeRun } from '../../catalog/runs.fixture.ts'
 import { storeFindings, withFailures } from '../../findings/findings.fixture.ts'
 import type { FindingRow } from '../../findings/rows.ts'
+import { writeOutcome } from '../../headline/outcome-file.ts'
 import { illegalRun } from '../../store/examples.fixture.ts'
 import { migratedFindingRow } from '../../store/migrations/campaign.ts'
 import { type CampaignFacts, campaignSummary } from '../../text/campaign/of-campaign.ts'
@@ -28,7 +29,7 @@ const example = illegalRun({ ops: 10 })
 
 function reproducer(name: string): string {
   const stored = makeRun(root, { name, outcome: 'illegal' })
-  stored.writeOutcome(example.outcome!)
+  writeOutcome(stored.dir, example.outcome!)
   writeReport(stored.dir)
   return stored.dir
 }

@@ -1,5 +1,6 @@
 import { inflateRawSync } from 'node:zlib'
 import { expect, test } from 'vitest'
+import { outcomeJson } from '../../headline/outcome-file.ts'
 import { illegalRun, validRun } from '../../store/examples.fixture.ts'
 import { matchedOperations } from '../../store/operations.ts'
 import { packData, pageData } from './data.ts'
@@ -21,7 +22,7 @@ test('the ops of an anomaly are named by the index of their invocation', () => {
   const run = illegalRun({ ops: 400 })
   const { core, ops } = pageData(run, 2e7)
   expect(core.map((id) => ops.find((op) => op.id === id)!.text)).toEqual(
-    run.outcome!.anomaly!.core.map(({ text }) => text),
+    outcomeJson(run.outcome!).anomaly!.core.map(({ text }) => text),
   )
 })
 

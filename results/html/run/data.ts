@@ -5,30 +5,30 @@ import type { Matched } from 'porcupine-ts/formats'
 import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { type Logs, readLogs } from '../../analysis/logs/logs.ts'
-import { brokenRules, type RaftData, raftData } from '../../analysis/raft/sources.ts'
+import { type RaftData, raftData } from '../../analysis/raft/sources.ts'
 import { isolationsOf } from '../../analysis/timeline/isolations.ts'
 import { endedAt, type Timeline, timelineOf } from '../../analysis/timeline/timeline.ts'
 import { type VersionPeriod, versionPeriods } from '../../analysis/timeline/versions.ts'
 import { type Code, type Excerpts, excerptsOf, stacksOf } from '../../headline/code.ts'
+import { brokeAt, type FailureMoment } from '../../headline/moments.ts'
 import { nodeOf } from '../../store/describe-event.ts'
-import { brokeAt, type Failure } from '../../store/messages.ts'
+import { brokenRules, cluesIn, type Failure, failureIn } from '../../store/failure.ts'
 import type { ShownOperation } from '../../store/operations.ts'
 import { outcomeOf, shownOperation } from '../../store/operations.ts'
 import type { LoadedRun } from '../../store/run.ts'
+import { anchorOf } from './links.ts'
 import type { Diagram } from './messages/message-rows.ts'
-import { diagramOf } from './messages/messages.ts'
+import { diagramOf, failureMarks } from './messages/messages.ts'
 import { type Band, bandsOf } from './panels/bands.ts'
 import { memberStates, type NodeEvent, nodeEvents, type State, statesOf, withKnownTerms } from './panels/lane-states.ts'
 import { type TrailRow, trailRows } from './trail-rows.ts'
 
 /** Times are µs on the history's clock. */
-export interface PageData {
+export interface PageData extends Focus {
   readonly endUs: number
   readonly nodes: readonly string[]
   /** In order of call. Of a long run, only a part. */
   readonly ops: readonly Op[]
-  /** The ids of the anomaly's ops, in order of call. */
-  readonly core: readonly number[]
   readonly bands: readonly Band[]
   readonly throughput: Throughput
   readonly failuresUs: readonly number[]
@@ -39,10 +39,10 @@ export interface PageData {
   readonly versions: readonly VersionPeriod[]
   readonly events: readonly NodeEvent[]
   readonly logs: Logs
-  /** When the run first went wrong. */
-  readonly broke: Failure
   /** Absent if the run has no messages. */
   readonly diagram?: Diagram
+  /** By the id of its section, what a further failure has in place of the first one's. */
+  readonly further: Readonly<Record<string, Focus & Pick<Diagram, 'marks' | 'quoted'>>>
   readonly rules: readonly BrokenRule[]
   /** Absent if the messages do not show the state of Raft. */
   readonly raft?: RaftData
@@ -53,15 +53,17 @@ export interface PageData {
   readonly code?: Excerpts
 }
 
-/** The run with another of its failures as the headline. */
-export interface OtherFailure {
-  readonly anchor: string
-  readonly signature: string
-  readonly run: LoadedRun
+/** What the panels mark of one failure. */
+interface Focus {
+  /** When it first went wrong. */
+  readonly broke: FailureMoment
+  /** The ids of the anomaly's ops, in order of call. */
+  readonly core: readonly number[]
 }
 
 export interface Additions {
-  readonly others?: readonly OtherFailure[]
+  /** The failure with which the page opens. Default: the one that decides the run. */
+  readonly id?: string | undefined
   /** A page with code must not be stored. */
   readonly code?: Code
 }
@@ -94,19 +96,26 @@ const eventsAtMost = 20_000
 export const opsAtMost = 200_000
 
 /** The data before it is packed. Reads the nodes' logs from `run.dir`; everything else comes from `run`. */
-export function pageData(run: LoadedRun, endUs: number, { others = [], code }: Additions = {}): PageData {
+export function pageData(run: LoadedRun, endUs: number, { id, code }: Additions = {}): PageData {
   const { outcome, operations } = run
   // The pauses of `--fail-fast` only preserve the state that the page is to show.
   const frozenAtUs = outcome?.frozenAtUs ?? Number.POSITIVE_INFINITY
   const events = withKnownTerms(run.events).filter(({ type, timeUs }) => type !== 'node-paused' || timeUs < frozenAtUs)
   const timeline = { ...timelineOf(events, run.evidence), nodes: nodesOf(run) }
-  const broke = brokeAt(outcome, events, endUs)
+  const broke = brokeAt(run, endUs, id)
+  const others = furtherFailures(run, id)
   // A process has only one op open at a time, so process and call time identify it.
-  const isInCore = ({ invocation }: Matched): boolean =>
-    outcome?.anomaly?.core.some(
+  const isIn = (failure: Failure | undefined, { invocation }: Matched): boolean =>
+    failure?.anomaly?.core.some(
       ({ process, callUs }) => process === invocation.process && callUs === invocation.timeUs,
     ) === true
-  const shown = sampled(operations, broke.timeUs, isInCore)
+  const shown = sampled(
+    operations,
+    broke.timeUs,
+    (each) => outcome?.failures.some((failure) => isIn(failure, each)) === true,
+  )
+  const coreOf = (failure: Failure | undefined): number[] =>
+    shown.filter((each) => isIn(failure, each)).map(({ invocation }) => invocation.index)
   const ops = shown.map((operation): Op => {
     const { invocation, completion } = operation
     const more = { id: invocation.index, outcome: outcomeOf(operation), endUs: completion?.timeUs ?? endUs }
@@ -116,10 +125,10 @@ export function pageData(run: LoadedRun, endUs: number, { others = [], code }: A
     endUs,
     nodes: timeline.nodes,
     ops,
-    core: shown.filter(isInCore).map(({ invocation }) => invocation.index),
+    core: coreOf(failureIn(outcome, id)),
     bands: bandsOf(run, endUs),
     throughput: throughputOf(operations, endUs),
-    failuresUs: outcome?.problems.flatMap(({ timesUs }) => timesUs) ?? [],
+    failuresUs: outcome?.failures.flatMap(({ timesUs }) => timesUs) ?? [],
     states: statesOf(timeline, endUs),
     isolations: isolationStates(timeline, endUs),
     members: memberStates(timeline, endUs),
@@ -127,7 +136,10 @@ export function pageData(run: LoadedRun, endUs: number, { others = [], code }: A
     events: nodeEvents(events).slice(0, eventsAtMost),
     logs: readLogs(run, broke.timeUs, broke.period?.toUs),
     broke,
-    rows: [{ anchor: 'outcome', run }, ...others].flatMap((each) => trailRows(each.anchor, each.run.outcome?.clues)),
+    rows: [
+      ...trailRows('outcome', cluesIn(outcome, id)),
+      ...others.flatMap((each) => trailRows(anchorOf(each.id), each.origin?.clues)),
+    ],
     hasKeptCode: run.environment.codeHash !== undefined,
     ...(code && { code: excerptsOf(stacksOf(run).flat(), code) }),
     rules: brokenRules(outcome).map(({ lines = [], ...rule }) => ({
@@ -135,9 +147,18 @@ export function pageData(run: LoadedRun, endUs: number, { others = [], code }: A
       messageIds: lines.flatMap(({ messageId }) => messageId ?? []),
     })),
   }
-  const diagram = diagramOf({ ...run, events }, data)
+  const diagram = diagramOf({ ...run, events }, data, id)
+  const further = others.map((failure) => {
+    const focus = { broke: brokeAt(run, endUs, failure.id), core: coreOf(failure) }
+    return [anchorOf(failure.id), { ...focus, ...failureMarks(run, focus.broke, failure.id) }]
+  })
   const raft = raftData(run)
-  return { ...data, ...(diagram && { diagram }), ...(raft && { raft }) }
+  return { ...data, further: Object.fromEntries(further), ...(diagram && { diagram }), ...(raft && { raft }) }
+}
+
+/** The failures that have their own section, below that of the failure `id`. */
+export function furtherFailures({ outcome }: LoadedRun, id: string | undefined): Failure[] {
+  return outcome?.failures.filter((failure) => failure !== failureIn(outcome, id)) ?? []
 }
 
 function isolationStates(timeline: Timeline, endUs: number): PageData['isolations'] {

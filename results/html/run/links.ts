@@ -13,6 +13,11 @@ export interface ReportLink {
 
 const navigation = /<nav id="belongs-to".*?<\/nav>/s
 
+/** The id of a failure's section. A link with it opens the report with that failure. */
+export function anchorOf(failureId: string): string {
+  return `failure-${failureId}`
+}
+
 export function campaignLink(href: string, name: string): ReportLink {
   return { href, text: `Campaign ${name}` }
 }

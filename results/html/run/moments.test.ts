@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { outcomeJson } from '../../headline/outcome-file.ts'
 import { bigRun } from '../../store/big-run.fixture.ts'
-import { migratedOutcome } from '../../store/migrations/outcome.ts'
+import { failedWith } from '../../store/examples.fixture.ts'
+import { ruleFailure } from '../../store/failure.ts'
+import { outcomeFrom } from '../../store/load.ts'
+import type { StoredOutcome } from '../../store/migrations/outcome.ts'
 import { pageData } from './data.ts'
 import { messageOf, rowsOf } from './messages/message-rows.ts'
 import { momentNamed, openingMoment, rowFragment } from './moments.ts'
@@ -19,7 +23,7 @@ const late = {
 }
 const lines = [{ node: 'n1', timeUs: -1, text: '', messageId: 4 }]
 const invariant = { name: 'log-matching', node: 'n1', timeUs: 9, term: 1, index: 7, sentence: '', lines }
-const data = pageData({ ...run, messages: [late], outcome: { ...run.outcome!, invariant } }, 1e6)
+const data = pageData({ ...run, messages: [late], outcome: failedWith(run.outcome, ruleFailure(invariant)) }, 1e6)
 
 test('the fragment of each row of the diagram leads back to it', () => {
   const rows = rowsOf(data.diagram!, { showsHeartbeats: true }).filter(({ kind }) => kind !== 'pause')
@@ -49,7 +53,8 @@ test('after --fail-fast, a node is shown as paused only if a fault had paused it
     { type: 'node-paused', node: 'n2', timeUs: 4_700 },
   ]
   const notes = ['--fail-fast: the history became illegal at 0.004 s, and all nodes were frozen at 0.005 s']
-  const { states } = pageData({ ...run, events, outcome: migratedOutcome({ ...run.outcome!, notes }) }, 1e6)
+  const outcome = outcomeFrom({ ...outcomeJson(run.outcome!), notes } as StoredOutcome, '0.2.0')
+  const { states } = pageData({ ...run, events, outcome }, 1e6)
   expect(states).toMatchObject([{ node: 'n1', state: 'paused' }])
 })
 

@@ -22,6 +22,15 @@ export interface Moment {
 
 type Data = Pick<PageData, 'broke' | 'diagram' | 'logs' | 'ops' | 'rows' | 'rules'>
 
+/** The data with which the panels show the failure of this section. */
+export function focusedOn(data: PageData, section: string): PageData {
+  const { diagram, further } = data
+  if (further[section] === undefined) return data
+  const { marks, quoted, ...focus } = further[section]
+  const common = diagram?.marks.filter(({ kind }) => kind !== 'failure' && kind !== 'op') ?? []
+  return { ...data, ...focus, ...(diagram && { diagram: { ...diagram, marks: [...common, ...marks], quoted } }) }
+}
+
 /** Reads `#row=3`, `#op=12`, `#message-7`, `#log=40`, `#rule=1` and `#t=3.25`. `undefined` if the run has no such moment. */
 export function momentNamed(data: Data, fragment: string): Moment | undefined {
   const [, kind, digits] = /^#(row=|op=|message-|log=|rule=)(\d+)(?:&|$)/.exec(fragment) ?? []

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { headlineOf } from '../../headline/headline.ts'
-import { illegalRun, stuckRun, validRun, withMessages } from '../../store/examples.fixture.ts'
+import { outcomeJson } from '../../headline/outcome-file.ts'
+import { illegalRun, stuckRun, validRun, withFailure, withMessages } from '../../store/examples.fixture.ts'
 import type { LoadedRun } from '../../store/run.ts'
 import { reportText } from '../../text/run/text.ts'
 import { pageData } from './data.ts'
@@ -123,7 +124,7 @@ test('a passed run names the faults and scenarios that it left out, and a failed
 test('the page of an illegal run shows the ops of its anomaly and the explanation', () => {
   const run = illegalRun()
   const text = textOf(reportHtml(run))
-  const { anomaly } = run.outcome!
+  const { anomaly } = outcomeJson(run.outcome!)
   const { title, example, cause } = headlineOf(run.outcome)
   expect(text).toContain(`${title} ${example} ${cause}`)
   for (const [at, { text: says, client }] of anomaly!.core.entries())
@@ -133,27 +134,24 @@ test('the page of an illegal run shows the ops of its anomaly and the explanatio
 
 test('the explanation of an anomaly is not repeated if it is the cause of the run', () => {
   const run = illegalRun()
-  const cause = run.outcome!.anomaly!.sentence
-  expect(
-    textOf(reportHtml({ ...run, outcome: { ...run.outcome!, cause } })).split(headlineOf(run.outcome).example),
-  ).toHaveLength(2)
+  expect(textOf(reportHtml(run)).split(headlineOf(run.outcome).example)).toHaveLength(2)
 })
 
 test('an op of the core that never returned fades out with a question mark', () => {
   const run = illegalRun()
-  const anomaly = run.outcome!.anomaly!
+  const anomaly = outcomeJson(run.outcome!).anomaly!
   const core = anomaly.core.map(({ returnUs, ...op }, at) =>
     at === 0 || returnUs === undefined ? op : { ...op, returnUs },
   )
-  const page = reportHtml({ ...run, outcome: { ...run.outcome!, anomaly: { ...anomaly, core } } })
+  const page = reportHtml(withFailure(run, { anomaly: { ...anomaly, core } }))
   expect(page.match(/class="bar open"[^>]*>\?</g)).toHaveLength(1)
   expect(textOf(page)).toContain('on n3, may take effect at any later time')
 })
 
 test('an anomaly without a core is still explained', () => {
   const run = illegalRun({ ops: 100 })
-  const anomaly = { ...run.outcome!.anomaly!, core: [] }
-  const page = reportHtml({ ...run, outcome: { ...run.outcome!, anomaly } })
+  const anomaly = { ...outcomeJson(run.outcome!).anomaly!, core: [] }
+  const page = reportHtml(withFailure(run, { anomaly }))
   expect(withoutProgram(page)).not.toMatch(/NaN|Infinity/)
   expect(textOf(page)).toContain('nothing wrote 9001 again.')
 })

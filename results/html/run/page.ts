@@ -6,20 +6,25 @@
 import { effectsText, noDataText } from '../../../nemesis/faults/node-faults.ts'
 import { type FaultEvidence, faultsOf } from '../../../nemesis/plan/plan.ts'
 import { editStep } from '../../findings/advice.ts'
+import { signatureOfFailure } from '../../findings/failures.ts'
 import { systemOfRun } from '../../findings/rows.ts'
-import { count, duration, moment, outcomeWord, plural, shortened } from '../../format/figures.ts'
+import { labelOf } from '../../findings/signatures.ts'
+import { asSentence, count, duration, moment, outcomeWord, plural, shortened } from '../../format/figures.ts'
 import { type Html, html, trusted } from '../../format/html.ts'
 import { withWholeFlags } from '../../format/shell.ts'
-import { anomalyTitle, asSentence, exampleOf, headlineOf } from '../../headline/headline.ts'
-import { listedProblems, problemEntries, problemsHeading } from '../../headline/problems.ts'
+import { failuresHeading, listedFailures, listedTitle, whenOf } from '../../headline/failure-list.ts'
+import { headlineOf } from '../../headline/headline.ts'
+import { explain } from '../../headline/why.ts'
+import { type Failure, failureIn } from '../../store/failure.ts'
 import { lookOf } from '../../store/outcome.ts'
 import { defaultRoot, endOfRun, installText, type LoadedRun } from '../../store/run.ts'
 import { type FaultRecovery, recoveries } from '../../store/statistics.ts'
 import { experimentsHeading, reproducerLines } from '../../text/run/experiments.ts'
 import { notesOf } from '../../text/run/notes.ts'
 import { factsOf, hasFailed } from '../../text/run/text.ts'
-import { type Additions, type OtherFailure, opsAtMost, type PageData, packData, pageData } from './data.ts'
+import { type Additions, furtherFailures, opsAtMost, type PageData, packData, pageData } from './data.ts'
 import { leadOf, quotesOf } from './lead.ts'
+import { anchorOf } from './links.ts'
 import { diagramHint } from './messages/messages.ts'
 import { commandBox, pageScript, pageScriptSource } from './page-script.ts'
 import { failurePicture } from './panels/anomaly.ts'
@@ -30,7 +35,7 @@ import { style } from './style.ts'
 
 /** The whole page. The same run and program always give the same bytes. */
 export function reportHtml(run: LoadedRun, program: string = pageProgram(), additions: Additions = {}): string {
-  const { outcome } = run
+  const [{ outcome }, { id }] = [run, additions]
   const endUs = endOfRun(run)
   // Only our two scripts may run, so no text of a run can be executed.
   const policy = `default-src 'none'; style-src 'unsafe-inline'; script-src ${policyFor(program)}${program && ` ${pageScriptSource}`}`
@@ -43,14 +48,14 @@ export function reportHtml(run: LoadedRun, program: string = pageProgram(), addi
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="${policy}">
-<title>${headlineOf(outcome).title} · ${run.name}</title>
+<title>${headlineOf(outcome, id).title} · ${run.name}</title>
 <style>${trusted(style)}</style>
 </head>
 <body>
 <main class="tone-${lookOf(outcome?.outcome).tone}">
 ${contents(shown, { hasAudit: audit !== undefined, hasFailed: hasFailed(run) })}
-${verdictPanel(run, endUs, hasFailed(run) ? undefined : runPanel(run))}
-${additions.others?.map((other) => otherFailurePanel(other, run, endUs))}
+${verdictPanel(run, endUs, id, hasFailed(run) ? undefined : runPanel(run))}
+${furtherFailures(run, id).map((failure) => otherFailurePanel(run, endUs, failure, id))}
 ${audit}
 ${shown.diagram && programPanel(program, 'diagram', 'Messages between the nodes', diagramHint(shown.diagram))}
 ${programPanel(program, 'moment', 'State of the nodes', 'Choose a row of the trail, a message, a log line or an operation to move all panels to its moment.')}
@@ -86,14 +91,13 @@ function contents(
 }
 
 /** `facts` fill the first screen of a run that has no failure to show. */
-function verdictPanel(run: LoadedRun, endUs: number, facts: Html | undefined): Html {
+function verdictPanel(run: LoadedRun, endUs: number, id: string | undefined, facts: Html | undefined): Html {
   const { outcome } = run
   return html`<section class="panel verdict is-shown tone-${lookOf(outcome?.outcome).tone}" id="outcome">
-${headlinePart(run)}
+${headlinePart(run, id)}
 <div class="evidence">
-${evidenceOf(run, endUs)}
-${circumstanceList(run)}
-${experimentList(run)}${problemList(run)}${notCoveredList(run)}
+${evidenceOf(run, endUs, id)}
+${experimentList(run)}${failureList(run, id)}${notCoveredList(run)}
 ${commandsOf(run)}
 ${noteList(run)}
 ${facts}</div>
@@ -101,13 +105,13 @@ ${facts}</div>
 }
 
 /** It takes the place of the verdict if the address has its anchor, so that the link of a finding opens with that finding. */
-function otherFailurePanel({ anchor, run, signature }: OtherFailure, whole: LoadedRun, endUs: number): Html {
-  return html`<section class="panel verdict other-failure tone-${lookOf(run.outcome?.outcome).tone}" id="${anchor}">
-${headlinePart(run)}
+function otherFailurePanel(run: LoadedRun, endUs: number, failure: Failure, firstId: string | undefined): Html {
+  return html`<section class="panel verdict other-failure tone-${lookOf(failure.outcome).tone}" id="${anchorOf(failure.id)}">
+${headlinePart(run, failure.id)}
 <div class="evidence">
-${evidenceOf(run, endUs)}
-<p class="note">This run has a further failure, which the other panels mark: <a href="">${headlineOf(whole.outcome).title}</a>.</p>
-${commandsOf(run, signature)}
+${evidenceOf(run, endUs, failure.id)}
+<p class="note">The report of this run begins with <a href="">${headlineOf(run.outcome, firstId).title}</a>.</p>
+${commandsOf(run, signatureOfFailure(labelOf(run.plan), failure))}
 </div>
 </section>`
 }
@@ -120,9 +124,9 @@ function commandsOf(run: LoadedRun, name = run.name): Html {
 <p class="note">${installText(run.environment)}${hasFailed(run) && !run.plan.inline ? html` <code>npx faultline shrink ${name}</code> searches for a smaller reproducer.` : undefined}</p>`
 }
 
-function headlinePart(run: LoadedRun): Html {
-  const { outcome } = run
-  const headline = headlineOf(outcome)
+function headlinePart(run: LoadedRun, id: string | undefined): Html {
+  const outcome = failureIn(run.outcome, id) ?? run.outcome
+  const headline = headlineOf(run.outcome, id)
   return html`<header class="headline" tabindex="0">
 <p><span class="badge"><span aria-hidden="true">${lookOf(outcome?.outcome).sign}</span>${outcomeWord(outcome?.outcome ?? 'no outcome')}</span> <span class="class">${settingsText(run)}</span></p>
 <h1>${headline.title}</h1>
@@ -130,14 +134,12 @@ ${leadOf(headline)}
 </header>`
 }
 
-function evidenceOf(run: LoadedRun, endUs: number): Html {
-  const { outcome } = run
-  const quotes = quotesOf(headlineOf(outcome), '')
-  // Another outcome can outrank an anomaly, whose picture then needs its own sentence.
-  const further = outcome?.outcome === 'illegal' ? undefined : outcome?.anomaly
-  if (further)
-    return html`${quotes}<h2>${anomalyTitle(further)}</h2><p>${exampleOf(further)}</p>${failurePicture(run, endUs)}`
-  return failurePicture(run, endUs, quotes) ?? quotes
+function evidenceOf(run: LoadedRun, endUs: number, id: string | undefined): Html {
+  const quotes = quotesOf(headlineOf(run.outcome, id), '')
+  const { circumstances = [] } = explain(failureIn(run.outcome, id) ?? run.outcome ?? {})
+  const items = circumstances.map((sentence) => html`<li>${sentence}</li>`)
+  return html`${failurePicture(run, endUs, id, quotes) ?? quotes}
+${items.length === 0 ? undefined : html`<details id="circumstances"><summary>What else happened (${items.length})</summary><ul>${items}</ul></details>`}`
 }
 
 function settingsText({ plan: { seed, system, workload } }: LoadedRun): string {
@@ -154,26 +156,22 @@ function noteList(run: LoadedRun): Html | undefined {
   return html`<details id="notes"><summary>Notes on this run (${notes.length})</summary>${list}</details>`
 }
 
-function circumstanceList({ outcome }: LoadedRun): Html | undefined {
-  const items = (outcome?.circumstances ?? []).map((sentence) => html`<li>${sentence}</li>`)
-  return items.length === 0
-    ? undefined
-    : html`<details id="circumstances"><summary>What else happened (${items.length})</summary><ul>${items}</ul></details>`
-}
-
 function experimentList({ outcome }: LoadedRun): Html | undefined {
   const items = reproducerLines(outcome?.reproducer).map((line) => html`<li>${line}</li>`)
   return items.length === 0 ? undefined : html`<h2>${experimentsHeading}</h2><ul id="experiments">${items}</ul>`
 }
 
-function problemList({ outcome }: LoadedRun): Html | undefined {
-  const items = problemEntries(listedProblems(outcome), outcome?.outcome).map(({ title, when, lines }) => {
-    const [example, ...output] = lines
-    const printed =
-      output.length === 0 ? undefined : html`<pre class="output">${output.map((line) => html`${line}\n`)}</pre>`
-    return html`<li><b>${title}</b> <span class="note">${when}</span>${example && html`<br>${example}`}${printed}</li>`
+/** Each further failure links to its section, which has its trail and its log. */
+function failureList({ outcome }: LoadedRun, id: string | undefined): Html | undefined {
+  const items = listedFailures(outcome, id).map((failure) => {
+    const [title, when] = [
+      html`<b>${listedTitle(outcome, failure)}</b>`,
+      html`<span class="note">${whenOf(failure)}</span>`,
+    ]
+    if (failure === failureIn(outcome, id)) return html`<li>${title} ${when}</li>`
+    return html`<li><a href="#${anchorOf(failure.id)}">${title}</a> ${when}<br>${headlineOf(outcome, failure.id).example}</li>`
   })
-  return items.length === 0 ? undefined : html`<h2>${problemsHeading}</h2><ol id="problems">${items}</ol>`
+  return items.length === 0 ? undefined : html`<h2>${failuresHeading}</h2><ol id="problems">${items}</ol>`
 }
 
 function logsHint({ logs }: PageData): Html {

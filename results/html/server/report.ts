@@ -1,8 +1,9 @@
 /** The report of a run in `serve`. */
+
 import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { failureIdOf } from '../../findings/failures.ts'
 import { withRates } from '../../findings/reproducers.ts'
-import { headedBy, otherFailuresOf } from '../../findings/resolve.ts'
 import { readFindingsIfWhole } from '../../findings/store.ts'
 import { readRun, readSmallFiles } from '../../store/load.ts'
 import { files } from '../../store/run.ts'
@@ -29,8 +30,8 @@ function reportWithCode({ root, codeOf }: Served, dir: string): string | undefin
     const findings = readFindingsIfWhole(root)
     const owner = findings.find(({ example }) => example.run === stored.name)
     const shown = owner ?? findings.find(({ recent }) => recent?.[0]?.run === stored.name)
-    const run = shown ? headedBy(shown, owner ? withRates(stored, owner.example) : stored) : stored
-    return reportHtml(run, undefined, { others: otherFailuresOf(run), code })
+    const run = owner ? withRates(stored, owner.example) : stored
+    return reportHtml(run, undefined, { id: failureIdOf(shown, run), code })
   } catch {
     return undefined // Loading checks only the main fields, so damage can cause any error.
   }

@@ -3,12 +3,25 @@
  * so does each field that is present.
  */
 import { type Stack, stackText } from '../../../cluster/interfaces/stacks.ts'
-import type { QuotedLine } from '../../../cluster/interfaces/system.ts'
+import type { BrokenInvariant, QuotedLine } from '../../../cluster/interfaces/system.ts'
 import type { LivenessResult } from '../../../nemesis/plan/liveness-check.ts'
 import type { Recovery } from '../../../nemesis/plan/plan.ts'
 
+type StoredName =
+  | 'valid'
+  | 'unknown'
+  | 'vacuous'
+  | 'harness'
+  | 'illegal'
+  | 'invariant'
+  | 'node-crash'
+  | 'runaway'
+  | 'stuck'
+  | 'data-race'
+
 export interface StoredOutcome {
-  readonly outcome: string
+  readonly outcome: StoredName
+  readonly title?: string
   readonly cause: string
   readonly why?: string
   readonly notes: readonly string[]
@@ -16,7 +29,8 @@ export interface StoredOutcome {
   readonly anomaly?: StoredAnomaly
   readonly problems?: readonly StoredProblem[]
   /** Releases up to 0.9.0 also accused on fields whose roles they had only guessed. */
-  readonly invariant?: { readonly name: string; readonly guessed?: Readonly<Record<string, string>> }
+  readonly invariant?: BrokenInvariant & { readonly guessed?: Readonly<Record<string, string>> }
+  readonly invariants?: readonly BrokenInvariant[]
   readonly clues?: StoredClues
   readonly recovery?: Recovery
   readonly examinations?: readonly LivenessResult[]
@@ -29,11 +43,21 @@ export interface StoredOutcome {
 interface StoredAnomaly {
   readonly class?: string
   readonly sentence: string
-  readonly core: readonly { readonly text: string }[]
+  readonly core: readonly { readonly text: string; readonly callUs: number; readonly returnUs?: number }[]
+  readonly mentioned?: readonly number[]
 }
 
-interface StoredProblem {
+export interface StoredProblem {
+  /** Releases up to 0.10.0 have none. */
+  readonly id?: string
+  readonly type: string
+  readonly outcome: string
+  readonly name: string
+  readonly rule?: string
+  readonly title?: string
   readonly cause: string
+  readonly count: number
+  readonly timesUs: readonly number[]
   readonly anomaly?: StoredAnomaly
   /** The name of `symptoms` in 0.9.0. */
   readonly olderNames?: readonly string[]
@@ -67,7 +91,8 @@ interface StoredSource {
   readonly isInterrupted?: boolean
 }
 
-export function migratedOutcome<Stored extends StoredOutcome>(stored: Stored): Stored {
+/** `version` is that of the release that has made the run. */
+export function migratedOutcome<Stored extends StoredOutcome>(stored: Stored, version: string): Stored {
   // Releases after 0.2.0 store `traits` in every outcome.
   const outcome = stored.traits === undefined ? withTraits(stored) : stored
   const { anomaly, clues, examinations: livenessResults, notes, problems, recovery, rewinds } = outcome
@@ -79,7 +104,7 @@ export function migratedOutcome<Stored extends StoredOutcome>(stored: Stored): S
     ...outcome,
     ...(anomaly && { anomaly: withDescription(anomaly) }),
     ...(clues && { clues: migratedClues(clues) }),
-    ...(problems && { problems: problems.map(migratedProblem) }),
+    ...(problems && { problems: problems.map((each) => migratedProblem(each, version)) }),
     ...(recovery && { recovery: withLagging(recovery) }),
     ...(livenessResults && {
       examinations: livenessResults.map((each) => (each.idle ? { ...each, idle: withLagging(each.idle) } : each)),
@@ -88,16 +113,6 @@ export function migratedOutcome<Stored extends StoredOutcome>(stored: Stored): S
     ...(outcome.lacksTrail && { lacksTrail: undefined }),
     notes: [...notes, ...new Set(allClues.flatMap(clueNotes)), ...rewindNotes(rewinds ?? []), ...guessNotes(outcome)],
   }
-}
-
-/** Releases up to 0.6.0 did not observe whether a node with a successor had stepped down, so it must not pass for a follower. */
-export function withFormerLeaders<Stored extends StoredOutcome>(outcome: Stored, version: string): Stored {
-  if (!/^0\.[0-6]\./.test(version)) return outcome
-  const problems = outcome.problems?.map(({ origin, ...problem }) => {
-    const facts = origin?.facts.map((fact) => (fact.successor && !fact.isLeader ? { ...fact, wasLeader: true } : fact))
-    return origin ? { ...problem, origin: { ...origin, facts } } : problem
-  })
-  return { ...outcome, problems }
 }
 
 function guessNotes({ invariant, notes }: StoredOutcome): string[] {
@@ -127,23 +142,27 @@ function withTransaction(operation: { readonly text: string }): object {
   return { ...operation, transaction: { name, isReadOnly: !/append|write/.test(operation.text) } }
 }
 
-function migratedProblem({ olderNames, origin, ...problem }: StoredProblem): StoredProblem {
-  const { anomaly, cause } = problem
-  const [, what, node = '', logEnd = ''] = /^([^\n]*)\. The log of (\S+) ends with:\n(.*)/s.exec(cause) ?? []
+function migratedProblem({ olderNames, origin, ...problem }: StoredProblem, version: string): StoredProblem {
+  const { anomaly } = problem
   return {
-    ...(what !== undefined && !anomaly && { quote: { what, node, logEnd } }),
     ...problem,
     ...(anomaly && { anomaly: withDescription(anomaly) }),
     ...(olderNames && { symptoms: olderNames }),
-    ...(origin && { origin: migratedOrigin(origin) }),
+    ...(origin && { origin: migratedOrigin(origin, version) }),
   }
 }
 
-function migratedOrigin({ clues, facts, stories: [story] = [], ...origin }: NonNullable<StoredProblem['origin']>) {
+function migratedOrigin(stored: NonNullable<StoredProblem['origin']>, version: string) {
+  const { clues, facts, stories: [story] = [], ...origin } = stored
+  // Releases up to 0.6.0 did not observe whether a node with a successor had stepped down, so it must not pass for a follower.
+  const mayHaveLed = ({ isLeader, successor }: (typeof facts)[number]) =>
+    /^0\.[0-6]\./.test(version) && successor && !isLeader
   return {
     ...origin,
-    // This fact of releases up to 0.6.0 had no sentence.
-    facts: facts.filter(({ type }) => type !== 'changes-before-stall'),
+    facts: facts
+      // This fact of those releases had no sentence.
+      .filter(({ type }) => type !== 'changes-before-stall')
+      .map((fact) => (mayHaveLed(fact) ? { ...fact, wasLeader: true } : fact)),
     ...(story && { actor: story.node }),
     ...(clues && { clues: migratedClues(clues) }),
   }

@@ -3,21 +3,22 @@ import type { Death } from '../../../cluster/interfaces/crashes.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import { seedPrefix } from '../../../nemesis/plan/plan.ts'
 import { headlineOf } from '../../headline/headline.ts'
+import { outcomeJson } from '../../headline/outcome-file.ts'
 import { validRun } from '../examples.fixture.ts'
+import { outcomeFrom } from '../load.ts'
 import type { Outcome } from '../outcome.ts'
 import type { Environment } from '../run.ts'
 import { migratedRun } from './campaign.ts'
-import { migratedOutcome, type StoredOutcome } from './outcome.ts'
+import type { StoredOutcome } from './outcome.ts'
 import { migratedEvent, migratedEvidence, migratedSetup } from './run.ts'
 
 const { environment } = validRun()
 const log = 'panic - It did not lead, 12 ops were answered: it had been cut off from the answering node'
 
-function stored<Fields extends Partial<Outcome> | Partial<Omit<StoredOutcome, 'traits'>>>(
-  fields: Fields,
-): Outcome & Fields {
-  const { traits: _traits, ...outcome } = validRun().outcome!
-  return { ...outcome, ...fields }
+/** Loads a file with these fields. */
+function loaded(fields: object): Outcome {
+  const { failures: _failures, ...outcome } = validRun().outcome!
+  return outcomeFrom({ ...outcome, ...fields } as StoredOutcome, '0.10.0')
 }
 
 test('an outcome of 0.1.0 keeps its words, and gets the facts of today', () => {
@@ -27,7 +28,7 @@ test('an outcome of 0.1.0 keeps its words, and gets the facts of today', () => {
     'n3 acknowledged this append: it had been cut off from all other nodes for 2.5 s and still believed that it led; ' +
     'n2 had been leading for 400 ms.'
   const anomaly = { key: 'k8', class: 'lost acknowledged write', sentence, core: [], confirmed: false }
-  const outcome = migratedOutcome(stored({ outcome: 'illegal', cause, why, anomaly }))
+  const outcome = loaded({ outcome: 'illegal', cause, why, anomaly })
   expect(headlineOf(outcome)).toEqual({
     title: 'Lost writes: 1,201 of 2,102 acknowledged appends (57.1 %)',
     example: sentence,
@@ -38,27 +39,28 @@ test('an outcome of 0.1.0 keeps its words, and gets the facts of today', () => {
     trail: [],
     cause: why,
   })
-  expect(outcome.traits).toEqual(['partitioned'])
+  expect(outcomeJson(outcome).traits).toEqual(['partitioned'])
 })
 
 test('a run that was stored without its trail keeps the note that says so', () => {
-  const outcome = migratedOutcome(stored({ lacksTrail: true, notes: ['this run was played only once'] }))
-  expect([outcome.lacksTrail, outcome.notes]).toEqual([undefined, ['this run was played only once']])
+  const outcome = loaded({ lacksTrail: true, notes: ['this run was played only once'] })
+  expect([Reflect.get(outcome, 'lacksTrail'), outcome.notes]).toEqual([undefined, ['this run was played only once']])
 })
 
 test('quoted logs, values and evidence stay as they are', () => {
   const cause = `the system did not start: n1 exited. Its log ends with:\n${log}`
   const texts = { cause, why: `n1 read "${log}" before it died (${log} (twice)).`, notes: [`also harness: ${cause}`] }
-  const outcome = migratedOutcome(stored({ outcome: 'harness', ...texts }))
-  expect(outcome).toMatchObject(texts)
+  const outcome = loaded({ outcome: 'harness', ...texts })
+  expect(outcomeJson(outcome)).toMatchObject(texts)
   expect(headlineOf(outcome).output).toEqual([log])
   const run = { id: '1', group: 'register', seconds: 1, outcome: 'harness', cause } as const
   expect(migratedRun(run)).toMatchObject({ cause })
 })
 
 test('an outcome with facts is not searched for more', () => {
-  const outcome = stored({ outcome: 'harness', cause: 'the system did not start', why: 'It did not lead', traits: [] })
-  expect(migratedOutcome(outcome)).toStrictEqual(outcome)
+  const fields = { outcome: 'harness', cause: 'the system did not start', why: 'It did not lead', traits: [] }
+  expect(outcomeJson(loaded(fields))).toMatchObject(fields)
+  expect(loaded(fields).setupError).toBeUndefined()
 })
 
 test.each([
@@ -68,12 +70,12 @@ test.each([
   ['the fault compact (a.ts) threw in begin: Error', 'fault'],
   ['the link proxies died: SIGKILL', undefined],
 ])('"%s" is a setup error of the kind %s', (cause, kind) => {
-  expect(migratedOutcome(stored({ outcome: 'harness', cause })).setupError?.kind).toBe(kind)
+  expect(loaded({ outcome: 'harness', cause }).setupError?.kind).toBe(kind)
 })
 
 test('a note tells of an interruption', () => {
-  expect(migratedOutcome(stored({ notes: ['the run was interrupted before the recovery'] })).isInterrupted).toBe(true)
-  expect(migratedOutcome(stored({})).isInterrupted).toBeUndefined()
+  expect(loaded({ notes: ['the run was interrupted before the recovery'] }).isInterrupted).toBe(true)
+  expect(loaded({}).isInterrupted).toBeUndefined()
 })
 
 test.each<[string, boolean, Partial<Death>]>([
@@ -108,25 +110,33 @@ test('the clues that no run has any longer become notes, once', () => {
     type: 'crash',
     outcome: 'node-crash',
     name: 'Error in a',
-    cause: '',
     count: 1,
     timesUs: [],
   } as const
-  const problems = [{ ...problem, olderNames: ['TimeoutError in b'], origin }]
-  const outcome = migratedOutcome(stored({ clues, problems, notes: [], rewinds: [{ atUs: 0, hits: 2, tries: 2 }] }))
+  const problems = [{ ...problem, cause: 'n1 exited', olderNames: ['TimeoutError in b'], origin }]
+  const outcome = loaded({
+    outcome: 'node-crash',
+    clues,
+    problems,
+    notes: [],
+    rewinds: [{ atUs: 0, hits: 2, tries: 2 }],
+  })
   expect(outcome.notes).toEqual([
     'Just before n1 died at 2.000 s, it received: append 7 from n2',
     expect.stringMatching(/^The power cut of n1 at 2.000 s hit an unsynced write to wal/),
     'The operations and faults of this plan always lead to this failure.',
   ])
-  expect(outcome.problems).toEqual([
+  expect(outcome.failures).toEqual([
     {
       ...problem,
+      id: 'error-in-a',
+      words: { cause: 'n1 exited' },
       symptoms: ['TimeoutError in b'],
+      storedExplanation: { traits: [] },
       origin: { kind: 'unknown', facts: [], actor: 'n1', clues: { quoted, sources: [] } },
     },
   ])
-  expect(migratedOutcome(outcome)).toEqual(outcome)
+  expect(outcomeFrom(outcomeJson(outcome) as StoredOutcome, '0.10.0')).toEqual(outcome)
 })
 
 function migrated(fields: Partial<Environment>): Environment {

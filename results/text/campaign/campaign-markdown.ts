@@ -1,4 +1,5 @@
 /** Renders the summary of a campaign as `summary.md`. */
+
 import { basename, dirname, join } from 'node:path'
 import { findingTitle, nextSteps } from '../../findings/advice.ts'
 import { issuesFile } from '../../findings/issues-file.ts'
@@ -18,10 +19,9 @@ import {
   statusText,
   symptomsText,
 } from '../../findings/rows.ts'
-import { count, outcomeWord, plural } from '../../format/figures.ts'
+import { asSentence, count, outcomeWord, plural } from '../../format/figures.ts'
 import { visible } from '../../format/html.ts'
 import { commandOn } from '../../format/shell.ts'
-import { asSentence } from '../../headline/headline.ts'
 import { trailLines } from '../../headline/trail.ts'
 import { outcomes } from '../../store/outcome.ts'
 import { campaignIndex, files } from '../../store/run.ts'

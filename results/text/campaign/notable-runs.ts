@@ -1,9 +1,9 @@
 /** The runs that a campaign names although it has no report of them. Only its command repeats such a run, not its seed. */
+
 import { type CampaignRun, isPlanned } from '../../findings/finding.ts'
 import type { FindingRow } from '../../findings/rows.ts'
-import { count, plural } from '../../format/figures.ts'
+import { asSentence, count, plural } from '../../format/figures.ts'
 import { visible } from '../../format/html.ts'
-import { asSentence } from '../../headline/headline.ts'
 import { isFailure } from '../../store/outcome.ts'
 import { escapeMarkdown } from '../formats/markdown.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Clues } from '../../store/clues.ts'
-import { illegalRun } from '../../store/examples.fixture.ts'
+import { illegalRun, withFailure } from '../../store/examples.fixture.ts'
 import { textReportOf } from './text.ts'
 
 const message = { timeUs: 5e6, node: 'n1', to: 'n2', messageId: 7, text: '{}' }
@@ -18,7 +18,8 @@ test.each<[string, Partial<Clues>, boolean]>([
 ])('a hint about %s stands beside a failure only if it belongs to it', (_title, clues, isShown) => {
   const run = illegalRun()
   const readings = [{ name: 'http-error', sentence: 'n1 failed', lookAt: 'a guess', lines: [message] }]
-  const outcome = { ...run.outcome!, readings, clues: { quoted: [], sources: [], ...clues } }
+  const origin = { kind: 'unknown', facts: [], clues: { quoted: [], sources: [], ...clues } } as const
+  const outcome = { ...withFailure(run, { origin }).outcome!, readings }
   const { paragraphs, text } = textReportOf({ ...run, files: [], outcome })
   const hints = paragraphs.flatMap(({ lines }) => lines).filter((line) => line.text === 'Hint: n1 failed.')
   expect(hints.filter(({ isBackground }) => !isBackground)).toHaveLength(Number(isShown))

@@ -1,12 +1,13 @@
 /** Writes what the audits of traces and of messages found: proven violations first, then hints. */
 
-import type { AuditResult, QuotedLine } from '../../../cluster/interfaces/system.ts'
+import type { QuotedLine } from '../../../cluster/interfaces/system.ts'
 import { ruleNamed } from '../../../cluster/messages/audit/rules/rules.ts'
 import { moment, plural, timestamp } from '../../format/figures.ts'
 import { entryText } from '../../headline/clues.ts'
-import type { LogError, Outcome } from '../../store/outcome.ts'
+import { brokenRules } from '../../store/failure.ts'
+import type { Failure, LogError, Outcome } from '../../store/outcome.ts'
 
-export type Audited = AuditResult & Partial<Pick<Outcome, 'cause' | 'logErrors'>>
+export type Audited = Partial<Pick<Outcome, 'failures' | 'readings' | 'logErrors'>>
 
 const inMemory =
   'If the node has restarted, and the store is meant to keep its state only in memory, add `audit: { durable: false }` to its definition, or `durable: false` to the `audit` that it has.'
@@ -18,9 +19,10 @@ interface Entry {
   readonly advice: readonly string[]
 }
 
-/** The earliest violation that messages prove. The list of all failures has the later ones, which may be its consequences. */
-export function violationLines(audited: Audited): string[] {
-  return violations(audited).slice(0, 1).flatMap(linesOf)
+/** The shown violation, or else the earliest one that messages prove. The list of all failures has the later ones, which may be its consequences. */
+export function violationLines(audited: Audited, shown?: Failure): string[] {
+  const failures = shown?.invariant ? [shown] : (audited.failures ?? [])
+  return violations({ failures }, shown).slice(0, 1).flatMap(linesOf)
 }
 
 /** Each hint begins with an empty line. */
@@ -34,12 +36,13 @@ export function logErrorText(error: LogError): string {
   return `${node} at ${moment(timeUs)}${count > 1 ? `, ${plural(count, 'time')} in all` : ''}: ${entryText(error)}`
 }
 
-export function violations({ cause, invariant, invariants = invariant ? [invariant] : [] }: Audited): Entry[] {
-  return invariants.flatMap(({ lines, rule: name, sentence, timeUs }) => {
+export function violations({ failures = [] }: Audited, shown?: Failure): Entry[] {
+  return brokenRules({ failures }).flatMap((broken) => {
+    const { lines, rule: name, sentence, timeUs } = broken
     const rule = ruleNamed(name)
     if (rule === undefined || lines === undefined) return []
     return {
-      sentence: sentence === cause ? undefined : `At ${moment(timeUs)}, ${sentence}.`,
+      sentence: broken === shown?.invariant ? undefined : `At ${moment(timeUs)}, ${sentence}.`,
       lines,
       advice: [
         `${rule.demand} (Raft, section ${rule.section}; rule ${name}).`,

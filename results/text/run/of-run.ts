@@ -8,12 +8,23 @@ import type { Recovery } from '../../../nemesis/plan/plan.ts'
 import { upgradeOf } from '../../analysis/timeline/versions.ts'
 import { outcomeWord } from '../../format/figures.ts'
 import { escapeWorkflowCommands } from '../../format/html.ts'
+import { failureLines, listedExample, listedTitle } from '../../headline/failure-list.ts'
 import { exampleWithOutput, headlineOf } from '../../headline/headline.ts'
-import { type ListedProblem, listedProblems, problemLines } from '../../headline/problems.ts'
+import { explain } from '../../headline/why.ts'
+import { summaryText } from '../../headline/words.ts'
 import { type Counts, countsOf, type FaultCounts } from '../../store/counts.ts'
+import { brokenRules, failureIn } from '../../store/failure.ts'
 import { faultCounts } from '../../store/fault-counts.ts'
 import type { Upgrade } from '../../store/origin.ts'
-import { type Durations, lookOf, type OutcomeName, outcomes, type Traffic } from '../../store/outcome.ts'
+import {
+  type Durations,
+  type Failure,
+  lookOf,
+  type Outcome,
+  type OutcomeName,
+  outcomes,
+  type Traffic,
+} from '../../store/outcome.ts'
 import { installText, type LoadedRun, type Revision, summaryFile } from '../../store/run.ts'
 import { endOf, type Latency, latencies, longestOutage } from '../../store/statistics.ts'
 import { writeAtomically } from '../../store/store.ts'
@@ -39,7 +50,7 @@ export function readSummary(dir: string): RunSummary {
   return JSON.parse(readFileSync(join(dir, summaryFiles.json), 'utf8'))
 }
 
-export function runJunit(summary: RunSummary): string {
+export function runJunit(summary: RunSummary, judged?: Outcome): string {
   const { name, workload, outcome = 'none', title, example, why, seconds, startedAt, system, seed, mode } = summary
   const notes = noteLines(summary.notes, summary.setupWarnings)
   return junitXml('faultline', [
@@ -61,7 +72,7 @@ export function runJunit(summary: RunSummary): string {
           details: [
             ...example.split('\n'),
             ...(why === undefined ? [] : [why]),
-            ...problemLines(summary.problems ?? [], outcome),
+            ...failureLines(judged),
             `repeat: ${summary.repeat}`,
             ...notes,
           ],
@@ -109,7 +120,7 @@ export interface RunSummary {
   readonly why?: string
   readonly anomaly?: { readonly key: string; readonly class?: string; readonly sentence: string }
   /** Each kind of failure of the system, the most important first. Absent without any. */
-  readonly problems?: readonly ListedProblem[]
+  readonly problems?: readonly ReturnType<typeof listed>[]
   /** The first invariant of Raft that broke inside the nodes. */
   readonly invariant?: BrokenInvariant
   readonly mode: string
@@ -161,27 +172,30 @@ export interface RunSummary {
 export function summaryOf(
   run: Pick<LoadedRun, 'name' | 'plan' | 'environment' | 'operations' | 'outcome' | 'evidence' | 'notes'> &
     Partial<Pick<LoadedRun, 'events'>>,
+  id?: string,
 ): RunSummary {
   const { name, plan, environment, operations, evidence, outcome } = run
   const lost = lostAppends(operations)
   const upgrade = upgradeOf(run.events ?? [])
   const gap = longestOutage(operations, plan, outcome)
-  const { anomaly, durations, invariant, messages, recovery } = outcome ?? {}
-  const headline = headlineOf(outcome)
-  const { title } = headline
-  const problems = listedProblems(outcome)
+  const { durations, failures = [], messages, recovery } = outcome ?? {}
+  const [failure, headline] = [failureIn(outcome, id), headlineOf(outcome, id)]
+  const subject = failure ?? outcome
+  const { why } = explain(subject ?? {})
+  const { anomaly } = failure ?? failures[0] ?? {}
+  const [invariant] = failure?.invariant ? [failure.invariant] : brokenRules(outcome)
   const { bug } = plan.system
   const { git, revision, systemVersion: version } = environment
   return {
     'faultline-summary': summaryVersion,
     name,
-    ...(outcome === undefined ? {} : { outcome: outcome.outcome }),
+    ...(subject && { outcome: subject.outcome }),
     passed: outcome?.outcome === 'valid',
     exitCode: outcomes[outcome?.outcome ?? 'unknown'].exitCode,
-    title,
+    title: headline.title,
     example: exampleWithOutput(headline),
-    cause: outcome?.cause ?? 'the run ended before its history was checked',
-    ...(outcome?.why === undefined ? {} : { why: outcome.why }),
+    cause: subject ? summaryText(subject) : 'the run ended before its history was checked',
+    ...(why && { why }),
     ...(anomaly === undefined
       ? {}
       : {
@@ -191,7 +205,7 @@ export function summaryOf(
             sentence: anomaly.sentence,
           },
         }),
-    ...(problems.length > 0 && { problems }),
+    ...(failures.length > 0 && { problems: failures.map((each) => listed(outcome, each)) }),
     ...(invariant === undefined ? {} : { invariant }),
     mode: environment.mode,
     system: {
@@ -228,6 +242,23 @@ export function summaryOf(
       platform: environment.platform,
       ...(git === undefined ? {} : { commit: git.commit, dirty: git.dirty }),
     },
+  }
+}
+
+/** `firstUs` is absent if the failure has no time. `damage` may differ from `count`, as one response can show several lost writes. */
+function listed(judged: Outcome | undefined, failure: Failure) {
+  const { id, outcome, type, name, count, anomaly, isAfterFault, timesUs } = failure
+  return {
+    id,
+    outcome,
+    type,
+    name,
+    title: listedTitle(judged, failure),
+    count,
+    ...(anomaly?.damage !== undefined && { damage: anomaly.damage }),
+    ...(timesUs[0] !== undefined && { firstUs: timesUs[0] }),
+    ...(isAfterFault !== undefined && { isAfterFault }),
+    example: listedExample(judged, failure),
   }
 }
 

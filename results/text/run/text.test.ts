@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { reportHtml } from '../../html/run/page.ts'
-import { illegalRun, stuckRun, validRun } from '../../store/examples.fixture.ts'
-import { migratedOutcome } from '../../store/migrations/outcome.ts'
+import { illegalRun, stuckRun, validRun, withFailure } from '../../store/examples.fixture.ts'
+import { outcomeFrom } from '../../store/load.ts'
+import type { StoredOutcome } from '../../store/migrations/outcome.ts'
 import { coreLanes, reportText } from './text.ts'
 
 test('the text of an illegal run shows outcome, anomaly, statistics and the command that repeats it', () => {
@@ -34,7 +35,7 @@ test('the text of an illegal run shows outcome, anomaly, statistics and the comm
 
 test('a run whose system did not start has no verdict and no figures about its empty history', () => {
   const run = validRun()
-  const { traits: _traits, ...older } = run.outcome!
+  const { failures: _failures, ...older } = run.outcome!
   const outcome = {
     ...older,
     outcome: 'harness' as const,
@@ -42,7 +43,7 @@ test('a run whose system did not start has no verdict and no figures about its e
     counts: { ok: 0, fail: 0, info: 0, keys: 0 },
     notes: [],
   }
-  const text = reportText({ ...run, outcome: migratedOutcome(outcome), operations: [] })
+  const text = reportText({ ...run, outcome: outcomeFrom(outcome as StoredOutcome, '0.2.0'), operations: [] })
   expect(text).toContain('HARNESS: The system did not start\nn2 exited during startup (exit 2).\n')
   expect(text).not.toMatch(/^(ops|faults|checker|note:) /m)
 })
@@ -75,7 +76,7 @@ test('the text of a stuck run names the fault after which no op succeeded', () =
 test('log lines in a cause stay lines, in the text and on the page', () => {
   const run = stuckRun()
   const cause = 'n1 ended with exit 3; the end of its log:\nport 2379\nis taken'
-  const changed = { ...run, outcome: { ...run.outcome, cause } } as typeof run
+  const changed = withFailure(run, { words: { cause } })
   expect(reportHtml(changed)).toContain('<pre class="output">port 2379\nis taken\n</pre>')
   expect(reportText(changed)).toContain(`\n${cause}\n`)
 })

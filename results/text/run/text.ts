@@ -10,11 +10,12 @@ import { count, duration, moment, outcomeWord, plural, share, shortened } from '
 import { escapeWorkflowCommands, visible } from '../../format/html.ts'
 import { quoted } from '../../format/shell.ts'
 import { stillServedText } from '../../headline/facts.ts'
-import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from '../../headline/headline.ts'
-import { listedProblems, problemLines } from '../../headline/problems.ts'
+import { failureLines } from '../../headline/failure-list.ts'
+import { headlineOf, linesBelowTitle } from '../../headline/headline.ts'
 import { trailLines } from '../../headline/trail.ts'
 import { upgradeText } from '../../headline/versions.ts'
 import { countsOf, type FaultCounts } from '../../store/counts.ts'
+import { failureIn } from '../../store/failure.ts'
 import { unreachedKinds } from '../../store/fault-counts.ts'
 import { actorOf, type ShownOperation } from '../../store/operations.ts'
 import { type Anomaly, type Durations, hasNotBegun, type Outcome, outcomes, type Traffic } from '../../store/outcome.ts'
@@ -45,22 +46,26 @@ export function reportText(run: LoadedRun): string {
   return textReportOf(run).text
 }
 
-/** The whole report. Control characters and workflow commands are escaped, so that a terminal or a build ignores them. */
-export function textReportOf(run: LoadedRun): TextReport {
+/** The whole report, which begins with the failure `id`. Control characters and workflow commands are escaped, so that a terminal or a build ignores them. */
+export function textReportOf(run: LoadedRun, id?: string): TextReport {
   const { outcome } = run
-  const headline = headlineOf(outcome)
-  const line = (text: string) => ({
-    text: escapeWorkflowCommands(visible(text)),
-    ...(text === outcome?.anomaly?.weaker?.text && { isBackground: true }),
-  })
+  const [failure, headline] = [failureIn(outcome, id), headlineOf(outcome, id)]
+  // After an error of the setup, the list of failures has the sentence of this anomaly.
+  const { anomaly } = failure ?? outcome?.failures[0] ?? {}
+  const line = (text: string) => ({ text: escapeWorkflowCommands(visible(text)) })
   const paragraph = (role: Paragraph['role'], texts: readonly string[]): Paragraph => ({ role, lines: texts.map(line) })
   const hints = hintLines(outcome ?? {}).slice(1)
+  const weaker = anomaly?.weaker ? [{ ...line(anomaly.weaker.text), isBackground: true }] : []
   const evidence = [
-    violationLines(outcome ?? {}).slice(1),
-    ...(outcome?.anomaly === undefined ? [] : anomalyParagraphs(outcome.anomaly, outcome)),
-    experimentLines(outcome),
-    problemLines(listedProblems(outcome), outcome?.outcome),
-    hasFailed(run) ? [] : hints,
+    violationLines(outcome ?? {}, failure)
+      .slice(1)
+      .map(line),
+    coreLanes(anomaly?.core ?? []).map(line),
+    responseLines(anomaly?.core ?? []).map(line),
+    [...(anomaly ? proofLines(anomaly) : []).map(line), ...weaker],
+    experimentLines(outcome).map(line),
+    failureLines(outcome, id).map(line),
+    (hasFailed(run) ? [] : hints).map(line),
   ]
   const { setupWarnings = [] } = outcome ?? {}
   const notes = notesOf(run).map((note) => ({
@@ -69,11 +74,11 @@ export function textReportOf(run: LoadedRun): TextReport {
   }))
   const all: Paragraph[] = [
     paragraph('headline', [
-      `${outcomeWord(outcome?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`,
+      `${outcomeWord((failure ?? outcome)?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`,
       ...linesBelowTitle(headline),
     ]),
     paragraph('trail', trailLines(headline.trail)),
-    ...evidence.map((texts) => paragraph('evidence', texts)),
+    ...evidence.map((lines): Paragraph => ({ role: 'evidence', lines })),
     paragraph(
       'statistics',
       factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
@@ -113,29 +118,16 @@ function experimentLines(outcome: Outcome | undefined): string[] {
   return lines.length === 0 ? [] : [`${experimentsHeading}:`, ...lines.map((line) => `  ${line}`)]
 }
 
-/** The operations of the anomaly, what confirms it, and which weaker guarantees still hold. */
-function anomalyParagraphs(anomaly: Anomaly, outcome: Outcome): string[][] {
-  const { confirmed, core, weaker } = anomaly
-  const remarks = [confirmed ? 'An exhaustive search of all orders confirms the anomaly.' : '', weaker?.text ?? '']
-  // After an error of the setup, the headline is not about the anomaly.
-  const own = outcome.outcome === 'illegal' ? [] : [anomalyTitle(anomaly, outcome), asSentence(exampleOf(anomaly))]
-  return [
-    own,
-    coreLanes(core),
-    responseLines(core),
-    [...proofLines(anomaly), ...remarks.filter((remark) => remark !== '')],
-  ]
-}
-
 /** The steps of the proof, as on the page. */
-function proofLines({ core, proof }: Anomaly): string[] {
-  if (proof === undefined) return []
+function proofLines({ confirmed, core, proof }: Anomaly): string[] {
+  const searched = confirmed ? ['An exhaustive search of all orders confirms the anomaly.'] : []
+  if (proof === undefined) return searched
   const names = core.toSorted((a, b) => a.callUs - b.callUs).map((op) => `${actorOf(op)} ${op.text}: `)
   const steps = proof.map(({ depth, kind, op, text }) => {
     const sign = kind === 'placed' ? '·' : kind === 'seen' ? '…' : '✕'
     return `  ${'  '.repeat(depth)}${sign} ${kind === 'seen' ? '' : (names[op] ?? '')}${text}`
   })
-  return ['Why no order is valid:', ...steps]
+  return ['Why no order is valid:', ...steps, ...searched]
 }
 
 /** One line for each op on a time axis: `├──┤` from call to answer, `├──…?` for an op without an answer. */
@@ -206,7 +198,7 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
   const upgrade = upgradeOf(run.events)
   if (upgrade !== undefined) facts.push(['upgrade', upgradeText(upgrade)])
   const { lost, acknowledged } = lostAppends(operations)
-  const isInTitle = outcome?.outcome === 'illegal' && outcome.anomaly?.damage !== undefined
+  const isInTitle = outcome?.outcome === 'illegal' && outcome.failures[0]?.anomaly?.damage !== undefined
   if (lost > 0 && !isInTitle) {
     const all = `${count(lost)} of ${count(acknowledged)} acknowledged appends (${share(lost, acknowledged)})`
     facts.push(['lost', `${all} are missing in the final reads`])

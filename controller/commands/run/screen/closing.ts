@@ -2,8 +2,7 @@
 
 import { join } from 'node:path'
 import pc from 'picocolors'
-import { type NextStep, nextSteps } from '../../../../results/findings/advice.ts'
-import { described } from '../../../../results/findings/described.ts'
+import { findingTitle, type NextStep, nextSteps } from '../../../../results/findings/advice.ts'
 import { idOf } from '../../../../results/findings/finding.ts'
 import { relatedIssueText } from '../../../../results/findings/issues-file.ts'
 import { revisionsText } from '../../../../results/findings/revisions.ts'
@@ -14,6 +13,7 @@ import {
   detailsOf,
   exampleText,
   type FindingRow,
+  headlineOfRow,
   isOpen,
   issueText,
   kindsText,
@@ -26,6 +26,7 @@ import {
 import { count, plural, shortened } from '../../../../results/format/figures.ts'
 import { visible } from '../../../../results/format/html.ts'
 import { testLines } from '../../../../results/headline/exposing-test.ts'
+import { trailLines } from '../../../../results/headline/trail.ts'
 import { siteFiles } from '../../../../results/html/campaign/files.ts'
 import { briefBlindSpotLines } from '../../../../results/text/campaign/blind-spots.ts'
 import { tallyText } from '../../../../results/text/campaign/campaign-markdown.ts'
@@ -197,7 +198,8 @@ function linesWithFindings(closing: Screen, layout: Layout): Line[] {
  * The trail, the code, and the end of a crashed node's log, as far as they have room. The trail is never cut.
  */
 function evidenceLines(row: FindingRow, { showsCode }: View, room: number): string[] {
-  const { faults, output, trail } = described(row)
+  const { faults, output, trail: views } = headlineOfRow(row)
+  const trail = trailLines(views)
   const clues = cluesOf(row)
   const left = Math.max(0, room - faults.length - trail.length)
   const code = printedCode(shownDir(row), clues, showsCode, left)
@@ -370,15 +372,15 @@ function detailLines(
   { evidence, factsOf }: View & { evidence: readonly string[] },
 ): Line[] {
   const others = otherTexts(row)
-  const { advice, clues, faults, sentences, test, title } = described(row)
+  const { advice, cause, clues, example, faults, test } = headlineOfRow(row)
   return [
-    title,
+    findingTitle(row),
     ...testLines(test),
     ...(evidence.length > 0 ? faults : []),
     // The output of a program is the whole error of a setup.
     ...(row.outcome === 'harness'
       ? [layout.cut(detailsOf(row), detailsLength)]
-      : [layout.cut(sentences, detailsLength), ...clues]),
+      : [layout.cut(`${example} ${cause}`.trim(), detailsLength), ...clues.map(({ text }) => text)]),
     ...(evidence.length > 0 ? advice : []),
     ...evidence.map((line) => `  ${line}`),
     ...firstOf('also', others, layout.isTerminal ? maxOthers : others.length),

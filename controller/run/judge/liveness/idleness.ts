@@ -1,12 +1,12 @@
 /** Judges whether the nodes caught up while they had neither faults nor requests. Without a promise, that gives only hints. */
 import type { Idleness } from '../../../../nemesis/plan/liveness-check.ts'
 import { duration, moment } from '../../../../results/format/figures.ts'
-import type { Problem, Warning } from '../../../../results/store/outcome.ts'
-import { anomalyProblem } from '../../../../results/store/problems.ts'
+import { anomalyFailure } from '../../../../results/store/failure.ts'
+import type { Failure, Warning } from '../../../../results/store/outcome.ts'
 import type { Promising } from './exemptions.ts'
 import type { RunPeriods } from './periods.ts'
 
-export function judgeIdleLag({ idle }: RunPeriods, { promises = {} }: Promising): (Problem | Warning)[] {
+export function judgeIdleLag({ idle }: RunPeriods, { promises = {} }: Promising): (Failure | Warning)[] {
   const lagging = idle.find(({ wiped }) => wiped) ?? idle.find(({ behind }) => behind.length > 0)
   if (lagging === undefined) return []
   const { behind, wiped } = lagging
@@ -16,7 +16,7 @@ export function judgeIdleLag({ idle }: RunPeriods, { promises = {} }: Promising)
     return [{ kind: 'idle-lag', sentence, excuse: 'the definition has no `promises: { catchesUpIdle: true }`' }]
   const guarantee = `${wiped === undefined ? 'all members catch' : 'an empty member catches'} up without further requests`
   return [
-    anomalyProblem({ key: '', class: 'idle lag', sentence, core: [], guarantee, confirmed: false }, [lagging.toUs]),
+    anomalyFailure({ key: '', class: 'idle lag', sentence, core: [], guarantee, confirmed: false }, [lagging.toUs]),
   ]
 }
 

@@ -52,12 +52,12 @@ type Case = Partial<LivenessRun> & { readonly kind?: Promising }
 
 function judged({ kind = { protocol: 'raft' }, events = [], ...run }: Case): string {
   const sorted = events.toSorted((a, b) => a.timeUs - b.timeUs)
-  const { problems, warnings } = livenessOf(
+  const { failures, warnings } = livenessOf(
     { plan, endUs: 60e6, changes: [], evidence: [], events: sorted, ...run },
     kind,
   )
   const exemptions = warnings.flatMap((each) => ('excuse' in each ? each.excuse : []))
-  return [...problems.map(({ name }) => `fails: ${name}`), ...exemptions].join() || 'nothing'
+  return [...failures.map(({ name }) => `fails: ${name}`), ...exemptions].join() || 'nothing'
 }
 
 describe('a majority acknowledges no write for 12 s', () => {
@@ -91,7 +91,7 @@ describe('a majority acknowledges no write for 12 s', () => {
     ['of-writes', {}, cut('n1', 30, 42)],
   ])('and the stall in a liveness check has the kind %s', (stall, more, all) => {
     const run = { plan, endUs: 60e6, changes, evidence: [], events: all.toSorted((a, b) => a.timeUs - b.timeUs) }
-    expect(livenessOf({ ...run, ...checked(more) }, { protocol: 'raft' }).problems).toMatchObject([{ stall }])
+    expect(livenessOf({ ...run, ...checked(more) }, { protocol: 'raft' }).failures).toMatchObject([{ stall }])
   })
 
   test.each<[string, Case, string]>([

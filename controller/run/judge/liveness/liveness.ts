@@ -1,7 +1,7 @@
 /** Judges what a system did while its faults lasted. A broken promise is a failure, and anything less is a warning. */
 import { moment } from '../../../../results/format/figures.ts'
-import { noticeableLagMs, type Problem, type Warning } from '../../../../results/store/outcome.ts'
-import { anomalyProblem } from '../../../../results/store/problems.ts'
+import { anomalyFailure } from '../../../../results/store/failure.ts'
+import { type Failure, noticeableLagMs, type Warning } from '../../../../results/store/outcome.ts'
 import type { Promising } from './exemptions.ts'
 import { judgeIdleLag } from './idleness.ts'
 import { type NeedlessElection, needlessElectionsIn } from './needless-elections.ts'
@@ -10,7 +10,7 @@ import { judgeProgress, undecidedProgress } from './progress.ts'
 import { judgeStableLeader } from './stable-leader.ts'
 
 export interface Liveness {
-  readonly problems: readonly Problem[]
+  readonly failures: readonly Failure[]
   /** The causes of the outcome `unknown`. */
   readonly undecided: readonly string[]
   readonly warnings: readonly Warning[]
@@ -18,19 +18,19 @@ export interface Liveness {
 
 export function livenessOf(run: LivenessRun, kind: Promising): Liveness {
   const periods = periodsOfRun(run)
-  if (isSharded(periods.reigns)) return { problems: [], undecided: [], warnings: [] }
+  if (isSharded(periods.reigns)) return { failures: [], undecided: [], warnings: [] }
   // A run has one result about elections, and a failure comes before a warning.
   const elections = [...judgeStableLeader(periods, kind), ...judgeElections(periods, kind)]
   const election = elections.find((each) => 'type' in each) ?? elections[0] ?? []
   const found = [judgeProgress(periods, kind), judgeIdleLag(periods, kind), election].flat()
   return {
-    problems: found.filter((each) => 'type' in each),
+    failures: found.filter((each) => 'type' in each),
     undecided: undecidedProgress(periods),
     warnings: found.filter((each) => 'kind' in each),
   }
 }
 
-function judgeElections(periods: RunPeriods, { promises = {}, protocol }: Promising): (Problem | Warning)[] {
+function judgeElections(periods: RunPeriods, { promises = {}, protocol }: Promising): (Failure | Warning)[] {
   const all = (promises.stableLeader ?? protocol === 'raft') ? needlessElectionsIn(periods) : []
   const elections = all.filter(({ isByAbsentNode }) => isByAbsentNode)
   // On real processes, the other elections say more about the machine than about the system.
@@ -45,7 +45,7 @@ function judgeElections(periods: RunPeriods, { promises = {}, protocol }: Promis
   const guarantee = 'a leader stays while it reaches a majority'
   const timesUs = elections.map(({ elected }) => elected.timeUs)
   return [
-    anomalyProblem({ key: '', class: 'needless election', sentence, core: [], guarantee, confirmed: false }, timesUs),
+    anomalyFailure({ key: '', class: 'needless election', sentence, core: [], guarantee, confirmed: false }, timesUs),
   ]
 }
 

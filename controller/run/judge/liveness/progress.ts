@@ -3,14 +3,14 @@ import { type Absence, hasFailed } from '../../../../nemesis/plan/liveness-check
 import { refusalsText } from '../../../../nemesis/recovery/refusals.ts'
 import { overlap } from '../../../../results/analysis/timeline/timeline.ts'
 import { duration, moment } from '../../../../results/format/figures.ts'
+import { anomalyFailure } from '../../../../results/store/failure.ts'
 import { shownOperation } from '../../../../results/store/operations.ts'
-import type { Problem, StallKind, Warning } from '../../../../results/store/outcome.ts'
-import { anomalyProblem } from '../../../../results/store/problems.ts'
+import type { Failure, StallKind, Warning } from '../../../../results/store/outcome.ts'
 import { type Promising, whyUnpromised } from './exemptions.ts'
 import type { RunPeriods } from './periods.ts'
 import { type Stall, stallsIn } from './stalls.ts'
 
-export function judgeProgress(periods: RunPeriods, kind: Promising): (Problem | Warning)[] {
+export function judgeProgress(periods: RunPeriods, kind: Promising): (Failure | Warning)[] {
   if (kind.promises?.progress === false) return []
   const { absences } = periods
   const failed = absences.find(hasFailed)
@@ -50,7 +50,7 @@ function whyUndecided({ absent }: Stall, absences: readonly Absence[]): string {
   return `in a liveness check, a majority served without ${later.absent.join(', ')} after ${duration(later.toUs - later.fromUs)}`
 }
 
-function noProgress(absence: Absence, periods: RunPeriods): Problem {
+function noProgress(absence: Absence, periods: RunPeriods): Failure {
   const { fromUs, nodes, toUs } = absence
   const during = periods.changes.filter(({ invocation }) => fromUs < invocation.timeUs && invocation.timeUs < toUs)
   const failed = nodes.flatMap((node) => during.findLast(({ invocation }) => invocation.node === node) ?? [])
@@ -58,7 +58,7 @@ function noProgress(absence: Absence, periods: RunPeriods): Problem {
   const guarantee = `a connected majority ${absence.lacksOnlyReads ? 'serves reads' : 'acknowledges writes'}`
   const sentence = stallText(absence, periods)
   const anomaly = { key: '', class: 'no progress', sentence, core, guarantee, confirmed: false }
-  return { ...anomalyProblem(anomaly, [toUs]), stall: kindOf(absence, periods) }
+  return { ...anomalyFailure(anomaly, [toUs]), stall: kindOf(absence, periods) }
 }
 
 /** A leader inside the majority should serve under any partition, so that fact comes first. */

@@ -9,8 +9,8 @@
 import { electionsOf } from '../../../../results/analysis/timeline/reigns.ts'
 import type { Period } from '../../../../results/analysis/timeline/timeline.ts'
 import { duration, moment } from '../../../../results/format/figures.ts'
-import { noticeableLagMs, type Problem, type Warning } from '../../../../results/store/outcome.ts'
-import { anomalyProblem } from '../../../../results/store/problems.ts'
+import { anomalyFailure } from '../../../../results/store/failure.ts'
+import { type Failure, noticeableLagMs, type Warning } from '../../../../results/store/outcome.ts'
 import type { Promising } from './exemptions.ts'
 import type { RunPeriods } from './periods.ts'
 
@@ -28,7 +28,7 @@ const usualCauses =
   'The usual causes are a leader that sends no heartbeats, a follower that does not reset its election timer, and a heartbeat interval too near the election timeout.'
 const optOut = 'If the store moves its leadership on purpose, write `promises: { stableLeader: false }`.'
 
-export function judgeStableLeader(periods: RunPeriods, { promises = {}, protocol }: Promising): (Problem | Warning)[] {
+export function judgeStableLeader(periods: RunPeriods, { promises = {}, protocol }: Promising): (Failure | Warning)[] {
   if (!(promises.stableLeader ?? protocol === 'raft')) return []
   const restless = watchedIn(periods).filter(({ electionsUs }) => electionsUs.length >= manyElections)
   const flawless = restless.find((each) => hasFlawlessTiming(each, periods) && !hasSettled(each))
@@ -72,7 +72,7 @@ function electionsText({ electionsUs, fromUs, state, toUs }: Watched): string {
   return `The cluster was ${state} ${period}, and elected a leader ${electionsUs.length} times. ${usualCauses}`
 }
 
-function problemOf({ electionsUs }: Watched, sentence: string, guarantee: string): Problem {
+function problemOf({ electionsUs }: Watched, sentence: string, guarantee: string): Failure {
   const anomaly = { key: '', class: 'needless election', sentence, core: [], guarantee, confirmed: false }
-  return anomalyProblem(anomaly, electionsUs)
+  return anomalyFailure(anomaly, electionsUs)
 }

@@ -1,8 +1,8 @@
-/** The rules in whole runs: simulated, replayed and interrupted. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { outcomeJson } from '../../../../results/headline/outcome-file.ts'
 import { createRun, readRun } from '../../../../results/store/store.ts'
 import { plansOfCommand } from '../../../planning/planner/commands.fixture.ts'
 import { storedPlan } from '../../../tests/fixtures/stored-plans.ts'
@@ -16,15 +16,15 @@ const blind = '--system raft-kv-blind --scenarios --seed 2'
 
 test('two leaders in one term explain an illegal run of a black box', { tags: ['slow'] }, async () => {
   const { outcome } = await runSimulated(storedPlan('two-leaders', { bug: 'double-vote' }))
-  expect(outcome).toMatchObject({ outcome: 'illegal', invariant: { name: 'election-safety' } })
-  expect(outcome.why).toMatch(/^Term \d+ had two leaders, n\d by .* and n\d by /)
+  expect(outcomeJson(outcome)).toMatchObject({ outcome: 'illegal', invariant: { name: 'election-safety' } })
+  expect(outcomeJson(outcome).why).toMatch(/^Term \d+ had two leaders, n\d by .* and n\d by /)
   const correct = await runSimulated(storedPlan('two-leaders', { bug: '' }))
-  expect([correct.outcome.outcome, correct.outcome.invariant]).toEqual(['valid', undefined])
+  expect([correct.outcome.outcome, outcomeJson(correct.outcome).invariant]).toEqual(['valid', undefined])
 })
 
 test('the events and the traces give two leaders the same name', { tags: ['slow'] }, async () => {
   const { events, outcome } = await runSimulated(planFor('--bug double-vote --scenarios --seed 2'))
-  expect(checkRules(events, 'raft').broken.map(({ name }) => name)).toEqual([outcome.invariant?.name])
+  expect(checkRules(events, 'raft').broken.map(({ name }) => name)).toEqual([outcomeJson(outcome).invariant?.name])
 })
 
 const leaders = ['n1', 'n2'].map(
@@ -47,5 +47,5 @@ test.each([
   events.close()
   expect(judgeInterrupted(stored.dir)).toBe(true)
   const { outcome } = readRun(stored.dir)
-  expect([outcome?.outcome === 'invariant', outcome?.invariant?.name]).toEqual([name !== undefined, name])
+  expect([outcome?.outcome === 'invariant', outcomeJson(outcome!).invariant?.name]).toEqual([name !== undefined, name])
 })

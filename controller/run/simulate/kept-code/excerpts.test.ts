@@ -1,14 +1,16 @@
 // @module-tag slow
+
 import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { inflateRawSync } from 'node:zlib'
 import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import type { Stack } from '../../../../cluster/interfaces/stacks.ts'
 import { freshRoot } from '../../../../results/catalog/runs.fixture.ts'
+import { writeOutcome } from '../../../../results/headline/outcome-file.ts'
 import { rawGet, serving } from '../../../../results/html/server/serving.fixture.ts'
 import { writeReport } from '../../../../results/html/write-report.ts'
 import type { Clues } from '../../../../results/store/clues.ts'
-import { illegalRun } from '../../../../results/store/examples.fixture.ts'
+import { illegalRun, withFailure } from '../../../../results/store/examples.fixture.ts'
 import { createRun } from '../../../../results/store/store.ts'
 import { keep } from './cache.ts'
 import { keptCodeOf, printedCode } from './excerpts.ts'
@@ -32,7 +34,7 @@ const stack = [
 let runs = 0
 
 function storedWith(frames: Stack, { text = numbered, hash = '', type = 'response' as 'response' | 'crash' } = {}) {
-  const { plan, environment, outcome } = illegalRun({ ops: 10 })
+  const { plan, environment } = illegalRun({ ops: 10 })
   const codeHash = hash || keep({ code: 1, files: { 'store.mjs': text, 'kv.yaml': 'PRIVATE' }, links: {} })!
   const name = `run-${runs++}`
   const stored = createRun(root, name, {
@@ -44,7 +46,10 @@ function storedWith(frames: Stack, { text = numbered, hash = '', type = 'respons
     sources: [{ type, f: 'read', node: 'n1', timeUs: 1, stack: frames, isWrong: true }],
   }
   stored.historyWriter({ workload: 'register', model: 'register' }).close()
-  stored.writeOutcome({ ...outcome!, clues })
+  writeOutcome(
+    stored.dir,
+    withFailure(illegalRun({ ops: 10 }), { origin: { kind: 'unknown', facts: [], clues } }).outcome!,
+  )
   writeReport(stored.dir)
   return { name, dir: stored.dir, printed: (isTerminal = true) => printedCode(stored.dir, clues, isTerminal) }
 }

@@ -81,7 +81,7 @@ function explained(lagging: string | undefined, play: Play, healthy = healthyRaf
       logLines: () => traffic.logs,
     },
   )
-  return { ...explain({ type: 'recovery', origin }), stored: traffic.recorder.messages(0) }
+  return { ...explain({ origin }), clues: origin.clues, stored: traffic.recorder.messages(0) }
 }
 
 test.each<[string, Play]>([
@@ -263,7 +263,7 @@ test('a stall is explained by its messages, although the history and the events 
   const events = nodes.map((node): SystemEvent => ({ type: 'node-started', node, timeUs: 10e6 }))
   const recovery = { behind: [], boundMs: 20_000 }
   const observed = { operations: [], events, faults: [], recovery, traffic: traffic.recorder.traffic(0) }
-  const { why } = explain({ type: 'recovery', origin: originOf({ type: 'recovery', timesUs: [] }, observed) })
+  const { why } = explain({ origin: originOf({ type: 'recovery', timesUs: [] }, observed) })
   expect(why).toContain('From 10.000 s to 29.900 s, n1 sent n3 200 snapshots')
 })
 
@@ -309,7 +309,7 @@ test.each([
   const invariant = { name: 'election-safety', rule: 'two-leaders', node: 'n3', term: 5, timeUs: 1.2e6, sentence: '' }
   const observed = { operations: [], events, faults: [], invariant, traffic: traffic.recorder.traffic(0) }
   const origin = originOf({ type: 'rule', timesUs: [1.2e6] }, observed)
-  expect(explain({ type: 'rule', origin }).why).toContain(sentence)
+  expect(explain({ origin }).why).toContain(sentence)
 })
 
 test.each<[Partial<Rejection>, string]>([

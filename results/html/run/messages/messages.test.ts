@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
-import { illegalRun, validRun, withMessages } from '../../../store/examples.fixture.ts'
+import { outcomeJson } from '../../../headline/outcome-file.ts'
+import { failedWith, illegalRun, validRun, withMessages } from '../../../store/examples.fixture.ts'
+import { ruleFailure } from '../../../store/failure.ts'
 import type { StoredMessage } from '../../../store/messages.ts'
 import type { LoadedRun } from '../../../store/run.ts'
 import { pageData } from '../data.ts'
@@ -23,7 +25,7 @@ const texts = (markup: string): string =>
     .replace(/<(span|em)>/g, ' ')
     .replace(/<[^>]*>/g, '')
 const run = illegalRun({ ops: 400 })
-const failedUs = run.outcome!.anomaly!.core[2]!.returnUs!
+const failedUs = outcomeJson(run.outcome!).anomaly!.core[2]!.returnUs!
 
 const message = (fields: Partial<StoredMessage>): StoredMessage => ({
   sentUs: failedUs,
@@ -63,7 +65,7 @@ test('the diagram opens at a violation, and has each message of its proof, howev
   const messages = withMessages(run, 300).messages!.map((each, id) => ({ ...each, id }))
   const lines = [2, 800].map((messageId) => ({ node: 'n2', timeUs: 0, text: '', messageId }))
   const invariant = { name: 'two-votes', node: 'n2', term: 3, timeUs: messages[800]!.sentUs, sentence: '', lines }
-  const markup = panel({ ...run, messages, outcome: { ...run.outcome!, invariant } })
+  const markup = panel({ ...run, messages, outcome: failedWith(run.outcome, ruleFailure(invariant)) })
   expect(markup.match(/is-quoted" data-row="\d+" id="message-(2|800)"/g)).toHaveLength(2)
   expect(texts(markup)).toMatch(/ 1 n2→n1 t3 heartbeat prev 0.*rule two-votes.* 2 n2→n3/s)
 })

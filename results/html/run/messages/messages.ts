@@ -2,9 +2,10 @@
 import type { QuotedLine } from '../../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
 import { count, moment, plural } from '../../../format/figures.ts'
-import type { Failure } from '../../../store/messages.ts'
+import type { FailureMoment } from '../../../headline/moments.ts'
+import { cluesIn, failureIn, ruleBehind } from '../../../store/failure.ts'
 import { actorOf } from '../../../store/operations.ts'
-import type { Outcome } from '../../../store/outcome.ts'
+import type { Anomaly } from '../../../store/outcome.ts'
 import type { LoadedRun } from '../../../store/run.ts'
 import { nodeEvents, type State, withKnownTerms } from '../panels/lane-states.ts'
 import { type Diagram, type LaneState, type Mark, openingOf } from './message-rows.ts'
@@ -16,13 +17,13 @@ export interface Surroundings {
   readonly nodes: readonly string[]
   readonly states: readonly State[]
   readonly bands: readonly { fault: string; target: string; fromUs: number; toUs: number }[]
-  readonly broke: Failure
+  readonly broke: FailureMoment
   readonly isolations: readonly Omit<State, 'state'>[]
 }
 
 /** Undefined if the run has no messages. */
-export function diagramOf(run: LoadedRun, around: Surroundings): Diagram | undefined {
-  const { messages = [], outcome } = run
+export function diagramOf(run: LoadedRun, around: Surroundings, id?: string): Diagram | undefined {
+  const { messages = [] } = run
   const { states, bands, broke } = around
   const lastId = messages.at(-1)?.id
   if (messages.length === 0) return undefined
@@ -31,14 +32,7 @@ export function diagramOf(run: LoadedRun, around: Surroundings): Diagram | undef
     passedUs = Math.max(passedUs, message.sentUs)
     return { ...message, id: message.id ?? at, ...(passedUs > message.sentUs && { passedUs }) }
   })
-  const { invariant } = outcome ?? {}
-  const idsOf = (lines: readonly QuotedLine[] = []): number[] => lines.flatMap(({ messageId }) => messageId ?? [])
-  const ids = idsOf(invariant?.lines)
-  const cause: Mark = { kind: 'failure', timeUs: broke.timeUs, text: broke.what }
-  const opening =
-    invariant && ids.length > 0
-      ? { ...cause, timeUs: invariant.timeUs, text: `${invariant.node} broke the rule ${invariant.name}` }
-      : cause
+  const { marks, quoted } = failureMarks(run, broke, id)
   const faults = bands.flatMap(({ fault, target, fromUs, toUs }): Mark[] => [
     { kind: 'fault', timeUs: fromUs, text: `${fault} begins: ${target}` },
     { kind: 'heal', timeUs: toUs, text: `${fault} ends: ${target}` },
@@ -47,18 +41,32 @@ export function diagramOf(run: LoadedRun, around: Surroundings): Diagram | undef
     nodes: [...new Set([...around.nodes, ...messages.flatMap(({ from, to }) => [from, to])])],
     messages: numbered,
     ...(lastId !== undefined && { total: lastId + 1 }),
-    quoted: [...new Set([...ids, ...idsOf(outcome?.clues?.quoted)])],
-    marks: [
-      ...faults,
-      ...eventMarks(run.events),
-      ...opMarks(outcome),
-      ...(cause.timeUs === opening.timeUs ? [] : [cause]),
-      opening,
-    ],
+    quoted,
+    marks: [...faults, ...eventMarks(run.events), ...marks],
     states: [
       ...states.toSorted((a, b) => Number(a.state === 'leader') - Number(b.state === 'leader')),
       ...around.isolations.map((each): LaneState => ({ ...each, state: 'cut-off' })),
     ],
+  }
+}
+
+/** What the diagram shows of one failure. It opens at the last mark. */
+export function failureMarks(
+  { outcome }: LoadedRun,
+  broke: FailureMoment,
+  id?: string,
+): Pick<Diagram, 'marks' | 'quoted'> {
+  const invariant = ruleBehind(outcome, id)
+  const idsOf = (lines: readonly QuotedLine[] = []): number[] => lines.flatMap(({ messageId }) => messageId ?? [])
+  const ids = idsOf(invariant?.lines)
+  const cause: Mark = { kind: 'failure', timeUs: broke.timeUs, text: broke.what }
+  const opening =
+    invariant && ids.length > 0
+      ? { ...cause, timeUs: invariant.timeUs, text: `${invariant.node} broke the rule ${invariant.name}` }
+      : cause
+  return {
+    quoted: [...new Set([...ids, ...idsOf(cluesIn(outcome, id)?.quoted)])],
+    marks: [...opMarks(failureIn(outcome, id)?.anomaly), ...(cause.timeUs === opening.timeUs ? [] : [cause]), opening],
   }
 }
 
@@ -84,8 +92,8 @@ function eventMarks(events: readonly SystemEvent[]): Mark[] {
 }
 
 /** Marks for the calls and responses of the anomaly's ops. The ops have the same numbers as elsewhere on the page. */
-function opMarks(outcome: Outcome | undefined): Mark[] {
-  const core = (outcome?.anomaly?.core ?? []).toSorted((a, b) => a.callUs - b.callUs)
+function opMarks(anomaly: Anomaly | undefined): Mark[] {
+  const core = (anomaly?.core ?? []).toSorted((a, b) => a.callUs - b.callUs)
   return core.flatMap((op, at): Mark[] => {
     const { node, callUs, returnUs, text } = op
     if (node === undefined) return []

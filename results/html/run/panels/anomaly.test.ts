@@ -1,14 +1,21 @@
 import { expect, test } from 'vitest'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../../../nemesis/plan/plan.ts'
-import { illegalRun, stuckRun } from '../../../store/examples.fixture.ts'
-import type { Outcome } from '../../../store/outcome.ts'
+import { outcomeJson } from '../../../headline/outcome-file.ts'
+import {
+  crashNamed,
+  failedWith,
+  illegalRun,
+  stuckRun,
+  withExplained,
+  withFailure,
+} from '../../../store/examples.fixture.ts'
 import type { LoadedRun } from '../../../store/run.ts'
 import { failurePicture } from './anomaly.ts'
 
 const base = illegalRun({ ops: 100 })
 const [template] = base.evidence
-const [operation] = base.outcome!.anomaly!.core
+const [operation] = outcomeJson(base.outcome!).anomaly!.core
 
 const leads = (node: string, atS: number, term: number, group?: string): SystemEvent => ({
   timeUs: atS * 1e6,
@@ -34,8 +41,7 @@ function lostWrite(events: readonly SystemEvent[], evidence = [partition(5, 9), 
     { ...operation!, client: 2, node: 'n2', text: 'read', callUs: 25e6, returnUs: 25.002e6 },
   ]
   const anomaly = { key: 'k', sentence: '', confirmed: true, core }
-  const outcome = { ...base.outcome!, anomaly, explained: { timeUs: 8.002e6, what: '' } }
-  return { ...base, events, evidence, outcome }
+  return withExplained(withFailure({ ...base, events, evidence }, { anomaly }), { timeUs: 8.002e6, what: '' })
 }
 
 /** The text of each row without its small print, and the left edge of its bar. */
@@ -82,7 +88,7 @@ test.each([
 test('the picture of a loss shows the faults and elections of its period, however far they are from the write', () => {
   const run = lostWrite([leads('n1', 0, 1), leads('n3', 15, 2)], [partition(1, 2), partition(18, 19)])
   const explained = { timeUs: 15e6, what: '', period: { fromUs: 8e6, toUs: 25.002e6 } }
-  const texts = textsOf({ ...run, outcome: { ...run.outcome!, explained } })
+  const texts = textsOf(withExplained(run, explained))
   expect(texts.slice(-3)).toEqual(['15.000 s n3 became leader', '18.000 s partition n1 from all', '25.000 s 2 c2 read'])
   expect(texts).not.toContain('1.000 s partition n1 from all')
 })
@@ -100,8 +106,7 @@ test('an election that is both logged and polled has one row', () => {
 
 test('the picture of a crash shows the fault before it', () => {
   const events: SystemEvent[] = [{ timeUs: 9.5e6, type: 'node-dead', node: 'n1', wanted: false, how: 'SIGABRT' }]
-  const { anomaly: _, ...others } = base.outcome!
-  const outcome: Outcome = { ...others, outcome: 'node-crash' }
+  const outcome = failedWith(base.outcome, crashNamed('SIGABRT', 9.5e6))
   expect(textsOf({ ...lostWrite(events), outcome })).toEqual([
     '5.000 s partition n1 from all',
     '9.500 s n1 crashed (SIGABRT)',

@@ -4,11 +4,11 @@ import { corePicture } from 'porcupine-ts/visualize'
 import { hasFailed } from '../../../../nemesis/plan/liveness-check.ts'
 import { duration, moment } from '../../../format/figures.ts'
 import { type Html, html } from '../../../format/html.ts'
-import { failureOf } from '../../../store/messages.ts'
+import { deathOf, explainedAt } from '../../../headline/moments.ts'
+import { type AnomalyFailure, type Failure, failureIn, isAboutLiveness, ruleBehind } from '../../../store/failure.ts'
 import { actorOf, type ShownOperation } from '../../../store/operations.ts'
 import type { Fact } from '../../../store/origin.ts'
-import { type Anomaly, isDeathOutcome, type Outcome } from '../../../store/outcome.ts'
-import { isAboutLiveness } from '../../../store/problems.ts'
+import type { Anomaly } from '../../../store/outcome.ts'
 import type { LoadedRun } from '../../../store/run.ts'
 import { responseLines } from '../../../text/run/responses.ts'
 import { type Band, bandsOf } from './bands.ts'
@@ -18,16 +18,15 @@ import { type Step, withContext } from './context.ts'
 const inRealTime =
   ' Vertical lines mark responses. An operation that begins to the right of a line must see its effect.'
 
-/** `undefined` if the outcome has no moment to show. `below` comes between the picture and its proof. */
-export function failurePicture(run: LoadedRun, endUs: number, below?: Html): Html | undefined {
-  const { outcome } = run
-  if (outcome === undefined) return undefined
-  if (outcome.anomaly !== undefined && outcome.anomaly.core.length > 0)
-    return anomalyPicture(run, outcome.anomaly, endUs, below)
-  const steps = eventSteps(run, outcome, endUs)
+/** `undefined` if the failure has no moment to show. `below` comes between the picture and its proof. */
+export function failurePicture(run: LoadedRun, endUs: number, id?: string, below?: Html): Html | undefined {
+  const failure = failureIn(run.outcome, id)
+  if (failure === undefined) return undefined
+  if (failure.anomaly?.core.length) return anomalyPicture(run, failure, endUs, below)
+  const steps = eventSteps(run, failure, endUs)
   if (steps.length === 0) return undefined
   // A system that is stuck shows it long after the last fault.
-  const lastFaults = outcome.outcome === 'stuck' ? lastFaultsOf(run, endUs) : []
+  const lastFaults = failure.type === 'recovery' ? lastFaultsOf(run, endUs) : []
   const focus = [...steps, ...lastFaults].map(({ toUs }) => toUs)
   const whole = withContext(run, { steps, focus }, endUs)
   return whole.rows.some(({ kind }) => kind !== 'event')
@@ -43,16 +42,20 @@ function lastFaultsOf(run: LoadedRun, endUs: number): Band[] {
   return bands.filter(({ fromUs }) => fromUs <= (next?.fromUs ?? endUs)).slice(-3)
 }
 
-function anomalyPicture(run: LoadedRun, anomaly: Anomaly, endUs: number, below: Html | undefined): Html {
+function anomalyPicture(
+  run: LoadedRun,
+  { anomaly, id, origin }: AnomalyFailure,
+  endUs: number,
+  below: Html | undefined,
+): Html {
   const { proof, guarantee, confirmed, arrows = [] } = anomaly
   const core = anomaly.core.toSorted((a, b) => a.callUs - b.callUs)
   const operations = core.map(operationStep)
-  const lastUs = Math.max(...operations.map(({ toUs }) => toUs))
-  const broken = invariantStep(run.outcome).filter(({ fromUs }) => fromUs <= lastUs)
-  const { timeUs: explainedUs, period } = run.outcome?.explained ?? {}
+  const broken = invariantStep(run, id)
+  const { timeUs: explainedUs, period } = explainedAt(run.outcome, id) ?? {}
   const moments = explainedUs === undefined ? operations.flatMap(({ fromUs, toUs }) => [fromUs, toUs]) : [explainedUs]
   const focus = [...moments, ...broken.map(({ fromUs }) => fromUs)]
-  const facts = run.outcome?.problems?.find((each) => each.anomaly !== undefined)?.origin?.facts ?? []
+  const facts = origin?.facts ?? []
   const stall = stallSteps(run, anomaly, facts)
   const steps = [...operations, ...lossSteps(facts, core), ...stall, ...broken]
   const context = withContext(
@@ -110,21 +113,16 @@ function operationStep(operation: ShownOperation): Step {
 }
 
 /** The events that show a failure without an anomaly. */
-function eventSteps({ events, history }: LoadedRun, outcome: Outcome, endUs: number): Step[] {
-  const broken = invariantStep(outcome)
-  if (outcome.outcome === 'invariant') return broken
-  if (isDeathOutcome(outcome.outcome)) {
-    const { timeUs } = failureOf(outcome, events, endUs)
-    const death = events.find((event) => event.type === 'node-dead' && event.timeUs === timeUs)
-    if (death?.type !== 'node-dead') return broken
-    return [
-      ...broken,
-      eventStep(timeUs, { name: death.node, text: death.cause === 'runaway' ? death.how : `crashed (${death.how})` }),
-    ]
+function eventSteps(run: LoadedRun, { id, type }: Failure, endUs: number): Step[] {
+  const { history, outcome } = run
+  const [broken, death] = [invariantStep(run, id), deathOf(run, id)]
+  if (death) {
+    const text = death.cause === 'runaway' ? death.how : `crashed (${death.how})`
+    return [...broken, eventStep(death.timeUs, { name: death.node, text })]
   }
-  if (outcome.outcome !== 'stuck') return []
+  if (type !== 'recovery') return type === 'rule' ? broken : []
   const served = history.findLast(({ type }) => type === 'ok')
-  const isServing = served === undefined || outcome.recovery?.servedMs !== undefined
+  const isServing = served === undefined || outcome?.recovery?.servedMs !== undefined
   return [
     ...broken,
     ...(isServing ? [] : [eventStep(served.timeUs, { name: '', text: 'last successful operation' })]),
@@ -132,9 +130,10 @@ function eventSteps({ events, history }: LoadedRun, outcome: Outcome, endUs: num
   ]
 }
 
-function invariantStep(outcome: Outcome | undefined): Step[] {
-  if (outcome?.invariant === undefined) return []
-  const { node, name, timeUs } = outcome.invariant
+function invariantStep({ outcome }: LoadedRun, id: string): Step[] {
+  const invariant = ruleBehind(outcome, id)
+  if (invariant === undefined) return []
+  const { node, name, timeUs } = invariant
   return [eventStep(timeUs, { name: node, text: `broke the invariant “${name.replaceAll('-', ' ')}”` })]
 }
 

@@ -5,7 +5,7 @@ import { type Html, html } from '../../../format/html.ts'
 import { type Audited, hints, originOf, textOf, violations } from '../../../text/run/audit.ts'
 
 export function auditPanel(audited: Audited): Html | undefined {
-  const entries = [...violations({ ...audited, cause: '' }), ...hints(audited)]
+  const entries = [...violations(audited), ...hints(audited)]
   if (entries.length === 0) return undefined
   const isOfMessages = entries.some(({ lines }) => lines.some(({ to }) => to !== undefined))
   const quote = (line: QuotedLine): Html =>

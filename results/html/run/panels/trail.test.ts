@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { trailLines } from '../../../headline/trail.ts'
 import type { Clues } from '../../../store/clues.ts'
-import { illegalRun } from '../../../store/examples.fixture.ts'
+import { illegalRun, withFailure } from '../../../store/examples.fixture.ts'
 import type { LoadedRun } from '../../../store/run.ts'
 import type { Trail } from '../../../store/trail.ts'
 import { issueText } from '../../../text/issue.ts'
@@ -75,5 +75,5 @@ test('only a run without a trail shows its quoted messages', () => {
 
 function runWith(clues: Clues): LoadedRun {
   const run = illegalRun()
-  return { ...run, files: [], outcome: { ...run.outcome!, clues } }
+  return withFailure({ ...run, files: [] }, { origin: { kind: 'unknown', facts: [], clues } })
 }
