@@ -212,7 +212,7 @@ function isTrueRow(row: Row, sought: Sought, seen: Witnessed): boolean {
     case 'event':
       return events.some((event) => event.type === row.event.type && event.timeUs === timeUs)
     case 'disk-hit':
-      return events.some((event) => isDeepStrictEqual(event, row))
+      return events.some((event) => isDeepStrictEqual({ ...event, stack: row.stack }, { stack: undefined, ...row }))
     case 'log':
       return [...simulatedLines(seen.run.logs)].some((line) => line.node === node && line.timeUs === timeUs)
     case 'call':

@@ -4,7 +4,6 @@ import { addSecret } from '../../../cluster/base/secrets.ts'
 import { instantAt, type Tape, type TapedMessage, type TracedCall } from '../../../cluster/interfaces/tape.ts'
 import { trailLines } from '../../headline/trail.ts'
 import type { Records } from '../records/records.ts'
-import type { RunData } from './evidence/messages.ts'
 import { quoteBodies, quoteBytes } from './evidence/quote.ts'
 import { eventRows } from './evidence/rows.ts'
 import { trailOf } from './trail.ts'
@@ -157,7 +156,7 @@ test('a storm that was not recorded is not explained by earlier messages', () =>
 test('a power cut of a dead node is no second death', () => {
   const death = (timeUs: number) => ({ type: 'node-dead', node: 'n1', how: 'power cut', wanted: true, timeUs })
   const events = [death(1000), death(2000), { type: 'node-started', node: 'n1', timeUs: 3000 }, death(4000)]
-  const rows = eventRows({ events } as unknown as RunData, 'n1', { to: instantAt(5000) }).map(({ row }) => row)
+  const rows = eventRows({ events } as unknown as Records, 'n1', { to: instantAt(5000) }).map(({ row }) => row)
   const [, ...lines] = trailLines([{ type: 'crash', node: 'n1', isAtStart: false, rows: rows.reverse() }])
   expect(lines.map((line) => line.match(/n1 (dies|is still down|starts)/)?.[1])).toEqual([
     'dies',

@@ -4,6 +4,7 @@ import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import { seedPrefix } from '../../../nemesis/plan/plan.ts'
 import { headlineOf } from '../../headline/headline.ts'
 import { outcomeJson } from '../../headline/outcome-file.ts'
+import { trailLines } from '../../headline/trail.ts'
 import { validRun } from '../examples.fixture.ts'
 import { outcomeFrom } from '../load.ts'
 import type { Outcome } from '../outcome.ts'
@@ -169,5 +170,14 @@ test('a fingerprint that was computed in another way is unknown', () => {
     undefined,
     undefined,
     'qa7f7',
+  ])
+})
+
+test('the view of the disks of 0.10.0 keeps its rows', () => {
+  const hit = { type: 'disk-hit', node: 'n1', timeUs: 1e6, effect: 'eio', call: 'sync', file: 'wal' }
+  const clues = { quoted: [], sources: [], trail: [{ type: 'disk', rows: [hit] }] }
+  expect(trailLines(headlineOf(loaded({ outcome: 'stuck', clues })).trail)).toEqual([
+    'What faults did to the nodes:',
+    '  1.000  n1 gets EIO from the sync of wal',
   ])
 })

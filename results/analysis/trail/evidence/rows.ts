@@ -2,6 +2,7 @@
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
 import type { FileCall, Instant, TapedMessage, TracedWrite } from '../../../../cluster/interfaces/tape.ts'
 import type { CallRow, MessageRow, NodeEvent, Row, Subject } from '../../../store/trail.ts'
+import type { Records } from '../../records/records.ts'
 import { mentions } from './finder.ts'
 import { after, before, type RunData, type Window } from './messages.ts'
 import { printable, quoteBriefly, quoteBytes, quoteMessage } from './quote.ts'
@@ -64,7 +65,7 @@ export function pathText(path: string): string {
 }
 
 /** What the tester did to a node or saw of its process, the latest first. */
-export function eventRows({ events, messages }: RunData, node: string, { from, to }: Window): Placed[] {
+export function eventRows({ events, stacks }: Records, node: string, { from, to }: Window): Placed[] {
   const fromUs = from?.timeUs ?? -Infinity
   const own = events.filter((each) => 'node' in each && each.node === node && each.type !== 'trace')
   const deathsUs = own.flatMap(({ timeUs, type }) => (type === 'node-dead' ? timeUs : []))
@@ -73,10 +74,9 @@ export function eventRows({ events, messages }: RunData, node: string, { from, t
     .flatMap((each): Placed[] => {
       const { timeUs, type } = each
       if (each.type === 'disk-hit') {
-        const call = messages.tape.disk?.find(
-          (step) => step.at.timeUs === timeUs && step.node === node && (step.type === 'error' || step.type === 'write'),
-        )
-        return [{ at: (each.call && call?.at) ?? after(timeUs), row: { ...each, file: pathText(each.file) } }]
+        const { order, stack } = stacks?.ofHit(each) ?? {}
+        const row = { ...each, file: pathText(each.file), ...(stack && { stack }) }
+        return [{ at: order === undefined ? after(timeUs) : { timeUs, order }, row }]
       }
       const event = nodeEventOf(each, own)
       // Events have no order on the tape. A node works before it stops, and after it starts.
