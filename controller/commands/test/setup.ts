@@ -20,6 +20,7 @@ import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { definitionOf, NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
 import { randomSeed } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { withoutFaultless } from '../../planning/suite/suite.ts'
 import { noFacts, type ProbeFacts } from '../../run/probe/facts.ts'
 import { firstMisread } from '../../run/probe/verdicts.ts'
 import { checkSimulable } from '../../run/simulate/simulate.ts'
@@ -122,7 +123,7 @@ async function simulatedTrial(plan: Plan): Promise<Trial> {
 }
 
 function givenIn(options: SetupOptions): Given {
-  return { ...planOptionsFrom({ ...options, seed: options.firstSeed }), system: options.system }
+  return { ...withoutFaultless(planOptionsFrom({ ...options, seed: options.firstSeed })), system: options.system }
 }
 
 /** The checks use the defaults of the definition, as `check-system` does. */

@@ -16,6 +16,7 @@ import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { visible } from '../../../results/format/html.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { withoutFaultless } from '../../planning/suite/suite.ts'
 import { storeCodeOf } from '../../run/code-fingerprint.ts'
 import { interruptSignal, isInterrupted, withDefaultSignals } from '../../terminal/interrupt.ts'
 import { planOptionsFrom, type SetupOptions } from '../options.ts'
@@ -74,7 +75,7 @@ export function tellWatcher(options: SetupOptions): void {
   if (isInterrupted()) return
   // The next edit must not wait for this build.
   withDefaultSignals(() => {
-    process.send?.(storeCodeOf(planOf(planOptionsFrom(options)).system)?.files ?? [])
+    process.send?.(storeCodeOf(planOf(withoutFaultless(planOptionsFrom(options))).system)?.files ?? [])
   })
 }
 
