@@ -25,6 +25,16 @@ function refusalOf(text: string): string {
   }
 }
 
+test('a list in the place of a flag is refused with its line, also if the file needs a mapping', () => {
+  const rows = [
+    { op: 'upsert', ids: [41], invoke_ns: 100, ok_ns: 200, status: 'ok' },
+    { op: 'search', probe: [41], found: [41], invoke_ns: 300, ok_ns: 400, status: 'ok' },
+  ]
+  expect(() => verdictOf(rows.map((each) => JSON.stringify(each)).join('\n'))).toThrow(
+    /line 2.*found should be .*--reader/,
+  )
+})
+
 test.each([
   [
     'completions only',

@@ -93,11 +93,12 @@ export function convergentCounter(operations: readonly Op[]): Violation | undefi
   const open = adds.filter((add) => !isOk(add))
   const sum = adds.filter(isOk).reduce((total, { value }) => total + Number(value), 0)
   /** All sums that are right, as each unanswered add may have taken effect or not. */
-  const possible = new Set([sum])
-  for (const { value } of open) for (const each of [...possible]) possible.add(each + Number(value))
+  const possible = new Set<Json>([sum])
+  for (const { value } of open) for (const each of [...possible]) possible.add(Number(each) + Number(value))
   const reads = lastReads(operations)
-  const showed = ({ endUs, node, result }: Op): string => `${node} showed ${result} at ${seconds(endUs)}`
-  const wrong = reads.find(({ result }) => !possible.has(Number(result)))
+  const showed = ({ endUs, node, result }: Op): string =>
+    `${node} showed ${JSON.stringify(result)} at ${seconds(endUs)}`
+  const wrong = reads.find(({ result }) => !possible.has(result ?? 0))
   if (wrong !== undefined) {
     const others = open.length === 0 ? '' : ' The indeterminate adds cannot explain the difference.'
     const text = `${showed(wrong)}. The acknowledged adds sum to ${sum}.${others}`

@@ -79,6 +79,9 @@ test.each<[what: string, rows: Row[], exitCode: number, says: string]>([
   ['a late broadcast', [...broadcasts, final(0, '[0 1]'), final(1, '[1 0]')], 0, 'valid as broadcast'],
   ['a lost broadcast', [...broadcasts, final(0, '[0 1]'), final(1, '[0]')], 1, "The final read on c1's node"],
   ['a message that was never sent', [add(1, 'broadcast'), final(0, '[0 1]')], 1, 'showed 0'],
+  ['a map among the messages', [add(7, 'broadcast'), final(0, '[{}]')], 1, 'showed {}'],
+  ['nil among the messages', [add(7, 'broadcast'), final(0, '[7 nil]')], 1, 'showed null'],
+  ['a map as an echo', [[0, 'echo', '"a"', '{:type "echo_ok", :echo {}}']], 1, 'the response was {}'],
   ['no final read', [read(0, '[]'), add(1, 'broadcast')], 2, 'no final read succeeded'],
   ['a failed final read', [...broadcasts, [1, 'read', 'nil', 'nil', 'fail']], 2, 'no final read succeeded'],
   ['a number in place of messages', [add(1, 'broadcast'), final(0, '1')], 254, 'does not fit broadcast'],
@@ -98,6 +101,11 @@ test.each<[what: string, rows: Row[], workload: string, exitCode: number]>([
   expect(await checked(edn(rows))).toEqual(wanted)
   expect(await checked(txt(rows), ['--model', workload])).toEqual(wanted)
   expect(await checked(txt(rows))).toEqual({ exitCode: 1, text: expect.stringContaining('only eventually consistent') })
+})
+
+test('a sum of another type is wrong', async () => {
+  const wanted = { exitCode: 1, text: expect.stringContaining('showed "5"') }
+  expect(await checked(edn([...sums, final(0, '"5"')]))).toEqual(wanted)
 })
 
 test('a message has times only if the file has them', async () => {

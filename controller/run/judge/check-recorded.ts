@@ -6,8 +6,8 @@ import type { Guarantee } from '../../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 
 /**
- * Such a history names no nodes, but each of its clients stays with one. Throws a `HistoryError` for an argument or a
- * result that a run would not have accepted.
+ * Such a history names no nodes, but each of its clients stays with one. Throws a `HistoryError` for an argument of the
+ * wrong type, and for a result that belongs to another workload. Any other odd result is the node's, so the check judges it.
  */
 export function asEventsOfRun(events: readonly HistoryEvent[], { name, operations }: Workload): HistoryEvent[] {
   // For a file without times, the reader uses the positions of the events.
@@ -23,7 +23,8 @@ export function asEventsOfRun(events: readonly HistoryEvent[], { name, operation
       if (type === 'ok' && returns !== undefined) conform(returns, resultOf(output), { f, key: '' })
     } catch (error) {
       if (error instanceof OtherWorkload) refuse(resultOf(output), `try --model ${error.workload}`)
-      refuse(resultOf(output), error instanceof Error ? error.message : String(error))
+      // An id is compared with no request, so a missing or rounded one would pass unnoticed.
+      if (f === 'generate') refuse(resultOf(output), error instanceof Error ? error.message : String(error))
     }
     return { ...event, ...(!hasTimes && { timeUs: Number.NaN }), client, node: `c${client}'s node` }
   })

@@ -144,7 +144,10 @@ function claimIn(column: Column, cell: Cell | undefined, about: About, reading: 
   // Where a compare-and-set was refused, `found` may be the value that was there.
   if (source === 'found' && call.f === 'cas' && typeof cell !== 'boolean') return undefined
   const flag = flagIn(cell) ?? (source === 'changed' && typeof cell === 'number' ? cell > 0 : undefined)
-  if (flag === undefined) return layout.table.fail(`${column.path} should be true or false, not ${textOf(cell)}`, row)
+  if (flag === undefined) {
+    const advice = 'if it holds a result, state that with --fields, or convert the records with --reader'
+    return layout.table.fail(`${column.path} should be true or false, not ${textOf(cell)}; ${advice}`, row)
+  }
   const claim = { source, word: `${column.name}:${flag}`, flag, isDoubtful }
   if (source === 'unknown' || source === 'failed')
     return flag ? { ...claim, says: source === 'failed' ? 'fail' : 'info' } : undefined

@@ -84,7 +84,9 @@ export function draftsOf(reading: Reading): Drafts {
 
   function complete(row: number): void {
     const call = calls[row] as Call
-    const kind = kinds[row] as Kind
+    const kind = kinds[row]
+    // The response could not be read. The draft of the mapping says why.
+    if (kind === undefined) return
     const invocation = open[processes[row] as number]
     const request = reading.requestOf(row)
     if (invocation === undefined && hasInvocations && types[row] === 'ok')
