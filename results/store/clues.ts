@@ -52,9 +52,9 @@ export interface WaitPlace {
   readonly sinceUs?: number
 }
 
-/** What a node logged or responded before the failure, and not while the healthy cluster started. */
+/** What a node of the failure logged during it, and the store did not log otherwise. */
 export interface NewError extends QuotedLine {
-  /** `last-log`: the last line of a node in a stall. Otherwise this is the first of `count` similar ones from its node. */
+  /** `log`: the first of `count` similar lines. `last-log`: the last line of a halted node. `response`: only in older runs. */
   readonly type: 'log' | 'last-log' | 'response'
   readonly count: number
   /** The other nodes with similar lines. */

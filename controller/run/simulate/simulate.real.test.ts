@@ -112,7 +112,7 @@ describe('a campaign with a known bug', { tags: ['long'] }, () => {
     const { code, out } = await typed('issue', 'latest', '--root', root)
     expect(code).toBe(0)
     expect(out).toMatch(
-      /^# \\\[raft-kv\\\] Stale read on key k\d+\n\n.* Afterwards .*\n\n.* had been .*\n\n```\n.* got an error .*\n```\n\n```\nThe value [^`]+```\n\n\*\*Expected/,
+      /^# \\\[raft-kv\\\] Stale read on key k\d+\n\n.* Afterwards .*\n\n.* had been .*\n\n```\nThe value [^`]+```\n\n\*\*Expected/,
     )
     expect((await typed('issue', name, '--root', root)).out).toBe(out)
   })

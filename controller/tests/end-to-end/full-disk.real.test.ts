@@ -85,7 +85,7 @@ test('a simulated campaign that cannot store a failure still reports it, and how
     ),
   )
   expect(stdout).toMatch(
-    /^new {7}raft-kv\/illegal\/stale-read-from-deposed-leader .*\n.*\n.*\n.* got an error .*\n {2}symptoms .*\n( {2}revision .*\n)? {2}repeat {6}npx faultline .+ --seed v6-plain-1$/m,
+    /^new {7}raft-kv\/illegal\/stale-read-from-deposed-leader .*\n.*\n.*\n {2}symptoms .*\n( {2}revision .*\n)? {2}repeat {6}npx faultline .+ --seed v6-plain-1$/m,
   )
   expect(stdout).toMatch(/^a result could not be stored: .*EFBIG.*$/m)
   expect(exitCode).toBe(1)

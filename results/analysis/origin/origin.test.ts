@@ -125,19 +125,20 @@ test('a stall that began before its liveness check says so, and quotes the logs'
   })
 })
 
-test.each([
-  [
-    'all nodes repeat',
-    nodes,
-    [1, 2, 3],
-    [{ node: 'n1', count: 3, others: ['n2', 'n3'], text: 'Error: cannot apply 1' }],
-  ],
-  ['one node logs once', ['n2'], [1], [{ node: 'n2', count: 1, text: 'Error: cannot apply 1' }]],
-  ['the healthy cluster has logged at its start', nodes, [-1, 2, 3], undefined],
-  ['follows the failure', nodes, [60e6], undefined],
-])('an error that %s is quoted only if it is new', (_title, loggers, timesUs, errors) => {
+// The failure consists of operations at n1 from 1 s to 9 s.
+test.each<[string, Record<string, number[]>, object[] | undefined]>([
+  ['all nodes repeat', { n1: [2, 3], n2: [2], n3: [4] }, [{ node: 'n1', count: 2, others: ['n2', 'n3'] }]],
+  ['its node logs again later', { n1: [2, 60] }, [{ node: 'n1', count: 1, text: 'Error: cannot apply 1' }]],
+  ['only another node logs', { n2: [2] }, undefined],
+  ['the healthy cluster has logged at its start', { n1: [-1, 2, 3] }, undefined],
+  ['another node has logged before the failure', { n1: [2], n2: [0.2] }, undefined],
+  ['another node logs after the failure', { n1: [2], n2: [60] }, undefined],
+  ['follows the failure', { n1: [60] }, undefined],
+])('an error that %s is quoted only if it is new, and belongs to the failure', (_title, timesS, errors) => {
   const logLines = () =>
-    loggers.flatMap((node) => timesUs.map((timeUs, at) => ({ node, timeUs, text: `Error: cannot apply ${at + 1}` })))
+    Object.entries(timesS).flatMap(([node, ofNode]) =>
+      ofNode.map((atS, at) => ({ node, timeUs: atS * 1e6, text: `Error: cannot apply ${at + 1}` })),
+    )
   const core = [register[1]!, register[5]!].map(shownOperation)
   const { clues } = originOf(
     { type: 'anomaly', timesUs: [], anomaly: { class: lost, core } },

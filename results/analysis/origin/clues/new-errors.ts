@@ -1,12 +1,15 @@
 /**
- * Finds the store's own complaints before a failure, in its logs and its responses. The start of a run, before its clients
- * begin, is a healthy cluster that serves requests. What the nodes have said then explains nothing.
+ * Finds the errors that the nodes of a failure have logged during that failure, and that the store does not log otherwise.
+ * An error that began earlier in the run, or that another node logs later, also occurs while nothing is wrong.
+ *
+ * Error responses are not quoted, because a correct store gives them in each election. The trail has what a node logs
+ * about a disk fault, beside the call that it struck.
  */
 import type { QuotedLine } from '../../../../cluster/interfaces/system.ts'
 import type { NewError } from '../../../store/clues.ts'
-import { shownOperation } from '../../../store/operations.ts'
-import type { Records } from '../../records/records.ts'
+import { brokenBefore, type Records } from '../../records/records.ts'
 import { type Stall, stallOf } from '../../records/stalls.ts'
+import type { Period } from '../../timeline/timeline.ts'
 import { printable } from '../../trail/evidence/quote.ts'
 import { errorIn, messageIn, patternOf, reportsFault } from './log-lines.ts'
 
@@ -17,8 +20,10 @@ const textLength = 200
 
 /** The lines with one pattern. */
 interface Kind {
-  first: QuotedLine
+  /** The first and the last one that belong to the failure. */
+  first?: QuotedLine
   lastUs: number
+  isUsual: boolean
   readonly counts: Map<string, number>
 }
 
@@ -29,87 +34,86 @@ interface Suspects {
   readonly involved: readonly string[] | undefined
 }
 
+interface Scope extends Period {
+  readonly nodes: readonly string[]
+}
+
 export function newErrorsOf(records: Records, { halted, involved }: Suspects): NewError[] {
   const stall = stallOf(records)
-  const toUs = stall?.toUs ?? records.lastUs + records.lagUs
-  const calmUntilUs = Math.min(stall?.fromUs ?? toUs, ...records.faults.map(({ beganUs = Infinity }) => beganUs))
+  const scope = stall ? scopeOfStall(stall, [...halted, ...(involved ?? stall.nodes)], records) : scopeOf(records)
+  if (scope === undefined) return []
+  const kinds = new Map<string, Kind>()
   const lasts = new Map<string, QuotedLine>()
-  const logged = kindsOf(loggedLines(records, toUs), lasts)
-  const errors = [
-    ...logged.filter(({ first }) => errorIn(first.text)).map((kind) => quoted(kind, 'log')),
-    ...kindsOf(errorResponses(records, toUs)).map((kind) => quoted(kind, 'response')),
-  ].sort((a, b) => Number(a.timeUs < calmUntilUs) - Number(b.timeUs < calmUntilUs))
-  // In a stall, a line needs no mark of an error, if it began with the faults.
-  const unusual = logged.filter(({ first }) => first.timeUs >= calmUntilUs)
-  const lastLines = (nodes: readonly string[]): NewError[] =>
-    nodes
-      .flatMap((node) => lasts.get(node) ?? [])
-      .filter(({ text }) => unusual.some(({ first }) => patternOf(first.text) === patternOf(text)))
-      .map((line) => ({ ...line, type: 'last-log', count: 1 }))
-  const others = stall
-    ? [
-        ...repeatedIn({ ...stall, nodes: involved ?? stall.nodes }, unusual),
-        ...lastLines(stall.lagging.length > 0 ? stall.lagging : (involved ?? stall.nodes)),
-      ]
-    : []
-  others.sort((a, b) => Number(reportsFault(a.text)) - Number(reportsFault(b.text)))
-  const all = [...lastLines(halted), ...errors, ...others]
-  return all
-    .filter(
-      (each, at) =>
-        (each.type === 'last-log' && at < halted.length) ||
-        all.findIndex(({ text }) => patternOf(text) === patternOf(each.text)) === at,
-    )
+  for (const logged of records.logLines?.() ?? []) {
+    const text = stall || errorIn(logged.text) ? messageIn(logged.text) : undefined
+    if (text === undefined) continue
+    const line = { ...logged, text }
+    const pattern = patternOf(text.slice(0, 2 * textLength))
+    const kind = kinds.get(pattern) ?? { lastUs: -Infinity, isUsual: false, counts: new Map() }
+    if (kinds.size < patternsAtMost) kinds.set(pattern, kind)
+    count(line, kind, scope)
+    if (line.timeUs <= scope.toUs) lasts.set(line.node, line)
+  }
+  const unusual = [...kinds.values()].filter(({ isUsual }) => !isUsual).sort((a, b) => b.lastUs - a.lastUs)
+  const lastLines = halted
+    .flatMap((node) => lasts.get(node) ?? [])
+    .filter(({ text }) => kinds.get(patternOf(text.slice(0, 2 * textLength)))?.isUsual === false)
+    .map((line): NewError => ({ ...line, type: 'last-log', count: 1 }))
+  const errors = unusual.flatMap(quoted).filter(({ text }) => errorIn(text))
+  // A line that a node repeats during a stall needs no mark of an error.
+  const repeated = unusual
+    .filter(({ lastUs }) => stall !== undefined && lastUs >= stall.fromUs)
+    .flatMap(quoted)
+    .filter((each) => each.count >= repeatsAtLeast && !errorIn(each.text) && !reportsFault(each.text))
+    .sort((a, b) => b.count - a.count)
+  const isLastLine = ({ text }: NewError): boolean => lastLines.some((last) => patternOf(last.text) === patternOf(text))
+  return [...lastLines, ...[...errors, ...repeated].filter((each) => !isLastLine(each))]
     .slice(0, shownAtMost)
     .map((each) => ({ ...each, text: printable(each.text, textLength) }))
 }
 
-/** The report of a crash quotes the log of its node already. */
-function* loggedLines(records: Records, toUs: number): Generator<QuotedLine> {
-  const isStall = stallOf(records) !== undefined
-  for (const line of records.logLines?.() ?? []) {
-    if (line.timeUs > toUs || line.node === records.crashed || !(isStall || errorIn(line.text))) continue
-    const text = messageIn(line.text)
-    if (text !== undefined) yield { ...line, text }
-  }
+/** The operations or messages that prove the failure. A crash has none, and its report quotes the log already. */
+function scopeOf(records: Records): Scope | undefined {
+  const { example, lagUs, lastUs } = records
+  const broken = brokenBefore(records)
+  const evidence = [
+    ...example.flatMap(({ node, callUs }) => (node === undefined ? [] : { node, timeUs: callUs })),
+    ...(broken ? [broken, ...(broken.lines ?? [])] : []),
+  ]
+  if (evidence.length === 0 || records.crashed !== undefined) return undefined
+  const fromUs = evidence.reduce((first, { timeUs }) => Math.min(first, timeUs), lastUs)
+  return { nodes: evidence.map(({ node }) => node), fromUs, toUs: lastUs + lagUs }
 }
 
-/** A refusal that the definition names in `surelyFailed` is no error. */
-function errorResponses({ operations, tape }: Records, toUs: number): QuotedLine[] {
-  const toClients = operations.flatMap((operation) => {
-    const { error, timeUs = 0, type } = operation.completion ?? {}
-    const node = type === 'info' && error ? shownOperation(operation).node : undefined
-    return node === undefined ? [] : { node, timeUs, text: String(error) }
-  })
-  const toPeers = (tape?.().messages ?? []).flatMap(({ from: node, json = '', sent: { timeUs }, status = 0, to }) =>
-    status >= 400 ? { node, to, timeUs, text: `status ${status} ${json}`.trim() } : [],
+/**
+ * A stall shows only when its nodes are needed, so its cause may be earlier. The cluster was healthy before the faults and
+ * in each liveness check that it passed, unless its writes had stopped by then.
+ */
+function scopeOfStall(stall: Stall, nodes: readonly string[], records: Records): Scope {
+  const { faults, livenessResults = [], operations, reads = ['read'] } = records
+  const firstFaultUs = Math.min(...faults.map(({ beganUs = Infinity }) => beganUs))
+  const passedUs = livenessResults.flatMap(({ isLast, toUs }) => (!isLast && toUs <= stall.fromUs ? toUs : []))
+  const healthyUs = firstFaultUs <= stall.fromUs ? Math.max(firstFaultUs, ...passedUs) : 0
+  const lastWrite = operations.findLast(
+    ({ invocation, completion }) =>
+      completion?.type === 'ok' && completion.timeUs < stall.toUs && !reads.includes(invocation.f),
   )
-  return [...toClients, ...toPeers].filter(({ text, timeUs }) => timeUs <= toUs && !reportsFault(text))
+  const fromUs = Math.min(healthyUs, (lastWrite ?? operations[0])?.invocation.timeUs ?? Infinity)
+  return { nodes: [...nodes, ...stall.lagging], fromUs, toUs: stall.toUs }
 }
 
-/** The kinds that began with the clients or later, the most recent first. Notes each node's last line in `lasts`. */
-function kindsOf(lines: Iterable<QuotedLine>, lasts = new Map<string, QuotedLine>()): Kind[] {
-  const kinds = new Map<string, Kind>()
-  for (const line of lines) {
-    const pattern = patternOf(line.text.slice(0, 2 * textLength))
-    const kind = kinds.get(pattern) ?? { first: line, lastUs: line.timeUs, counts: new Map() }
-    if (kinds.size < patternsAtMost) kinds.set(pattern, kind)
-    if (line.timeUs < kind.first.timeUs) kind.first = line
-    kind.lastUs = Math.max(kind.lastUs, line.timeUs)
-    kind.counts.set(line.node, (kind.counts.get(line.node) ?? 0) + 1)
-    lasts.set(line.node, line)
-  }
-  return [...kinds.values()].filter(({ first }) => first.timeUs >= 0).sort((a, b) => b.lastUs - a.lastUs)
+function count(line: QuotedLine, kind: Kind, { fromUs, nodes, toUs }: Scope): void {
+  const { node, timeUs } = line
+  kind.isUsual ||= timeUs < fromUs || (timeUs > toUs && !nodes.includes(node))
+  if (timeUs < fromUs || timeUs > toUs) return
+  kind.counts.set(node, (kind.counts.get(node) ?? 0) + 1)
+  if (!nodes.includes(node)) return
+  if (timeUs < (kind.first?.timeUs ?? Infinity)) kind.first = line
+  kind.lastUs = Math.max(kind.lastUs, timeUs)
 }
 
-function repeatedIn({ fromUs, nodes }: Stall, kinds: readonly Kind[]): NewError[] {
-  return kinds
-    .filter(({ counts, lastUs }) => lastUs >= fromUs && nodes.some((node) => (counts.get(node) ?? 0) >= repeatsAtLeast))
-    .map((kind) => quoted(kind, 'log'))
-    .sort((a, b) => b.count - a.count)
-}
-
-function quoted({ counts, first }: Kind, type: NewError['type']): NewError {
+function quoted({ counts, first }: Kind): NewError[] {
+  if (first === undefined) return []
   const others = [...counts.keys()].filter((node) => node !== first.node).sort()
-  return { ...first, type, count: counts.get(first.node) ?? 1, ...(others.length > 0 && { others }) }
+  return [{ ...first, type: 'log', count: counts.get(first.node) ?? 1, ...(others.length > 0 && { others }) }]
 }
