@@ -32,6 +32,8 @@ export interface Occurrence {
   readonly key: string | undefined
   readonly kind: string | undefined
   readonly time: number
+  /** The id of the operation that it blames, if it blames one. */
+  readonly wrongId?: number
   /** The operations that its sentence mentions. */
   readonly operations: readonly AnyOperation[]
   /** Takes many further checks. */

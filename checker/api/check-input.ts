@@ -1,18 +1,29 @@
 /** Pairs a recorded history with a model: reads its operations for that model, and explains illegal ones. */
 
 import { isFields, type Json } from '../base/data/json.ts'
+import type { Focus } from '../base/focus.ts'
 import type { History, HistoryEvent } from '../base/history/history.ts'
 import type { KvValue } from '../base/history/kv-operations.ts'
-import { decodedOperations, HistoryError, matched, pairs, readValue } from '../base/history/pairs.ts'
+import {
+  decodedOperations,
+  HistoryError,
+  inRealTime,
+  matched,
+  pairs,
+  type RecordedOperation,
+  readValue,
+} from '../base/history/pairs.ts'
 import type { Model } from '../base/model.ts'
 import { ModelError } from '../base/model-error.ts'
 import type { IsolationLevel, LogRules } from '../base/object-model.ts'
 import { type Codec, type CoreExplanation, checksRules, type RecordedOp, UnreadableOp } from '../base/object-model.ts'
 import { isPending, type Operation } from '../base/operation.ts'
 import type { PartitionResult } from '../base/result.ts'
+import { writtenValue } from '../engines/register/kv-facts.ts'
 import { rules } from '../engines/transactions/spec/levels.ts'
 import { type WeakerConsistency, weakerConsistency } from '../explain/consistency.ts'
 import { explain, explainResponse } from '../explain/explain.ts'
+import { actionOf, ignoring, nameOf, onNode } from '../explain/key-facts.ts'
 import { asInstants, lacksInvocations, noInvocations, withInvocations } from '../formats/events/completions.ts'
 import { eventFor, modelsKnowing } from '../formats/events/functions.ts'
 import { expandDrains } from '../formats/events/order.ts'
@@ -25,6 +36,12 @@ export interface CheckInput<S, I, O, Op extends Operation<I, O>> {
   readonly name: string
   readonly model: Model<S, I, O>
   readonly operations: readonly Op[]
+  /** The events that the operations were read from. */
+  readonly events?: readonly HistoryEvent[]
+  /** The operations that failed, without outputs. `isWanted` selects them by their completions. */
+  failed?(isWanted?: (completion: HistoryEvent) => boolean): readonly Op[]
+  /** Without it, sentences about other operations than those of `explain` use `Model.describeOperation`. */
+  readonly wording?: Wording<Op>
   /** Explains an illegal core, if the model can; `at` formats a time for the text. */
   explain?(
     core: readonly Op[],
@@ -47,6 +64,26 @@ export interface CheckInput<S, I, O, Op extends Operation<I, O>> {
   weaker?(operations: readonly Op[]): WeakerConsistency | undefined
 }
 
+export interface Wording<Op> {
+  /** What an operation did: `c3 read k7=2 on n1 at 12.481 s`. */
+  did(operation: Op, at: (time: number) => string): string
+  /** The focus on a response that lacks the effect of a change. */
+  missing(wrong: Op, change: Op): Focus<Op>
+  /** The focus on a response that shows the effect of a refused change. */
+  showing(wrong: Op, change: Op): Focus<Op>
+}
+
+const kvWording: Wording<RecordedOperation> = {
+  did: (each, at) =>
+    `${nameOf(each)} ${actionOf(each, each.input.key ?? 'the register')}${onNode(each)} ${at(each.return)}`,
+  missing: (wrong, source) => ({ ...ignoring(wrong, { ...source, output: source.output ?? {} }), source }),
+  showing(wrong, source) {
+    const { input } = source
+    const value = input.f === 'append' ? input.value : (writtenValue({ input, output: undefined }) ?? null)
+    return { wrong, flaw: 'unexpected', value, source }
+  },
+}
+
 /** A history of a key-value store. Throws a `HistoryError` if events contradict each other or do not fit the model. */
 export function kvCheckInput(
   name: string,
@@ -64,6 +101,12 @@ export function kvCheckInput(
     name,
     model,
     operations,
+    events,
+    failed(isWanted: (completion: HistoryEvent) => boolean = () => true) {
+      const wanted = new Set(events.filter((each) => each.type === 'fail' && isWanted(each)).map(({ index }) => index))
+      return failed.filter(({ completedAt = -1 }) => wanted.has(completedAt))
+    },
+    wording: kvWording,
     addUnchecked: (unchecked: Unchecked) => addDroppedFields(events, operations, unchecked),
     explain: explained,
     anomaly(among: typeof operations, partition: PartitionResult<(typeof operations)[number]>) {
@@ -113,7 +156,7 @@ export function objectCheckInput(
   const unread = new Unchecked()
   const named = paired.map((each) => eventFor(strict.functions, each))
   const events = expandDrains(withOpenRefusals(named, unread))
-  const failed = () => failedIn(events, strict.codec)
+  const failed = (isWanted?: (completion: HistoryEvent) => boolean) => failedIn(events, strict.codec, isWanted)
   const model = (isolation && strict.withIsolation?.(isolation, failed)) ?? strict.withRules?.(logRules) ?? strict
   refuseOtherFunctions(name, model.functions, events)
   /** That of the operation whose output is decoded next. */
@@ -147,6 +190,8 @@ export function objectCheckInput(
     name,
     model,
     operations,
+    events,
+    failed,
     addUnchecked: (unchecked) => unchecked.addAll(unread),
     explain: (core, partition, at) => explained(core, partition.operations, at),
     ...(model.contradiction && {
@@ -203,10 +248,23 @@ function withPipelining<I, O>(operations: readonly Operation<I, O>[]): readonly 
   return operations.map((each) => (pipelined.has(each.process) ? { ...each, isPipelined: true } : each))
 }
 
-function failedIn<I, O>(events: readonly HistoryEvent[], codec: Codec<I, O>) {
-  return matched(events)
-    .filter(({ completion }) => completion?.type === 'fail')
-    .map(({ invocation }) => ({ id: invocation.index, input: codec.input(invocation) }))
+/** The check ignores failed operations, so one that the codec cannot read is left out instead of refused. */
+function failedIn<I, O>(
+  events: readonly HistoryEvent[],
+  codec: Codec<I, O>,
+  isWanted: (completion: HistoryEvent) => boolean = () => true,
+): readonly Operation<I, O>[] {
+  if (!events.some(({ type }) => type === 'fail')) return []
+  return matched(inRealTime(events)).flatMap(({ invocation, completion }) => {
+    if (completion?.type !== 'fail' || !isWanted(completion)) return []
+    const { index: id, process, client, timeUs: call } = invocation
+    try {
+      return { id, process, client, input: codec.input(invocation), output: undefined, call, return: completion.timeUs }
+    } catch (error) {
+      if (error instanceof UnreadableOp || error instanceof ModelError) return []
+      throw error
+    }
+  })
 }
 
 /** Throws a `HistoryError` if the model lacks a function of the history. The message names models that have them all. */
@@ -239,14 +297,18 @@ export const customModelName = 'a model of your own'
  */
 export function customCheckInput(
   model: CustomModel,
-  events: readonly HistoryEvent[],
+  given: readonly HistoryEvent[],
 ): CheckInput<unknown, unknown, unknown, Operation<unknown, unknown>> {
   const { codec, readsRecords } = model
   const plain = readsRecords ? unchanged : asRecorded
+  const decoder = codec === undefined ? plain : guarded(codec)
+  const events = expandDrains(given)
   return {
     name: customModelName,
     model,
-    operations: decodedOperations(expandDrains(events), codec === undefined ? plain : guarded(codec)),
+    operations: decodedOperations(events, decoder),
+    events,
+    failed: (isWanted) => failedIn(events, decoder, isWanted),
   }
 }
 

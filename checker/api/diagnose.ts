@@ -6,18 +6,20 @@
 import { type Focus, mapFocus } from '../base/focus.ts'
 import type { Model, Start } from '../base/model.ts'
 import { wrapModelErrors } from '../base/model-error.ts'
-import type { Arrow, CoreExplanation, Proof } from '../base/object-model.ts'
+import { type Arrow, type CoreExplanation, hasOwnRules, type Proof } from '../base/object-model.ts'
 import { byCall, isPending, type Operation } from '../base/operation.ts'
 import type { PartitionResult } from '../base/result.ts'
 import type { CheckOptions } from '../engines/check/check.ts'
 import type { WeakerConsistency } from '../explain/consistency.ts'
 import { type Deadline, deadlineOf } from '../explain/deadline.ts'
 import { excerptOf } from '../explain/excerpt.ts'
+import { Hypotheses } from '../explain/hypotheses.ts'
 import { timeFormatOf } from '../explain/key-facts.ts'
 import { longestPrefixBy } from '../explain/longest-prefix.ts'
 import { coreAround, coreOfWindow, longHistory, type Minimized, reduced, smallestCore } from '../explain/minimize.ts'
 import { type DeadEnd, deadEndText, type NameOf, operationText } from '../explain/stuck.ts'
 import { type Budget, defaultBudget, isIllegalByBruteForce } from '../explain/trial.ts'
+import { staleEvidence } from './blame/stale-read.ts'
 import type { CheckInput } from './check-input.ts'
 
 export interface Diagnosis<Op> extends Minimized<Op> {
@@ -36,7 +38,7 @@ export interface Diagnosis<Op> extends Minimized<Op> {
   readonly shown: readonly Op[]
   /** Those of `shown` that the text is about. The core may need others, such as earlier writes of the same value. */
   readonly mentioned: readonly Op[]
-  /** The ids of the failed operations that the text mentions. No partition has them. */
+  /** The ids of the failed operations that the text mentions. No partition has them, but `examine` adds them to `shown`. */
   readonly failedIds?: readonly number[]
   /** The wrong one of `shown`, and its value. Absent if no single operation is wrong. */
   readonly focus?: Focus<Op> | undefined
@@ -67,6 +69,8 @@ export interface Explaining {
    */
   readonly longestExaminedKey?: number | undefined
   readonly nameOf?: NameOf | undefined
+  /** The caller has made sure that the explanation does not rely on a stale read. */
+  readonly isBlameSettled?: boolean
 }
 
 /** The part of a partition in which its core is searched. */
@@ -93,6 +97,38 @@ export function diagnose<S, I, O, Op extends Operation<I, O>>(
 }
 
 export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
+  input: CheckInput<S, I, O, Op>,
+  illegal: PartitionResult<Op>,
+  explaining: Explaining,
+): Diagnosis<Op> {
+  const found = firstDiagnosis(input, illegal, explaining)
+  if (explaining.isBlameSettled || hasOwnRules(input.model)) return found
+  const { lead: _lead, description: _description, kind, focus, mentioned, shown, ...rest } = found
+  const { operations, stuck } = illegal
+  // A text without a name or a focus, such as that of a counter, is about the last of its responses.
+  const last = () =>
+    latestOf(
+      mentioned.filter((each) => !isPending(each)),
+      1,
+    )[0]
+  const wrong = focus?.wrong ?? (kind === undefined ? last() : undefined)
+  const hypotheses = new Hypotheses(input.model, explaining.deadline)
+  const stale = staleEvidence(input, hypotheses, { operations, stuck, wrong, evidence: mentioned })
+  if (stale === undefined) return found
+  const ids = new Set([...shown, ...stale.operations].map(({ id }) => id))
+  const all = operations.filter(({ id }) => ids.has(id)).sort(byCall)
+  const { text, description = text } = stale
+  return {
+    ...rest,
+    // The findings of a model without names keep the name that their workload gives them.
+    ...(kind === undefined ? { kind, text: description } : { kind: stale.kind, text, description }),
+    shown: all,
+    mentioned: all.filter((each) => stale.operations.some(({ id }) => id === each.id)),
+    focus: stale.focus,
+  }
+}
+
+function firstDiagnosis<S, I, O, Op extends Operation<I, O>>(
   input: CheckInput<S, I, O, Op>,
   illegal: PartitionResult<Op>,
   { deadline, longestExaminedKey = Number.POSITIVE_INFINITY, nameOf = ({ id }) => `event ${id}` }: Explaining,

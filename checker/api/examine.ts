@@ -3,7 +3,7 @@
 import type { History, HistoryEvent } from '../base/history/history.ts'
 import type { KvValue } from '../base/history/kv-operations.ts'
 import { type Matched, matched } from '../base/history/pairs.ts'
-import type { IsolationLevel, LogRules } from '../base/object-model.ts'
+import { hasOwnRules, type IsolationLevel, type LogRules } from '../base/object-model.ts'
 import type { PartitionResult, Verdict } from '../base/result.ts'
 import { type CheckOptions, unattempted } from '../engines/check/check.ts'
 import { deadlineOf } from '../explain/deadline.ts'
@@ -12,6 +12,7 @@ import { eventBatchesOf, opsPerBatch } from '../formats/events/batches.ts'
 import { Unchecked } from '../formats/events/unchecked.ts'
 import { isModelName, models, traitsOf, withInitial } from '../models/index.ts'
 import { type Anomaly, type AnyInput, type AnyOperation, anomaliesOf, type Illegal } from './anomaly.ts'
+import { type Refusals, withSuspects } from './blame/suspects.ts'
 import { check } from './check.ts'
 import { type CustomModel, customCheckInput, kvCheckInput, objectCheckInput, withMisses } from './check-input.ts'
 import type { Explaining } from './diagnose.ts'
@@ -44,6 +45,8 @@ export interface ExamineOptions extends Pick<Explaining, 'longestExaminedKey'> {
   readonly recorded?: readonly Matched[]
   /** Names an operation in a text that the model does not provide. Default: `event` and its id. */
   readonly nameOf?: NameOf | undefined
+  /** What is known about the operations that failed. It only affects explanations. */
+  readonly refusals?: Refusals | undefined
   /** Called as soon as the history is known to be illegal, before its anomalies are searched. Not called with `isBrief`. */
   readonly onIllegal?: (examined: Examination) => void
 }
@@ -79,6 +82,7 @@ type Subject = Pick<History, 'events' | 'model'> & Partial<Pick<History, 'initia
 
 const maxConfigurations = 20_000_000
 const maxUndecided = 3
+const allExamined: Unexamined = { keys: 0, partlyExaminedKeys: 0 }
 /** A shorter history takes too little time for a sweep to save any. */
 const minSweptEvents = 10_000
 
@@ -95,22 +99,27 @@ export function examine(history: Subject, options: ExamineOptions = {}): Examina
   const batches = inputsOf({ ...history, events: swept?.rest ?? history.events }, options, inputOf)
   const ofBatches = checkBatches(batches, limits, options, swept)
   const { illegal, validKeys, ...checked } = { ...ofBatches, checkMs: sweepMs + ofBatches.checkMs }
-  const brief = { ...checked, ...withoutSurvey([]), explainMs: 0 }
+  const brief = { ...checked, anomalies: [], unexamined: allExamined, explainMs: 0 }
   if (illegal === undefined || options.isBrief) return brief
   options.onIllegal?.(brief)
   const startMs = performance.now()
-  const { listsOccurrences, longestExaminedKey, nameOf } = options
+  const { refusals, listsOccurrences, longestExaminedKey, nameOf } = options
   const explaining = { limits, deadline: deadlineOf(limits), longestExaminedKey, nameOf, validKeys }
   const { anomalyAt, model, name } = illegal.input
   const ranked = isModelName(name)
     ? rankedAnomalies(illegal, { ...explaining, recorded: options.recorded ?? rankedIn(history.events), inputOf })
     : anomaliesOf(illegal, explaining)
   const hasMore = model.partition === undefined && (anomalyAt !== undefined || checked.partitionCount > 1)
-  const found = hasMore
+  const {
+    anomalies: all,
+    unexamined,
+    illegalKeys,
+  } = hasMore
     ? survey(ranked, batches.length === 1 ? [() => illegal.input] : batches, { ...explaining, listsOccurrences })
-    : withoutSurvey(ranked)
+    : { anomalies: ranked, unexamined: allExamined, illegalKeys: [] }
+  const anomalies = hasOwnRules(model) ? all : withSuspects(all, illegalKeys, { ...explaining, refusals })
   const cut = explaining.deadline.isOver() && ({ isCutShort: true } as const)
-  return { ...checked, ...found, ...cut, explainMs: performance.now() - startMs }
+  return { ...checked, anomalies, unexamined, ...cut, explainMs: performance.now() - startMs }
 }
 
 /** The ranking looks only for lost appends and for nodes that differ. Other histories save the memory of these pairs. */
@@ -124,10 +133,6 @@ function sweptOf({ events, model, initial }: Subject, options: ExamineOptions): 
   const isAllowed = dropsValidOperations && customModel === undefined && Object.keys(limits).length === 0
   if (!isAllowed || !isModelName(model) || events.length < minSweptEvents) return undefined
   return sweepKeys(withInitial(models[model], options.initial ?? initial ?? null), events)
-}
-
-function withoutSurvey(anomalies: readonly Anomaly[]): Survey {
-  return { anomalies, unexamined: { keys: 0, partlyExaminedKeys: 0 } }
 }
 
 /** The operations of a history, with the model that these options choose. */

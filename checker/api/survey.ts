@@ -2,8 +2,8 @@
  * Finds the further anomalies of an illegal history, on all keys and within each key, so that a frequent anomaly does not
  * hide a rare one.
  *
- * An anomaly occurs at the response that ends the shortest illegal prefix of a key. That response is then discarded, and
- * the key is checked again. Discarding responses keeps a legal history legal: the operation may then take effect at any
+ * An anomaly occurs at the response that ends the shortest illegal prefix of a key, or at an earlier stale read that
+ * explains it. That response is then discarded, and the key is checked again. Discarding responses keeps a legal history legal: the operation may then take effect at any
  * time after its call, or never, which includes what it did before. So each further anomaly is illegal without any of the
  * earlier ones. Its name is derived from the original operations, including the discarded responses.
  */
@@ -13,6 +13,7 @@ import { byCall } from '../base/operation.ts'
 import type { PartitionResult } from '../base/result.ts'
 import { type CheckOptions, check } from '../engines/check/check.ts'
 import { noDeadline } from '../explain/deadline.ts'
+import { Hypotheses, withoutResponse } from '../explain/hypotheses.ts'
 import { longestPrefixBy } from '../explain/longest-prefix.ts'
 import {
   type Anomaly,
@@ -23,12 +24,16 @@ import {
   type Occurrence,
   timeOf,
 } from './anomaly.ts'
+import { staleEvidence } from './blame/stale-read.ts'
+import type { IllegalKey } from './blame/suspects.ts'
 import type { Explaining } from './diagnose.ts'
 
 export interface Survey {
   /** The given anomalies with all their occurrences, then the first occurrence of each further kind. */
   readonly anomalies: readonly Anomaly[]
   readonly unexamined: Unexamined
+  /** The keys that the survey found illegal. */
+  readonly illegalKeys: readonly IllegalKey[]
 }
 
 /** Numbers of keys on which the search for further anomalies reached its limit. */
@@ -101,7 +106,7 @@ export function survey(
   const found = illegal.flatMap((key) => key.found)
   const partlyExaminedKeys = skipped + illegal.filter((key) => !key.isComplete).length
   const anomalies = byKind(ranked, found).map((each) => (listsOccurrences ? withOccurrences(each, found) : each))
-  return { anomalies, unexamined: { keys, partlyExaminedKeys } }
+  return { anomalies, unexamined: { keys, partlyExaminedKeys }, illegalKeys: illegal.map((key) => key.recorded) }
 }
 
 /** Says what the counts and times of the anomalies may lack. `undefined` if everything was examined. */
@@ -121,7 +126,11 @@ function isLong({ length }: readonly AnyOperation[], { longestExaminedKey = leng
 
 function byKind(ranked: readonly Anomaly[], found: readonly Occurrence[]): readonly Anomaly[] {
   // A known anomaly may have another name here, such as a stale read for replicas that differ. It counts once.
-  const further = found.filter((each) => !ranked.some(({ key, time }) => key === each.key && time === each.time))
+  const isKnown = (each: Occurrence) =>
+    ranked.some(
+      ({ key, time, focus }) => key === each.key && (time === each.time || (focus?.wrong.id ?? -1) === each.wrongId),
+    )
+  const further = found.filter((each) => !isKnown(each))
   const kinds = Map.groupBy(
     further.toSorted((a, b) => a.time - b.time),
     ({ kind }) => kind,
@@ -179,6 +188,10 @@ class KeySurvey {
     this.#limits = { ...limits, maxConfigurations }
   }
 
+  get recorded(): IllegalKey {
+    return { input: this.#input, operations: this.#recorded }
+  }
+
   /**
    * Goes on for about this many steps, and returns how many it took. If half of them are not enough, it discards all reads
    * but the final ones. Wrong reads are frequent, and would use up the budget before a wrong change is reached.
@@ -218,9 +231,15 @@ class KeySurvey {
       this.verdict = 'unknown'
       return
     }
-    this.#record({ ...partition, stuck }, stuck)
-    const discarded = this.#isRead(stuck) ? [] : { ...stuck, output: undefined, return: Number.POSITIVE_INFINITY }
-    this.#left = this.#left.flatMap((each) => (each.id === stuck.id ? discarded : each))
+    const named = this.#input.anomalyAt?.(stuck, this.#recorded)
+    const hypotheses = new Hypotheses(this.#input.model, deadline)
+    const evidence = named?.operations ?? this.#left
+    // The response that is discarded must be the wrong one, also if the name blames another one already.
+    const wrong = named?.focus?.wrong.id === stuck.id ? stuck : undefined
+    const stale = staleEvidence(this.#input, hypotheses, { operations: this.#left, stuck, wrong, evidence })
+    this.steps += this.#recorded.length + hypotheses.steps
+    this.#record({ ...partition, stuck }, stuck, stale ?? named)
+    this.#left = withoutResponse(this.#input.model, this.#left, stale?.focus?.wrong ?? stuck)
   }
 
   #bisected(): AnyOperation | undefined {
@@ -229,9 +248,11 @@ class KeySurvey {
     return stuck
   }
 
-  #record(partition: PartitionResult<AnyOperation>, stuck: AnyOperation): void {
-    const named = this.#input.anomalyAt?.(stuck, this.#recorded)
-    this.steps += this.#recorded.length
+  #record(
+    partition: PartitionResult<AnyOperation>,
+    stuck: AnyOperation,
+    named: CoreExplanation<AnyOperation> | undefined,
+  ): void {
     // If two responses contradict each other, the correct one may have been discarded. Then the wrong one causes
     // further anomalies that have no name.
     if (named === undefined && this.found.length > 0) return
@@ -241,9 +262,17 @@ class KeySurvey {
       if (this.#lost.has(change)) return
       this.#lost.add(change)
     }
-    const diagnose = () => diagnosed({ input: this.#input, partition }, named, this.#explaining)
+    const diagnose = () =>
+      diagnosed({ input: this.#input, partition }, named, { ...this.#explaining, isBlameSettled: true })
     const { kind = 'no order', operations = [stuck] } = named ?? {}
-    this.found.push({ key: partition.key, kind, time: timeOf(operations), operations, diagnose })
+    this.found.push({
+      key: partition.key,
+      kind,
+      time: timeOf(operations),
+      wrongId: named?.focus?.wrong.id ?? stuck.id,
+      operations,
+      diagnose,
+    })
   }
 
   #isRead({ input, output }: AnyOperation): boolean {

@@ -72,6 +72,11 @@ export function checksRules(model: object): boolean {
   return 'withRules' in model
 }
 
+/** Whether a model is one of logs or of transactions. Their own rules say which operation is wrong, and name aborted reads. */
+export function hasOwnRules(model: object): boolean {
+  return checksRules(model) || 'withIsolation' in model
+}
+
 /** A model that can be chosen by name to check a recorded history. */
 export interface ObjectModel<S, I, O> extends Model<S, I, O> {
   /** Like `caveats`, but only for the report on a file. */

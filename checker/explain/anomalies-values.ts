@@ -244,14 +244,22 @@ function outdated(later: RecordedOperation, facts: KeyFacts, proof: 'change' | '
   }
 }
 
-function whyNotWrittenAgain({ before, later }: Pick<Outdated, 'before' | 'later'>, { history }: KeyFacts): string {
+function whyNotWrittenAgain(
+  { before, later }: Pick<Outdated, 'before' | 'later'>,
+  { history, failed }: KeyFacts,
+): string {
   const value = requiredValue(later)
+  const refused = changesBetween(before, later, failed)
   // A refused compare-and-set that does not report the value that it found.
-  if (value === undefined) return 'Nothing changed it in between'
+  if (value === undefined)
+    return refused.length > 0 ? 'No change in between succeeded' : 'Nothing changed it in between'
   // An operation tried to write the value in between, but it cannot have taken effect there.
   const isAttempted = changesBetween(before, later, history).some((each) => writtenValue(each) === value)
   const byThen = writersOf(value, history).some(({ call }) => call > later.return) ? ' by then' : ''
   if (isAttempted) return nothingCanHaveWritten(value)
+  // A failed operation may have taken effect in spite of its response.
+  if (writersOf(value, refused).length > 0)
+    return `Each ${value === null ? 'delete' : `write of ${JSON.stringify(value)}`} in between failed`
   return value === null ? `Nothing deleted it${byThen}` : `Nothing wrote ${JSON.stringify(value)} again${byThen}`
 }
 

@@ -5,7 +5,8 @@
  * An operation begins at its call.
  *
  * - **phantom**: an operation saw a value that no operation tried to write, not even one that failed.
- * - **value of a failed write**: an operation saw a value that only failed operations tried to write.
+ * - **value of a failed write**: an operation saw a value that only failed operations tried to write. `examine` also gives
+ *   this name if refused operations explain a history in another way (`suspects.ts`).
  * - **read from the future**: an operation saw a value and returned before any operation that wrote the value began.
  * - **double apply**: one operation took effect twice. A value contains a text twice that was appended once, or a
  *   version counts more changes than clients had requested, or a value has a higher version than its last write got. (If

@@ -179,15 +179,11 @@ export function readOfFailed(
   reader: RecordedOperation,
 ): Explanation {
   const how = failure.error === undefined ? 'failed' : `failed (${failure.error})`
-  const isTimeout = /time.?d?.?out/i.test(failure.error ?? '')
-  const advice = isTimeout
-    ? ' A write that timed out may have taken effect, so its client should record it as :info, not as :fail.'
-    : ''
   const what = `${nameOf(failure)}'s ${failure.input.f} ${how} ${at(failure.return)}, so it must not have taken effect`
   const kind: AnomalyKind = 'value of a failed write'
   const value = failure.input.f === 'append' ? failure.input.value : (writtenValue(failure) ?? null)
   const focus = { wrong: reader, flaw: 'unexpected', value, source: failure } as const
-  return { kind, text: `${saw}. But ${what}.${advice}`, operations: [failure, reader], focus }
+  return { kind, text: `${saw}. But ${what}.`, operations: [failure, reader], focus }
 }
 
 export function readsIn(operations: readonly RecordedOperation[]): readonly RecordedOperation[] {

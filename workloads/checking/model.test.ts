@@ -121,3 +121,14 @@ test('a wrong result names the state before the operations shown, if earlier one
 test('a state with a Map is a mistake of the model', () => {
   expect(() => checkTakes([1], { count: 0, held: [new Map()] })).toThrow('init returned a state with a Map')
 })
+
+test.each([
+  ['fail', 1, 'failed on n1 at 0.000 s (503). If it took effect anyway'],
+  ['info', 2, 'its outcome is unknown (503). If it took effect twice'],
+] as const)('an operation with the type %s is named first if it explains a wrong result', (type, size, says) => {
+  const put = opOf('put', { type, value: 1, error: '503', endIndex: type === 'info' ? Infinity : 1 })
+  const history = [put, opOf('size', { process: 1, index: 2, endIndex: 3, result: size })]
+  const found = checkSequential({ model: bag as unknown as SequentialModel, operations, options: {} }, history)
+  expect(found).toMatchObject({ kind: 'wrong result of size', operations: history, focus: { source: put } })
+  expect(found).toMatchObject({ text: expect.stringContaining(says) })
+})

@@ -5,6 +5,8 @@ import {
   check,
   describeCore,
   examine,
+  type Refusals,
+  firstSuspicion,
   longestPrefix,
   type Model,
   mapFocus,
@@ -13,8 +15,10 @@ import {
   unexaminedNote,
 } from 'porcupine-ts'
 import { traitsOf } from 'porcupine-ts/models'
+import { contactOf } from '../../cluster/definitions/clients/client-errors.ts'
 import type { Json } from '../../cluster/interfaces/operation.ts'
 import { asStored, isJson, type OperationSpecs, type WorkloadOptions } from '../../cluster/interfaces/workload-spec.ts'
+import { contactIn, type Responses } from '../clients/responses.ts'
 import { inEachBatch } from './batches.ts'
 import {
   eventsOfOps,
@@ -32,12 +36,17 @@ export const runLimits = { timeLimitMs: 60_000 }
 /** Besides the op that fits no order, a violation shows this many of the latest ops before its end. */
 const shownBefore = 6
 
+/** What the checker should know about the failed operations of a run. */
+export function refusalsOf(responses?: Responses): Refusals {
+  return { setting: 'surelyFailed', wasSent: (completion) => contactIn(completion, responses) !== 'not-sent' }
+}
+
 /** Checks operations against a model of `porcupine-ts`. */
 export function checkModel(model: NamedModel, operations: readonly Op[]): WorkloadVerdict {
   const { adapt = (event) => event, isolation, logRules, name } = model
   const events = eventsOfOps(operations).map(adapt)
   const { hasRules } = traitsOf(name)
-  const examined = examine({ events, model: name }, { isolation, logRules, limits: runLimits })
+  const examined = examine({ events, model: name }, { isolation, logRules, limits: runLimits, refusals: refusalsOf() })
   const [anomaly, ...others] = examined.anomalies
   if (anomaly === undefined) {
     if (!hasRules) return examined.verdict === 'valid' ? undefined : 'undecided'
@@ -102,8 +111,37 @@ export function checkSequential(specification: Specification, operations: readon
     const { partitions, verdict } = check(model, checked, runLimits)
     if (verdict === 'unknown') return 'undecided'
     const illegal = partitions.find((each) => each.verdict === 'illegal')
-    return illegal && wrongResult(specification, illegal.operations)
+    if (illegal === undefined) return undefined
+    const refused = operations.filter((op) => op.key === illegal.key && isRefusedChange(op, specification))
+    const failed = refused.map((op) => checkedOf(op, specification))
+    const { suspect } = firstSuspicion(model, { operations: illegal.operations, failed }) ?? {}
+    const { op } = [...failed, ...illegal.operations].find((each) => each === suspect) ?? {}
+    const violation = wrongResult(specification, illegal.operations)
+    return op === undefined ? violation : withSuspect(violation, op)
   })
+}
+
+function isRefusedChange({ error, f, type }: Op, { operations }: Specification): boolean {
+  return type === 'fail' && !operations[f]?.readOnly && contactOf(error) !== 'not-sent'
+}
+
+/** Begins a violation with the failed or indeterminate operation that would explain it. */
+function withSuspect({ focus, operations, text, ...violation }: Violation, suspect: Op): Violation {
+  const { client, endUs, error, node, startUs, type } = suspect
+  const lead =
+    type === 'fail'
+      ? `failed on ${node} at ${seconds(endUs)} (${error}). If it took effect anyway, that explains the wrong result. Then either the store or surelyFailed is wrong`
+      : `was sent to ${node} at ${seconds(startUs)}, and its outcome is unknown (${error}). If it took effect twice, that explains the wrong result`
+  return {
+    ...violation,
+    text: `c${client}'s ${requestText(suspect)} ${lead}. If it did not: ${text}`,
+    operations: [...new Set([...operations, suspect])].sort((a, b) => a.index - b.index),
+    focus: focus && { ...focus, source: suspect },
+  }
+}
+
+function requestText({ f, key, value }: Op): string {
+  return `${f}${value === undefined ? '' : ` ${shown(value)}`} on ${key}`
 }
 
 /** The places in the history serve as times, because they also order events of the same microsecond. */
@@ -168,7 +206,7 @@ function wrongResult(specification: Specification, operations: readonly Checked[
     const last = operations.slice(-shownBefore).map(({ op }) => op)
     return { kind: 'no order', text: `no order of the operations on ${last[0]?.key} fits the model.`, operations: last }
   }
-  const { client, endUs, f, key, node, value } = stuck.op
+  const { client, endUs, f, node } = stuck.op
   const result = stuck.output?.result
   const after = (start: unknown[], steps: readonly Checked[]): unknown[] =>
     steps.reduce(
@@ -181,7 +219,7 @@ function wrongResult(specification: Specification, operations: readonly Checked[
   const results = after(starts, latest)
     .flatMap((state) => transitionsOf(specification, state, stuck.input))
     .map((next) => shown(next.result))
-  const request = `${f}${value === undefined ? '' : ` ${shown(value)}`} on ${key}`
+  const request = requestText(stuck.op)
   const did =
     result === undefined
       ? `acknowledged ${request} to c${client}`

@@ -13,7 +13,7 @@ import { weakened } from '../../explain/minimize.ts'
 import type { Diagnosis } from '../diagnose.ts'
 import { type ProofLine, proofOf, valueText } from './proof.ts'
 
-export type Diagnosed<Op> = Pick<Diagnosis<Op>, 'core' | 'start' | 'shown' | 'mentioned' | 'focus'>
+export type Diagnosed<Op> = Pick<Diagnosis<Op>, 'core' | 'start' | 'shown' | 'mentioned' | 'focus' | 'failedIds'>
 
 /** A proof that refuses the wrong operation for the reason of the sentence, by places in `shown`. */
 export function focusedProof<S, I, O>(

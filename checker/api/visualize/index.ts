@@ -125,7 +125,7 @@ function drawn<S, I, O, Op extends Operation<I, O>>(
       : []
   ).toSorted(byCall)
   const corePart = core.length === 0 ? undefined : coreOf(model, core, options, at)
-  if (corePart !== undefined && core.length === operations.length) return corePart
+  if (corePart !== undefined && core.length - (diagnosis?.failedIds?.length ?? 0) === operations.length) return corePart
   const { linearization, stuck } = reachOf(model, partition)
   const ranks = new Map(linearization.map(({ id }, place) => [id, place + 1]))
   const shown = nearest(
@@ -163,7 +163,8 @@ function coreOf<S, I, O>(
   const focus = focusIn(core, diagnosis?.focus)
   const rows = core.map((each): Row => {
     const row = rowOf(model, each, at)
-    return { ...row, kind: 'core', name: arrows.length === 0 ? row.name : `T${each.id}, ${row.name}` }
+    const text = diagnosis?.failedIds?.includes(each.id) ? `failed: ${row.text}` : row.text
+    return { ...row, text, kind: 'core', name: arrows.length === 0 ? row.name : `T${each.id}, ${row.name}` }
   })
   if (checksRules(model)) {
     const title = core.length === 1 ? 'The operation that proves it' : 'The operations that prove it'

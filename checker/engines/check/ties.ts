@@ -13,6 +13,7 @@
  * certain orders are added, and an illegal verdict is sound. A note reports the ties that remain open.
  */
 import type { Model } from '../../base/model.ts'
+import { hasOwnRules } from '../../base/object-model.ts'
 import { isPending, type Operation } from '../../base/operation.ts'
 import type { CheckResult, PartitionResult } from '../../base/result.ts'
 import { type CheckOptions, check, defaultConfigurations } from './check.ts'
@@ -40,7 +41,7 @@ export function checkInClientOrder<S, I, O, Op extends Operation<I, O>>(
   const pipelined = lazily(() => pipelinedClients(recorded.flatMap(({ operations }) => operations)))
   // Transactions and logs have their own rules for the order of a client.
   const reversedIn = ({ linearization }: PartitionResult<Op>) =>
-    'withIsolation' in model || 'withRules' in model ? [] : reversedTies(linearization, pipelined)
+    hasOwnRules(model) ? [] : reversedTies(linearization, pipelined)
   let reversed = recorded.map(reversedIn)
   for (let round = 0; round < maxRechecks && reversed.some((ties) => ties.length > 0); round++) {
     const refined = recorded.flatMap(({ operations }, place) => withPhases(operations, reversed[place], pipelined))

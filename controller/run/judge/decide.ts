@@ -13,6 +13,7 @@ import {
   type Violation,
   type WorkloadVerdict,
 } from '../../../workloads/checking/op.ts'
+import type { Responses } from '../../../workloads/clients/responses.ts'
 import { type Guarantee, violationOf } from '../../../workloads/definition/guarantee.ts'
 import { WorkloadError } from '../../../workloads/definition/guard.ts'
 import { decideKeyValue, type Verdict } from './key-value.ts'
@@ -23,6 +24,7 @@ export interface RunHistory {
   readonly recorded: readonly Matched[]
   /** The final reads are missing, so only a model of the checker can be checked. */
   readonly isInterrupted: boolean
+  readonly responses?: Responses | undefined
 }
 
 /** A violation shows at most this many operations. */
@@ -32,7 +34,7 @@ const maxShown = 50
 export function decide(guarantee: Guarantee, history: RunHistory, limits?: CheckOptions): Verdict {
   const { model, ...own } = guarantee
   if (model === undefined || model.adapt || !isModelName(model.name)) return decideByOperations(guarantee, history)
-  const verdict = decideKeyValue(model.name, history.events, limits, history.recorded)
+  const verdict = decideKeyValue(model.name, history.events, limits, history.recorded, history.responses)
   return verdict.verdict === 'valid' && own.check ? decideByOperations(own, history) : verdict
 }
 

@@ -73,7 +73,7 @@ export function factsOf(plan: Plan, workload: Workload, result: SessionResult, c
   const recorded = matchedOperations(history)
   const changes = recorded.filter(({ invocation }) => !workload.operations[invocation.f]?.readOnly)
   const outside = observedOf(plan, workload, { result, recorded, audited })
-  const checked = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
+  const checked = decide(guarantee, { events: history, recorded, isInterrupted, responses }, limits)
   const isUsersDefinition = kind?.written !== undefined && !Object.hasOwn(systems, plan.system.name)
   const misread =
     checked.verdict === 'illegal' && responses && isUsersDefinition

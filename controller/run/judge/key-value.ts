@@ -7,7 +7,8 @@ import { countsOf } from '../../../results/store/counts.ts'
 import { type AnomalyFailure, anomalyFailure } from '../../../results/store/failure.ts'
 import { matchedOperations, type ShownOperation, shownOperation } from '../../../results/store/operations.ts'
 import type { Anomaly, Outcome } from '../../../results/store/outcome.ts'
-import { runLimits } from '../../../workloads/checking/model.ts'
+import { refusalsOf, runLimits } from '../../../workloads/checking/model.ts'
+import type { Responses } from '../../../workloads/clients/responses.ts'
 
 /** The checker's part of an outcome. */
 export type Verdict = Pick<Outcome, 'verdict' | 'undecided' | 'checker' | 'counts'> & {
@@ -38,13 +39,14 @@ export function decideKeyValue(
   events: readonly HistoryEvent[],
   limits: CheckOptions = runLimits,
   recorded: readonly Matched[] = matchedOperations(events),
+  responses?: Responses,
 ): Verdict {
   const startMs = performance.now()
   const counts = countsOf(recorded)
   try {
     const { verdict, anomalies, undecided, ...spent } = examine(
       { events, model },
-      { limits, recorded, listsOccurrences: true },
+      { limits, recorded, listsOccurrences: true, refusals: refusalsOf(responses) },
     )
     const ms = performance.now() - startMs - spent.explainMs
     const failures = anomalies.map((each) => anomalyFailure(anomalyOf(each, recorded), each.times))

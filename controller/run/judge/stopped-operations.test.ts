@@ -76,6 +76,6 @@ test('such a run is no pass, and its cause has the error', () => {
   })
   expect([outcome.outcome, summaryText(outcome)]).toEqual([
     'vacuous',
-    expect.stringMatching(/^delete never took effect\. It failed \d+ times .* at n1, was: broken$/),
+    expect.stringMatching(/^delete never succeeded\. It failed \d+ times .* at n1, was: broken$/),
   ])
 })

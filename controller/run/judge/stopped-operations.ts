@@ -42,7 +42,7 @@ export function stoppedReasons(run: OperationsRun): Reason[] {
     if (first === undefined || last === undefined || failures.length < fewestFailures) return []
     if ((earlier / (earlier + successes.length + 1)) ** failures.length > chance) return []
     if (isOnlyChange && last.timeUs - first.timeUs < electionUs) return []
-    const when = successes.length === 0 ? 'never took effect' : `last took effect at ${moment(lastUs)}`
+    const when = successes.length === 0 ? 'never succeeded' : `last succeeded at ${moment(lastUs)}`
     const cause =
       `${f} ${when}. It failed ${plural(failures.length, 'time')} from ${moment(first.timeUs)} on, without any fault, ` +
       `at nodes that served other operations. The last error, at ${last.node}, was: ${last.error}`

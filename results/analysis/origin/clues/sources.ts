@@ -63,7 +63,7 @@ function isAboutRefusal({ kind }: Records): boolean {
   return isKind(kind, 'value of a failed write', 'aborted read')
 }
 
-/** The core of a key's anomaly has no failed operation, so the value that was read identifies it. */
+/** If the core lacks the failed operation, as that of a transaction does, the value that was read identifies it. */
 function refusalOf({ core, focus, operations, reads }: Records): Response | undefined {
   const key = focus?.key ?? core[focus?.wrong ?? -1]?.key
   const [refused, ...others] = writesOf(operations).filter(
