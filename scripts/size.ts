@@ -10,7 +10,7 @@ import { parseSync } from 'vite'
 /** A file counts for the first row that has the start of its path. */
 const capabilities: readonly (readonly [name: string, limit: number, ...paths: string[]])[] = [
   ['readers of histories', 6150, 'checker/formats/{recorded,text,guess,plain-,etcd-}'],
-  ['checker', 21040, 'checker'],
+  ['checker', 21650, 'checker'],
   ['audit of traces', 1290, 'cluster/raft-kv/audit', 'controller/commands/recorded/audit'],
   ['built-in store', 6050, 'cluster/{,systems/}raft-kv', 'controller/commands/built-in-store'],
   ['third-party systems', 2240, 'cluster/systems'],

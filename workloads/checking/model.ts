@@ -5,13 +5,13 @@ import {
   check,
   describeCore,
   examine,
-  type Refusals,
   firstSuspicion,
   longestPrefix,
   type Model,
   mapFocus,
   nothingPolled,
   type Operation,
+  type Refusals,
   unexaminedNote,
 } from 'porcupine-ts'
 import { traitsOf } from 'porcupine-ts/models'
