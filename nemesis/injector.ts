@@ -24,7 +24,7 @@ export interface InjectorOptions {
   /** See `Plan`. Default: 0. */
   readonly rotation?: number | undefined
   /** Called when the code of a fault throws, hangs, or cannot end it. It must end the run. */
-  readonly onMistake?: (what: string) => void
+  readonly onMistake?: (what: string, isInCode: boolean) => void
 }
 
 export class Injector {

@@ -27,7 +27,7 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
   const { plan, stored } = run
   const { system: kind, workload } = run.parts
   const { result, originUs, startUs, lagMs, clientsBeganAt } = recording
-  const harness = uncaught === undefined ? result.harness : [...result.harness, uncaught]
+  const harness = uncaught === undefined ? result.harness : [...result.harness, { what: uncaught }]
   const judgement = judge(
     plan,
     workload,

@@ -27,7 +27,7 @@ export interface OccurrenceOptions {
   leader(): NodeId | undefined
   onHold(begun: BegunFault): void
   onEnded(): void
-  onMistake(what: string): void
+  onMistake(what: string, isInCode: boolean): void
 }
 
 /** How a call of `begin` or `end` went. */
@@ -147,7 +147,7 @@ export class Occurrence {
     const { code, name } = this.#options.fault
     const mistake = readable(`the fault ${name} (${code.file}) ${problem}`)
     if (isInCode) this.evidence = { mistake, ...this.evidence }
-    this.#options.onMistake(mistake)
+    this.#options.onMistake(mistake, isInCode)
   }
 
   async #call(step: 'begin' | 'end'): Promise<Called> {

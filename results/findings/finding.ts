@@ -165,8 +165,10 @@ export interface Example extends Omit<StoredHeadline, 'title' | 'cause'> {
   /** Name of the run's directory; absent if the run was not stored. */
   readonly run?: string
   readonly plan?: Plan
-  /** False if it is a failed run as it was found. Absent if that is unknown. */
+  /** False if no search has found a smaller plan that fails again. Absent if that is unknown. */
   readonly isShrunk?: boolean
+  /** Its plan was made from a longer one, if only by ending that at its failure. */
+  readonly isReduced?: true
   /** Number of operations that contradict each other; absent if the failure is not an anomaly. */
   readonly operations?: number
   /** How often the plan fails in this way. Derived from the ledger of tries. */

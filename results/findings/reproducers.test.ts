@@ -3,6 +3,7 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import { validRun } from '../store/examples.fixture.ts'
 import type { Example } from './finding.ts'
 import { isBetter, isPoor } from './reproducers.ts'
+import { exampleText, type FindingRow } from './rows.ts'
 
 /** A reproducer that failed in all its tries. */
 function failing(tries: number, secondsPerFailure: number, faults = 2): Example {
@@ -46,4 +47,17 @@ test('a reproducer is poor unless it is shrunk and fails often', () => {
   const good = failing(5, 7)
   const poor = [unmeasured(2, true), { ...good, isShrunk: false }, { ...good, rate: { hits: 3, tries: 100 } }]
   expect([good, ...poor].map(isPoor)).toEqual([false, true, true, true])
+})
+
+test('a whole run with a rate does not replace a run of the suite that failed after a few faults', () => {
+  const { plan } = validRun()
+  const [ofTest, ofNight] = [unmeasured(5, true), unmeasured(43, false)].map((each) => ({ ...each, plan }))
+  const measured = { ...ofNight!, rate: { hits: 5, tries: 5 } }
+  expect([isBetter(measured, ofTest!), isBetter(measured, { ...ofTest!, isShrunk: false })]).toEqual([false, false])
+  expect(isBetter(measured, ofNight!)).toBe(true)
+})
+
+test('only a run as it was found is called "not shrunk"', () => {
+  const row = { faults: 4, isShrunk: false } as FindingRow
+  expect([exampleText(row), exampleText({ ...row, isReduced: true })]).toEqual(['4 faults, not shrunk', '4 faults'])
 })

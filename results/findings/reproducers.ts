@@ -47,12 +47,17 @@ const merits: readonly ((example: Example) => boolean)[] = [
   ({ isShrunk }) => isShrunk === true,
 ]
 
-/** Whether a new reproducer should replace the stored one. A larger plan never does. In a tie it does, as it has failed on newer code. */
+/**
+ * Whether a new reproducer should replace the stored one. A larger plan never does, nor a larger run that was not shrunk.
+ * In a tie it does, as it has failed on newer code.
+ */
 export function isBetter(example: Example, stored: Example): boolean {
   if (example.mode === stored.mode && example.plan && stored.plan && isLarger(example.plan, stored.plan)) return false
+  const fewerFaults = example.size && stored.size ? Math.sign(stored.size.faults - example.size.faults) : 0
+  // The plan of a suite lists many faults, of which only a few may have begun before its failure.
+  if (example.mode === stored.mode && !example.isShrunk && fewerFaults < 0) return false
   const merit = merits.find((has) => has(example) !== has(stored))
   if (merit !== undefined) return merit(example)
-  const fewerFaults = example.size && stored.size ? Math.sign(stored.size.faults - example.size.faults) : 0
   const [cost, storedCost] = [costOf(example), costOf(stored)]
   if (cost === undefined || storedCost === undefined) return !example.isShrunk || fewerFaults >= 0
   return cost <= slack ** fewerFaults * storedCost

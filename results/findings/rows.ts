@@ -44,6 +44,7 @@ export interface FindingRow extends Sighting, RevisionRange, Omit<StoredHeadline
   /** The rate of tries that keep the start of the run. */
   readonly branchRate?: Rate
   readonly isShrunk?: boolean
+  readonly isReduced?: true
   /** Its run has the source files of the store. */
   readonly keepsCode?: boolean
   /** The system of the run that describes it. Absent if `systemOfRun` does not know it. */
@@ -119,6 +120,7 @@ export function rowOf(finding: Finding, root: string, shown = shownRunOf(finding
     ...(rate === undefined ? {} : { rate }),
     ...(example.branch && { branchRate: example.branch.rate }),
     ...(isShrunk !== undefined && { isShrunk }),
+    ...(example.isReduced && { isReduced: true }),
     ...(environment?.keepsCode && { keepsCode: true }),
     ...(system && { system }),
     ...(confirmation && { confirmation }),
@@ -272,13 +274,13 @@ export function kindsText(rows: readonly FindingRow[]): string {
 }
 
 /** `2 faults, 310 operations, fails in 9 of 10 tries`; empty if there is no reproducer. */
-export function exampleText({ branchRate, faults, operations, rate, isShrunk }: FindingRow): string {
+export function exampleText({ branchRate, faults, operations, rate, isReduced, isShrunk }: FindingRow): string {
   return [
     ...(faults === undefined ? [] : [plural(faults, 'fault')]),
     ...(operations === undefined ? [] : [plural(operations, 'operation')]),
     ...(!rate?.tries ? [] : [`fails in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}`]),
     ...(branchRate ? [`fails in ${branchRate.hits} of ${branchRate.tries} with the start of the run kept`] : []),
-    ...(isShrunk === false ? ['not shrunk'] : []),
+    ...(isShrunk === false && !isReduced ? ['not shrunk'] : []),
   ].join(', ')
 }
 

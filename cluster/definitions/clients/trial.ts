@@ -128,10 +128,13 @@ export class TrialError extends Error {
   readonly limitMs: number | undefined
   /** The first part of the message. It states the observations, without a suspected cause. */
   readonly seen: string
+  /** The second part. */
+  readonly guesses: string
 
   constructor(seen: string, limitMs?: number, guesses = '') {
     super(seen + guesses)
     this.seen = seen
+    this.guesses = guesses
     this.limitMs = limitMs
   }
 }

@@ -8,6 +8,7 @@ import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { exampleIn } from '../../../results/findings/findings.ts'
 import { isNamedAfter } from '../../../results/findings/grouping.ts'
 import { hasName } from '../../../results/findings/relation.ts'
+import { sizeOf } from '../../../results/findings/rows.ts'
 import { explainFinished, type FinishedRun } from '../../run/parallel/finished-run.ts'
 import { WaitInterrupted } from '../../run/project-turn.ts'
 import { type ExplainOptions, explain } from '../../run/simulate/explain.ts'
@@ -94,8 +95,10 @@ export class FailedRuns {
 
   /** Makes the first run of a finding its reproducer. After the signal, a worker's run leaves only its plan. Throws a `StoreError`. */
   async storedAsItIs(finding: Finding, place: Place, first = this.firstOf(finding)): Promise<Example | undefined> {
-    const run = first && (await this.#store(first, place))
-    return first && { ...exampleIn(first.run, first.failure), ...(run && { run }), plan: first.plan, isShrunk: false }
+    if (first === undefined) return undefined
+    const [run, { outcome, plan }] = [await this.#store(first, place), first]
+    const size = sizeOf(plan, outcome)
+    return { ...exampleIn(first.run, first.failure), ...(run && { run, size }), plan, isShrunk: false }
   }
 
   /** The name of a stored run with this failure. Throws a `StoreError`. */

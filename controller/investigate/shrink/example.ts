@@ -186,6 +186,7 @@ export function exampleOf(failed: Failed, sought: Sought, facts: Facts = { exper
     ...(outcome && { ...storedHeadlineOf(outcome, id), size: sizeOf(plan, outcome) }),
     ...(anomaly && { operations: anomaly.core.length }),
     isShrunk: hit !== undefined,
+    ...(originalOf(failed) && { isReduced: true }),
     ...(rate && { rate }),
     ...(secondsPerFailure !== undefined && { secondsPerFailure }),
     ...(experiments.length > 0 && { experiments }),

@@ -79,8 +79,8 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
     ['run', failure?.run.dir],
     ...[...others].flatMap(([signature, { finished, reason }]): Row[] => {
       const found = finished.run.failures.find((each) => each.signature === signature)
-      const text = found ? (found.headline?.cause ?? explanationOf(finished.outcome)) : reason
-      return [['other', `${signature}: ${text?.split('\n')[0] ?? ''}`]]
+      const { title, example, cause } = headlineOf(finished.outcome, found?.headline?.failureId)
+      return [['other', `${signature}: ${found ? `${title}. ${example} ${cause}`.trim() : (reason ?? '')}`]]
     }),
   ]
   return [

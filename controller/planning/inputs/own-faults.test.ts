@@ -104,7 +104,7 @@ test('an anomaly in a run whose fault threw is listed, and does not decide the o
     judge(plan, partsOf(plan).workload, {
       ...result,
       evidence,
-      harness: ['it threw'],
+      harness: [{ what: 'it threw', kind: 'fault' }],
     }),
   )
   expect([outcome, cause]).toEqual(['harness', 'it threw'])

@@ -125,7 +125,7 @@ function runaways({ result }: NodeFacts): Objection[] {
 }
 
 function harnessFailures({ result }: NodeFacts): Objection[] {
-  return harnessReasons(result).filter(({ cause }) => !result.evidence.some(({ mistake }) => mistake === cause))
+  return harnessReasons(result)
 }
 
 function workloadMistakes({ decided, measured }: Facts): Objection[] {

@@ -13,6 +13,7 @@ import { planOf } from '../../planning/planner/planner.ts'
 import type { Conditions } from './facts.ts'
 import { judge } from './judge.ts'
 import type { SessionResult } from './session-result.ts'
+import { harnessErrorOf } from './session-result.ts'
 
 const crash = (node: string, how: string) => ({ timeUs: 1, type: 'node-dead', node, wanted: false, how }) as const
 const plan = planOf({ seed: '1', nodes: 3, faults: ['partition', 'kill', 'pause'] })
@@ -112,7 +113,7 @@ test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditio
     'link proxies that died',
     'harness',
     'the link proxies died: exit 1',
-    { harness: ['the link proxies died: exit 1'] },
+    { harness: [{ what: 'the link proxies died: exit 1' }] },
   ],
   [
     'two open ops of one process',
@@ -348,14 +349,19 @@ describe('if a run has several failures', () => {
   const wrongs: [OutcomeName, Partial<SessionResult>, Partial<Conditions>][] = [
     ['illegal', { history: stale() }, {}],
     ['node-crash', { crashes: [crash('n1', 'exit 70')] }, {}],
-    ['harness', { harness: ['a proxy died'] }, {}],
+    ['harness', { harness: [{ what: 'a proxy died' }] }, {}],
     ['stuck', { recovery: notCaughtUp }, {}],
     ['unknown', { history: served(60, 10) }, { limits: { maxConfigurations: 0 } }],
     ['vacuous', { evidence: [missed] }, {}],
   ]
 
   test('a mistake that several clients have met is named once', () => {
-    const judged = judge(plan, workloads.register, left({ harness: ['wrong result', 'wrong result'] }), calm)
+    const judged = judge(
+      plan,
+      workloads.register,
+      left({ harness: [{ what: 'wrong result' }, { what: 'wrong result' }] }),
+      calm,
+    )
     expect(judged).toMatchObject({ cause: 'wrong result', notes: [] })
   })
 
@@ -559,19 +565,24 @@ function evidence(fault: string, what: Partial<FaultEvidence>): FaultEvidence {
 }
 
 test.each<[string | undefined, Partial<SessionResult>]>([
-  ['start', { harness: ['no start'], startError: new Error('the port is taken') }],
-  ['trial', { harness: ['no start'], startError: new TrialError('no read') }],
-  ['definition', { harness: ['no id'], events: [{ timeUs: 0, type: 'harness', what: 'no id', isInDefinition: true }] }],
-  ['workload', { harness: ['it threw'], workloadErrors: ['it threw'] }],
+  ['start', { harness: [{ what: 'no start' }], startError: new Error('the port is taken') }],
+  ['trial', { harness: [{ what: 'no start' }], startError: new TrialError('no read') }],
+  ['definition', { harness: [harnessErrorOf({ timeUs: 0, type: 'harness', what: 'no id', isInDefinition: true })] }],
+  ['workload', { harness: [{ what: 'it threw', kind: 'workload' }] }],
   ['fault', { evidence: [evidence('kill', { mistake: 'it threw' })] }],
-  [undefined, { harness: ['the proxy read no definition'] }],
+  [undefined, { harness: [{ what: 'the proxy read no definition' }] }],
 ])('the kind of a setup error follows from its source: %s', (kind, result) => {
   const { outcome, setupError } = judge(plan, workloads.register, left(result))
   expect([outcome, setupError?.kind]).toEqual(['harness', kind])
 })
 
 test('a run whose clients never began has no notes about its operations', () => {
-  const result = left({ history: [], evidence: [], harness: ['no start'], startError: new Error('the port is taken') })
+  const result = left({
+    history: [],
+    evidence: [],
+    harness: [{ what: 'no start' }],
+    startError: new Error('the port is taken'),
+  })
   expect(judge(plan, workloads.register, result, { lagMs: 440 }).notes).toEqual([])
 })
 

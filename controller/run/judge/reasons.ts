@@ -46,13 +46,14 @@ export function setupReason(kind: SetupError['kind'], message: string, cause = m
 }
 
 /** The failures of the tester or its setup that the session has seen, each once. */
-export function harnessReasons({ events, harness, startError, workloadErrors = [] }: NodeResult): Reason[] {
-  const inDefinition = events.flatMap((event) => (event.type === 'harness' && event.isInDefinition ? event.what : []))
-  return [...new Set(harness)].map((cause, place) => {
+export function harnessReasons({ harness, startError }: NodeResult): Reason[] {
+  return [...Map.groupBy(harness, ({ what }) => what)].flatMap(([cause, [first]], place) => {
+    const kind = first?.kind
     if (startError && place === 0)
       return setupReason(startError instanceof TrialError ? 'trial' : 'start', startError.message, cause)
-    if (inDefinition.includes(cause)) return setupReason('definition', cause)
-    return workloadErrors.includes(cause) ? setupReason('workload', cause) : reasonFor('harness', cause)
+    // The evidence of a fault has its mistake, which ranks higher.
+    if (kind === 'fault') return []
+    return kind ? setupReason(kind, cause) : reasonFor('harness', cause)
   })
 }
 
@@ -64,7 +65,7 @@ export function withStoreErrors(result: SessionResult, errors: readonly string[]
   if (errors.length === 0) return result
   const { harness, crashes } = result
   const deaths = crashes.map(({ node, how }) => `a node also exited unexpectedly (${node}: ${how})`)
-  return { ...result, harness: [...new Set([...harness, ...errors, ...deaths])], crashes: [] }
+  return { ...result, harness: [...harness, ...[...errors, ...deaths].map((what) => ({ what }))], crashes: [] }
 }
 
 /** Nodes that never came back. If commands had to bring them back, the commands may be wrong, and the system correct. */

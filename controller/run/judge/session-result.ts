@@ -36,9 +36,7 @@ export interface SessionResult {
   /** Nodes that died without being killed by a fault, and how they died. */
   readonly crashes: readonly Death[]
   /** Failures of the tester or its environment. */
-  readonly harness: readonly string[]
-  /** Those of `harness` that a client of the workload has thrown. Default: none. */
-  readonly workloadErrors?: readonly string[]
+  readonly harness: readonly HarnessError[]
   /** Why the system did not start. Absent if it did. */
   readonly startError?: Error
   readonly traffic?: Traffic
@@ -65,6 +63,16 @@ export interface SessionResult {
   readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
 }
 
+export interface HarnessError {
+  readonly what: string
+  /** Present if that part of the user's code has the mistake. */
+  readonly kind?: 'definition' | 'workload' | 'fault' | undefined
+}
+
+export function harnessErrorOf({ isInDefinition, what }: Extract<SystemEvent, { type: 'harness' }>): HarnessError {
+  return isInDefinition ? { what, kind: 'definition' } : { what }
+}
+
 export interface Shortened {
   readonly reason: string
   readonly timeUs: number
@@ -76,7 +84,7 @@ export interface Shortened {
 /** The part of a result that is about the nodes. It needs no plan or history, so the probe has it too. */
 export type NodeResult = Pick<
   SessionResult,
-  'events' | 'evidence' | 'crashes' | 'harness' | 'startError' | 'workloadErrors' | 'writeError'
+  'events' | 'evidence' | 'crashes' | 'harness' | 'startError' | 'writeError'
 >
 
 /** The audit of messages has proven a violation. */

@@ -1,4 +1,5 @@
 /** What the probe observes on a healthy cluster, in the order of its steps. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DefinitionError } from '../../../cluster/base/definition-error.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
@@ -12,6 +13,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { type Baseline, hasTimedOut, measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
 import type { Parts } from '../../planning/inputs/parts.ts'
 import { nodeReasonsOf, type Objection } from '../judge/checks.ts'
+import { harnessErrorOf } from '../judge/session-result.ts'
 import { cutMs } from './experiments.ts'
 import { type Failover, measureFailover, type NoFailover } from './failover.ts'
 import { checkHealthy } from './healthy.ts'
@@ -113,7 +115,7 @@ export async function examine(
 
 function nodeFailures({ parts, system }: Cluster, events: readonly SystemEvent[]): Objection[] {
   const crashes = crashesIn(events, { mayExitIfRemoved: parts.system.isBlackBox })
-  const harness = events.flatMap((each) => (each.type === 'harness' ? each.what : []))
+  const harness = events.flatMap((each) => (each.type === 'harness' ? harnessErrorOf(each) : []))
   const writeError = system.writeError?.()
   return nodeReasonsOf({ events, crashes, harness, evidence: [], ...(writeError && { writeError }) })
 }
@@ -137,8 +139,7 @@ function claimsIn({ access }: System): Promise<LeaderClaim[]> {
 function startErrorOf(error: Error, system: System): StartError {
   const writeError = system.writeError?.()
   if (writeError) return { kind: 'mistake', seen: writeError.message }
-  if (error instanceof TrialError)
-    return { kind: 'refusal', seen: error.seen, guesses: error.message.slice(error.seen.length) }
+  if (error instanceof TrialError) return { kind: 'refusal', seen: error.seen, guesses: error.guesses }
   const kind = error instanceof CrashAtStart ? 'crash' : error instanceof DefinitionError ? 'mistake' : 'start'
   return { kind, seen: error.message }
 }

@@ -47,7 +47,7 @@ export interface PartsOptions extends SessionOptions, Startup {
   readonly onPlayed: () => void
   /** The events of the system so far, on the history's clock. */
   readonly events: readonly SystemEvent[]
-  readonly onMistake: (what: string) => void
+  readonly onMistake: (what: string, isInCode: boolean) => void
   readonly endMain: (reason: string) => void
 }
 

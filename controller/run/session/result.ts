@@ -12,7 +12,6 @@ import type { SessionOptions } from './state.ts'
 export interface Noted extends Pick<SessionResult, 'events' | 'nodes' | 'recovery' | 'harness' | 'isInterrupted'> {
   readonly leaders: LeaderTracker
   readonly isRecoveryUndecided: boolean
-  readonly workloadErrors: readonly string[]
   readonly startError: SessionResult['startError']
   readonly traffic: SessionResult['traffic']
   readonly openWaitMs: SessionResult['openWaitMs']
@@ -28,7 +27,7 @@ export function resultOf(
   parts: SessionParts | undefined,
   noted: Noted,
 ): SessionResult {
-  const { events, frozen, leaders, shortened, startError, traffic, workloadErrors } = noted
+  const { events, frozen, leaders, shortened, startError, traffic } = noted
   const { history, payloads, repeats } = parts?.clients ?? {}
   const { results: checked = [] } = parts?.livenessChecks ?? {}
   const onlyLeader = leaders.previous === undefined ? leaders.newest : undefined
@@ -49,7 +48,6 @@ export function resultOf(
     // The error of a failed start already describes its crashes.
     crashes: startError ? [] : crashesIn(events, { mayExitIfRemoved: kind.isBlackBox }),
     harness: noted.harness,
-    ...(workloadErrors.length > 0 && { workloadErrors }),
     ...(startError && { startError }),
     ...(writeError && { writeError }),
     ...(repeats?.repetitions && { repetitions: repeats.repetitions }),

@@ -127,7 +127,7 @@ test('a failure of the tester ends the run early as harness, and is ignored afte
   const result = run.end()
   run.session.fail('too late')
   expect(run.phases).toEqual(['start', 'main', 'over'])
-  expect(result.harness).toEqual(['the disk is full'])
+  expect(result.harness).toEqual([{ what: 'the disk is full' }])
   expect(judgeOf(run.plan, result)).toBe('harness')
 })
 
@@ -164,7 +164,11 @@ describe('a system that fails to start gives the outcome harness', () => {
     const run = began({ system: 'single-copy', faults: [] }, {}, { program })
     const result = run.end()
     expect(run.phases).toEqual(['start', 'over'])
-    expect(result).toMatchObject({ history: [], crashes: [], harness: ['the system did not start: the port is taken'] })
+    expect(result).toMatchObject({
+      history: [],
+      crashes: [],
+      harness: [{ what: 'the system did not start: the port is taken' }],
+    })
     expect(judgeOf(run.plan, result)).toBe('harness')
   })
 })
@@ -340,7 +344,7 @@ test('a failure that the system reports is part of the result, and ends the run 
   const run = began({ system: 'single-copy', durationMs: 60_000, faults: [] })
   run.until(() => run.session.phase === 'main')
   run.emit({ timeUs: 0, type: 'harness', what: 'the link proxies died: exit 1' })
-  expect(run.end().harness).toEqual(['the link proxies died: exit 1'])
+  expect(run.end().harness).toEqual([{ what: 'the link proxies died: exit 1' }])
   expect(run.clock.monotonicUs()).toBeLessThan(5_000_000)
 })
 

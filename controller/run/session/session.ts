@@ -18,6 +18,7 @@ import { withGuardedClients } from '../../../workloads/definition/guard.ts'
 import { atEveryNode } from '../../../workloads/generators/every-node.ts'
 import { fewOks } from '../judge/reasons.ts'
 import type { Alarm, SessionResult, Shortened } from '../judge/session-result.ts'
+import { type HarnessError, harnessErrorOf } from '../judge/session-result.ts'
 import { EventLog } from './event-log.ts'
 import type { FailFast } from './fail-fast.ts'
 import { FinalChecks } from './final-checks.ts'
@@ -48,15 +49,13 @@ export class Session {
   #shortened: SessionResult['shortened']
   #openWaitMs: number | undefined
   #startError: Error | undefined
-  #harness: string[] = []
-  readonly #workloadErrors: string[] = []
+  #harness: HarnessError[] = []
 
   constructor(options: SessionOptions) {
     const { system, clock } = options
     // Not synchronously, because a client calls the workload.
     const workload = withGuardedClients(options.parts.workload, (what) => {
-      this.#harness.push(what)
-      this.#workloadErrors.push(what)
+      this.#harness.push({ what, kind: 'workload' })
       clock.after(0, () => this.interrupt())
     })
     const plan = { ...options.plan, recoveryMs: recoveryMsOf(options.plan, options.kind) }
@@ -129,9 +128,9 @@ export class Session {
   }
 
   /** Ends the run because of a failure of the tester. */
-  fail(what: string): void {
+  fail(what: string, kind?: HarnessError['kind']): void {
     if (this.phase === 'over') return
-    this.#harness.push(what)
+    this.#harness.push({ what, kind })
     this.interrupt()
   }
 
@@ -223,7 +222,7 @@ export class Session {
       if (error instanceof CrashAtStart) return this.#finish([])
       if (error) {
         this.#startError = error
-        this.#harness = [`the system did not start: ${error.message}`]
+        this.#harness = [{ what: `the system did not start: ${error.message}` }]
         return this.#finish([])
       }
       const startMs = (clock.monotonicUs() - this.#state.startUs) / 1000
@@ -277,7 +276,7 @@ export class Session {
         if (event.type === 'invoke' && event.key !== undefined) this.#options.audit?.keyUsed(event.key)
         this.#failFast?.observe(event)
       },
-      onMistake: fail,
+      onMistake: (what, isInCode) => this.fail(what, isInCode ? 'fault' : undefined),
       onPlayed: () => this.#shortened ?? this.#endMainWithin(),
       endMain: (reason) => {
         this.#options.onStall?.()
@@ -345,7 +344,6 @@ export class Session {
       recovery: this.#checks?.recovery,
       isRecoveryUndecided: this.#checks?.isRecoveryUndecided === true,
       harness: this.#harness,
-      workloadErrors: this.#workloadErrors,
       startError: this.#startError,
       traffic: this.#traffic,
       isInterrupted: this.#state.isInterrupted,
@@ -365,7 +363,7 @@ export class Session {
     if (event.type === 'node-dead' && event.cause === 'runaway') return this.abort()
     this.#violations.observe(event)
     if (event.type !== 'harness') return
-    this.#harness.push(event.what)
+    this.#harness.push(harnessErrorOf(event))
     // Not synchronously, because this may have been called by a fault.
     this.#options.clock.after(0, () => this.interrupt())
   }

@@ -224,7 +224,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   })
   const conclude = (steps: number): SimulatedRun => {
     assert(result !== undefined, 'the simulation returned before the run had ended')
-    const ended = uncaught === undefined ? result : { ...result, harness: [...result.harness, uncaught] }
+    const ended = uncaught === undefined ? result : { ...result, harness: [...result.harness, { what: uncaught }] }
     const { startUs } = session
     const logs = simulation.logs?.(startUs ?? 0)
     const logLines = () => simulatedLines(logs, simulation.directory)

@@ -1,7 +1,7 @@
 /** Holds the chosen moment for all panels, and keeps it in the URL with the tab and the failure that are shown. */
 import { timeFragment } from '../../format/figures.ts'
 import type { PageData } from '../run/data.ts'
-import { decisiveMoment, type Moment, momentNamed, openingMoment } from '../run/moments.ts'
+import { decisiveMoment, focusedOn, type Moment, momentNamed, openingMoment } from '../run/moments.ts'
 import { currentFailure, focusPanel, offerInspector, reveal, shownPanel } from './tabs.ts'
 import { followRows, markRows } from './trail.ts'
 
@@ -22,23 +22,27 @@ const urlDelayMs = 150
 
 /**
  * Calls `draw` now, and again for each moment that a panel, a link or the URL chooses. `inspected` is the same moment,
- * except that a trail opens with its decisive row.
+ * except that a trail opens with its decisive row. `section` is the id of the failure that the panels mark.
  */
-export function followMoments(data: PageData, draw: (props: PanelProps, inspected: Moment) => void): void {
+export function followMoments(
+  whole: PageData,
+  draw: (props: PanelProps, inspected: Moment, section: string) => void,
+): void {
   let timer: ReturnType<typeof setTimeout> | undefined
   let moment: Chosen
   let chosen = ''
+  let [section, data] = ['outcome', whole]
   const redraw = (): void => {
     const inspected = (moment.isOpening && decisiveMoment(data, shownPanel())) || moment
-    draw({ data, moment, onChoose }, inspected)
+    draw({ data, moment, onChoose }, inspected, section)
     markRows(inspected.row ? data.rows.indexOf(inspected.row) : -1, timeFragment(inspected.timeUs))
   }
   const show = (fragment: string, panel?: string): void => {
     clearTimeout(timer)
+    if (section !== currentFailure()) [section, data] = [currentFailure(), focusedOn(whole, currentFailure())]
     const named = momentNamed(data, fragment)
-    const other = currentFailure() === 'outcome' ? undefined : decisiveMoment(data, currentFailure())
     chosen = named ? fragment : ''
-    moment = { ...(named ?? other ?? openingMoment(data)), panel }
+    moment = { ...(named ?? openingMoment(data)), panel }
     if (named) offerInspector()
     redraw()
     if (named?.row) document.querySelector('.trail [aria-current]')?.scrollIntoView({ block: 'nearest' })
@@ -71,11 +75,12 @@ export function followMoments(data: PageData, draw: (props: PanelProps, inspecte
     event.preventDefault()
     const { hash } = link
     const named = momentNamed(data, hash)
-    // A link to a section keeps the moment.
+    // A link to a section keeps the moment, unless it leads to another failure.
     if (named === undefined) {
       const id = hash === '#outcome' ? currentFailure() : hash.slice(1)
       reveal(id)
-      redraw()
+      if (section === currentFailure()) redraw()
+      else show('')
       focusPanel(id)
       return history.replaceState(null, '', address())
     }

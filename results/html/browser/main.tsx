@@ -27,12 +27,14 @@ async function start(): Promise<void> {
   const data = await unpackData(text)
   addEventListener('resize', fitPicture)
   followFocus(document.getElementById('inspector') ?? document.body)
-  followMoments(data, (props, inspected) => {
-    if (data.diagram) draw('diagram', <Messages {...props} diagram={data.diagram} />)
+  followMoments(data, (props, inspected, section) => {
+    const { diagram } = props.data
+    // With another key, a panel forgets the view that it had for the previous failure.
+    if (diagram) draw('diagram', <Messages key={section} {...props} diagram={diagram} />)
     draw('inspector', <Inspector {...props} moment={inspected} />)
     draw('moment', <Nodes {...props} />)
     draw('logs', <Logs {...props} />)
-    draw('explorer', <Explorer {...props} />)
+    draw('explorer', <Explorer key={section} {...props} />)
   })
   document.documentElement.dataset.drawn = 'yes'
 }

@@ -175,6 +175,7 @@ describe.skipIf(browserPath === undefined)(`the first screen${missing}`, { tags:
     expect(await page.innerText('.other-failure')).toMatch(
       /Repeat this run.*faultline shrink raft-kv\/node-crash\/boom/s,
     )
+    expect(await page.textContent('#moment-panel')).toContain('9.000 s, when n1 crashed')
     await page.evaluate("location.hash = 't=1&failure=failure-boom'")
     await page.click('.contents >> text=Faults')
     await page.waitForURL(/#t=1&tab=faults&failure=failure-boom$/)
@@ -184,5 +185,10 @@ describe.skipIf(browserPath === undefined)(`the first screen${missing}`, { tags:
     await page.click('.contents >> text=Outcome')
     await page.click('.other-failure .evidence > .note a')
     await page.waitForSelector('#outcome h1:has-text("Stale read")')
+    await reportReady(page)
+    expect(await page.textContent('#moment-panel')).not.toContain('when n1 crashed')
+    await page.click('#problems a')
+    expect(await page.locator('h1:visible').allTextContents()).toEqual(['Node crash: n1'])
+    expect(await page.textContent('#moment-panel')).toContain('9.000 s, when n1 crashed')
   })
 })

@@ -24,7 +24,7 @@ export function campaignLink(href: string, name: string): ReportLink {
 
 /** The name of the campaign to which a stored report links. */
 export function linkedCampaign(report: string): string | undefined {
-  const [, name] = /([^/"]+)\/index\.html">Campaign /.exec(navigation.exec(report)?.[0] ?? '') ?? []
+  const [, name] = /([^/"]+)\/index\.html"/.exec(navigation.exec(report)?.[0] ?? '') ?? []
   return name && unescapeUrl(name)
 }
 

@@ -1,12 +1,21 @@
 import { describe, expect, test } from 'vitest'
 import { headlineOf } from '../../headline/headline.ts'
 import { outcomeJson } from '../../headline/outcome-file.ts'
-import { illegalRun, stuckRun, validRun, withFailure, withMessages } from '../../store/examples.fixture.ts'
+import {
+  crashNamed,
+  failedWith,
+  illegalRun,
+  stuckRun,
+  validRun,
+  withFailure,
+  withMessages,
+} from '../../store/examples.fixture.ts'
 import type { LoadedRun } from '../../store/run.ts'
 import { reportText } from '../../text/run/text.ts'
 import { pageData } from './data.ts'
 import { drawRows } from './messages/message-drawing.ts'
 import { rowsOf } from './messages/message-rows.ts'
+import { focusedOn, openingMoment } from './moments.ts'
 import { reportHtml } from './page.ts'
 
 /** The page's text, without markup, style and script. */
@@ -218,3 +227,27 @@ function poisoned(run: LoadedRun, attack: string): LoadedRun {
   }
   return poison(run, '') as LoadedRun
 }
+
+test('each crash of a run has its own headline, picture and opening moment, and a link in the list', () => {
+  const base = withMessages(validRun({ ops: 400 }))
+  const crashes = [crashNamed('foo', 1_000_000), crashNamed('bar', 1_500_000, 'n3')]
+  const run = { ...base, outcome: failedWith(base.outcome, ...crashes) }
+  const sectionsOf = (id?: string) =>
+    reportHtml(run, '', { id }).match(/<section class="panel verdict.*?Repeat this run/gs)!
+  const factsOf = (section: string) => [/<h1>(.*?)</.exec(section)?.[1], ...new Set(section.match(/crashed \(\w+\)/g))]
+  const [foo, bar] = [
+    ['Node crash: n1', 'crashed (foo)'],
+    ['Node crash: n3', 'crashed (bar)'],
+  ]
+  expect(sectionsOf().map(factsOf)).toEqual([foo, bar])
+  expect(sectionsOf('bar').map(factsOf)).toEqual([bar, foo])
+  expect(sectionsOf()).toEqual([
+    expect.stringContaining('href="#failure-bar"'),
+    expect.stringContaining('id="failure-bar"'),
+  ])
+  const data = pageData(run, 2e7)
+  expect(['outcome', 'failure-bar'].map((section) => openingMoment(focusedOn(data, section)))).toMatchObject([
+    { timeUs: 1_000_000, what: 'n1 crashed' },
+    { timeUs: 1_500_000, what: 'n3 crashed' },
+  ])
+})

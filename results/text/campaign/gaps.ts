@@ -41,6 +41,12 @@ export function blindSpotGaps(rows: readonly BlindSpotRow[] = []): Gap[] {
 
 type Finder = (summary: CampaignSummary) => Gap | Gap[] | undefined
 
+const [noRules, fewRules, mostRules] = [
+  withPeers(noRuleChecked),
+  withPeers((summary) => rulesUnchecked(summary, (share) => share < 0.5)),
+  withPeers((summary) => rulesUnchecked(summary, (share) => share >= 0.5)),
+]
+
 const finders: readonly Finder[] = [
   noFaults,
   openWait,
@@ -50,8 +56,8 @@ const finders: readonly Finder[] = [
   dataRaces,
   sparedFiles,
   singleNode,
-  withPeers(noRuleChecked),
-  withPeers((summary) => rulesUnchecked(summary, (share) => share < 0.5)),
+  noRules,
+  fewRules,
   (summary) => missedFaults(summary, (row) => isBasic(row) && !isUnavailable(row)),
   unsupportedFaults,
   excludedFaults,
@@ -62,7 +68,7 @@ const finders: readonly Finder[] = [
   withPeers(noAudit),
   (summary) => missedFaults(summary, (row) => !isBasic(row) && !row.isLeftOut),
   withPeers((summary) => missedCoveragePoint(summary, 'snapshot-installed', 'snapshot transfer to a follower')),
-  withPeers((summary) => rulesUnchecked(summary, (share) => share >= 0.5)),
+  mostRules,
   keptNames,
   unsyncedLoad,
   unplayedScenarios,
@@ -71,16 +77,18 @@ const finders: readonly Finder[] = [
 ]
 
 /** Returns no gaps for a summary without coverage, as when no run has finished. */
-export function gapsOf(summary: CampaignSummary): Gap[] {
-  return summary.coverage === undefined ? [] : finders.flatMap((find) => find(summary) ?? [])
+export function gapsOf(summary: CampaignSummary, wanted = finders): Gap[] {
+  return summary.coverage === undefined ? [] : wanted.flatMap((find) => find(summary) ?? [])
 }
 
 /** Leaves out the gaps that would repeat `blindSpotGaps`, or the lines of `faultline test` about the tests that were not reached. */
 export function gapsBesideScreen(summary: CampaignSummary): Gap[] {
   const isTold = summary.blindSpots?.some(({ why }) => why !== undefined)
-  const ofRules = isTold ? (noRuleChecked(summary) ?? rulesUnchecked(summary, () => true)) : undefined
-  const repeated = [ofRules, ...unreachedTests(summary)].map((gap) => gap?.text)
-  return gapsOf(summary).filter(({ text }) => !repeated.includes(text))
+  const repeated: readonly Finder[] = [unreachedTests, ...(isTold ? [noRules, fewRules, mostRules] : [])]
+  return gapsOf(
+    summary,
+    finders.filter((find) => !repeated.includes(find)),
+  )
 }
 
 /** The rules that no run has checked. `undefined` unless the system uses Raft. */

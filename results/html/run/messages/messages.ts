@@ -1,14 +1,14 @@
 /** The data of the diagram of the messages between the nodes, and its legend. */
 import type { QuotedLine } from '../../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
-import { count, moment, plural } from '../../../format/figures.ts'
+import { count, plural } from '../../../format/figures.ts'
 import type { FailureMoment } from '../../../headline/moments.ts'
 import { cluesIn, failureIn, ruleBehind } from '../../../store/failure.ts'
 import { actorOf } from '../../../store/operations.ts'
 import type { Anomaly } from '../../../store/outcome.ts'
 import type { LoadedRun } from '../../../store/run.ts'
 import { nodeEvents, type State, withKnownTerms } from '../panels/lane-states.ts'
-import { type Diagram, type LaneState, type Mark, openingOf } from './message-rows.ts'
+import type { Diagram, LaneState, Mark } from './message-rows.ts'
 
 const eventsAtMost = 20_000
 
@@ -104,8 +104,7 @@ function opMarks(anomaly: Anomaly | undefined): Mark[] {
 }
 
 export function diagramHint(diagram: Diagram): string {
-  const opening = openingOf(diagram)
-  return `At ${moment(opening.timeUs)}, ${opening.text}.${diagram.quoted.length === 0 ? '' : ' The report quotes the numbered messages.'} Time runs down and is not to scale. An arrow ends in a cross if the message was lost, and in a ring if it was held up. A wide lane is a leader, a dashed one is down or paused, and a shaded one is cut off from the majority.${diagram.messages.some(({ term }) => term !== undefined) ? ' t3 is term 3, and 11/3 is index 11 of term 3.' : ''} ${storedText(diagram)}`
+  return `${diagram.quoted.length === 0 ? '' : 'The report quotes the numbered messages. '}Time runs down and is not to scale. An arrow ends in a cross if the message was lost, and in a ring if it was held up. A wide lane is a leader, a dashed one is down or paused, and a shaded one is cut off from the majority.${diagram.messages.some(({ term }) => term !== undefined) ? ' t3 is term 3, and 11/3 is index 11 of term 3.' : ''} ${storedText(diagram)}`
 }
 
 function storedText({ messages: { length }, total }: Diagram): string {
