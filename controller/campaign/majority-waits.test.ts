@@ -50,7 +50,7 @@ test('after one run has waited for a node that answers nothing, later ones can o
   const stuck = (kind: string, more: object = {}) => {
     const base = finished(run, 'stuck', 120)
     const failures = [{ signature: `kv/stuck/${kind}`, outcome: 'stuck', explains: [] }]
-    const outcome = { ...base.outcome, problems: [], recovery: { silent: { nodes: ['n2'], forMs: 9000, ...more } } }
+    const outcome = { ...base.outcome, failures: [], recovery: { silent: { nodes: ['n2'], forMs: 9000, ...more } } }
     return { ...base, outcome, run: { ...base.run, mode: 'real', failures } } as unknown as FinishedRun
   }
   waits.learn(finished(run, 'stuck', 120))

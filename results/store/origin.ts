@@ -172,8 +172,6 @@ export interface Loss {
   readonly elections: readonly Election[]
   /** The other faults that were active and took effect. */
   readonly faults: readonly NamedFault[]
-  /** The elections were recorded up to this much later than they happened. Default: 0. */
-  readonly lagUs?: number
 }
 
 /**
@@ -195,28 +193,16 @@ export interface Deaths {
   readonly areAll: boolean
   readonly timeUs: number
   readonly how: string
-  readonly isPowerCut: boolean
-  readonly isShutdown: boolean
-  /** Absent if the runtime does not count them. */
-  readonly lostBytes?: number
   readonly hadUnsyncedData: boolean
-  /** Present if a power cut undid changes of names, such as `rename of log.new`. */
-  readonly undoneNames?: readonly string[]
 }
 
 export type NearEvent = { readonly timeUs: number } & (
-  | { readonly type: 'started' | 'resumed' | 'elected' | 'paused' }
-  | { readonly type: 'cut'; readonly cut: Cut }
+  | { readonly type: 'started' | 'resumed' | 'elected' | 'paused' | 'cut' }
   | { readonly type: 'died'; readonly deaths: Deaths }
 )
 
 export interface NamedFault {
-  readonly id: string
   readonly fault: string
-  readonly target: string
-  readonly beganUs: number
-  /** Absent if it lasted until the end of the run. */
-  readonly endedUs?: number
   /** The evidence of a user's fault. Absent if that fault is unconfirmed, and for built-in faults. */
   readonly effect?: string
 }

@@ -37,31 +37,18 @@ export function quantile(sorted: readonly number[], q: number): number {
 
 /** Latency for each kind of op and outcome. Ops that never ended are not counted. */
 export function latencies(operations: readonly Matched[]): Latency[] {
-  const groups = new Map<string, { f: string; outcome: 'ok' | 'fail' | 'info'; values: number[] }>()
-  for (const operation of operations) {
-    const { invocation, completion } = operation
-    if (completion === undefined) continue
-    const [outcome, { f }] = [outcomeOf(operation), invocation]
-    const name = `${outcome} ${f}`
-    const group = groups.get(name) ?? { f, outcome, values: [] }
-    group.values.push(completion.timeUs - invocation.timeUs)
-    groups.set(name, group)
-  }
-  const order = { ok: 0, fail: 1, info: 2 }
-  return [...groups.values()]
-    .sort((a, b) => order[a.outcome] - order[b.outcome] || compare(a.f, b.f))
-    .map(({ f, outcome, values }) => {
+  const ended = operations.filter(({ completion }) => completion !== undefined)
+  return (['ok', 'fail', 'info'] as const).flatMap((outcome) => {
+    const own = ended.filter((operation) => outcomeOf(operation) === outcome)
+    // By code units, so that the order does not depend on the machine's locale.
+    const groups = [...Map.groupBy(own, ({ invocation }) => invocation.f)].sort(([a], [b]) => (a < b ? -1 : 1))
+    return groups.map(([f, same]) => {
+      const values = same.map(({ invocation, completion = invocation }) => completion.timeUs - invocation.timeUs)
       values.sort((a, b) => a - b)
-      return {
-        f,
-        outcome,
-        count: values.length,
-        p50Us: quantile(values, 0.5),
-        p90Us: quantile(values, 0.9),
-        p99Us: quantile(values, 0.99),
-        maxUs: quantile(values, 1),
-      }
+      const at = (q: number): number => quantile(values, q)
+      return { f, outcome, count: values.length, p50Us: at(0.5), p90Us: at(0.9), p99Us: at(0.99), maxUs: at(1) }
     })
+  })
 }
 
 /** The longest time in which the clients or a liveness check waited, and no request succeeded. */
@@ -195,9 +182,4 @@ function firstFrom(times: Float64Array, fromUs: number): number | undefined {
     else high = middle
   }
   return times[low]
-}
-
-/** Compares by code units, so that the order does not depend on the machine's locale. */
-function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0
 }

@@ -10,6 +10,7 @@ import { illegalRun } from '../../../results/store/examples.fixture.ts'
 import { ruleFailure } from '../../../results/store/failure.ts'
 import { stepAfter } from '../../commands/investigate/verify-advice.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { failedRecovery } from '../../run/judge/reasons.ts'
 import { hitsOf } from '../ledger/totals.ts'
 import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
 import { campaignOptions, changesOf } from './options.ts'
@@ -223,9 +224,9 @@ test('the rate of a partial fix decides the passes of the next one', async () =>
 
 test('another kind of stall gives no pass, even if it is a known issue', async () => {
   storeIssue('raft-kv/stuck/hung-node')
-  const problem = { type: 'recovery', outcome: 'stuck', name: 'hung node', cause: '', count: 1, timesUs: [] } as const
+  const failure = failedRecovery('hung node', { behind: [], boundMs: 1000, hung: { nodes: ['n1'], forMs: 1000 } }, [])
   const reproducer = { ...measured, finding: wantedNamed('raft-kv/stuck/no-leader') }
-  const { answer, text } = await verified(() => ({ ...stuck, counts, problems: [problem] }), { reproducer })
+  const { answer, text } = await verified(() => ({ ...stuck, counts, failures: [failure] }), { reproducer })
   expect([answer, text]).toEqual(['undecided', expect.stringContaining('hung-node may have hidden this failure')])
 })
 

@@ -122,6 +122,5 @@ function observedOf(
     hasCutSegments: Boolean(plan.world?.splitsSegments || plan.world?.mergesSegments),
     payloads: result.payloads,
     invariant: audited.invariant,
-    invariants: audited.invariants,
   }
 }

@@ -1,4 +1,4 @@
-/** Names the test that was in progress when a problem first showed. */
+/** Names the test that was in progress when a failure first showed. */
 import { strikeName } from '../../../nemesis/failpoints/names.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { BegunScenario, PlannedScenario } from '../../../nemesis/plan/scenario.ts'

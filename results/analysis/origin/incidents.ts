@@ -36,20 +36,13 @@ export function deathsIn({ dead, nodes }: Records, { fromUs, toUs }: Period): De
 type Death = Span<'node-dead'>
 
 function deathsOf(all: readonly [Death, ...Death[]], nodes: readonly NodeId[]): Deaths {
-  const [{ timeUs, how, cause, stop }] = all
-  const counted = all.flatMap(({ lostBytes }) => lostBytes ?? [])
-  const lostBytes = counted.reduce((sum, bytes) => sum + bytes, 0)
-  const undoneNames = [...new Set(all.flatMap((each) => each.undoneNames ?? []))]
+  const [{ timeUs, how }] = all
   return {
     nodes: all.map(({ node }) => node).sort(),
     areAll: all.length === nodes.length && nodes.length > 1,
     timeUs,
     how,
-    isPowerCut: cause === 'power-cut',
-    isShutdown: stop === 'exited',
-    ...(counted.length > 0 && { lostBytes }),
-    hadUnsyncedData: lostBytes > 0 || all.some(({ hadUnsyncedData }) => hadUnsyncedData),
-    ...(undoneNames.length > 0 && { undoneNames }),
+    hadUnsyncedData: all.some(({ hadUnsyncedData, lostBytes = 0 }) => hadUnsyncedData || lostBytes > 0),
   }
 }
 

@@ -142,9 +142,7 @@ function afterWrite({ node, timeUs: fromUs }: Response, records: Records): NearE
   for (const each of incidentsOf(node, records)) {
     const { type, timeUs } = each
     if (timeUs < fromUs || timeUs > Math.min(fromUs + nearUs, lastUs)) continue
-    const cut = type === 'cut' ? cutOff(records, node, timeUs) : undefined
-    if (cut !== undefined) return { type: 'cut', timeUs, cut }
-    if (type === 'paused') return { type, timeUs }
+    if (type === 'paused' || (type === 'cut' && cutOff(records, node, timeUs))) return { type, timeUs }
     if (type !== 'died') continue
     const together = deathsIn(records, { fromUs, toUs: lastUs }).find(({ nodes }) => nodes.includes(node))
     return { type, timeUs, deaths: together?.areAll ? together : each.deaths }
@@ -172,7 +170,7 @@ export function memberChange({ node, timeUs }: Pick<Response, 'node' | 'timeUs'>
 
 /** What happened between the last operation that had a value and the first one that lacked it. */
 export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, records: Records): Loss {
-  const { faults, lagUs, reigns } = records
+  const { faults, reigns } = records
   const late = lateElection(lacked, records)
   const [fromUs, toUs] = [had.callUs, lacked.timeUs]
   const deaths = deathsIn(records, { fromUs, toUs })
@@ -191,7 +189,6 @@ export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, recor
     outages: deaths.toSorted((a, b) => Number(b.hadUnsyncedData) - Number(a.hadUnsyncedData)),
     elections: electionsOf(reigns).filter((each) => each === late || (fromUs <= each.timeUs && each.timeUs <= toUs)),
     faults: active.filter((each) => !(isKiller(each) && hasKilled(each))).map(namedFault),
-    ...(lagUs > 0 && { lagUs }),
   }
 }
 
@@ -225,13 +222,6 @@ export function activeFault(response: Response, { faults }: Records): Fact | und
   return active && { type: 'fault', response, fault: namedFault(active), isOwn: false }
 }
 
-function namedFault({ planned, resolved, beganUs = 0, endedUs, effect, isOwn }: FaultEvidence): NamedFault {
-  return {
-    id: planned.id,
-    fault: planned.fault,
-    target: resolved?.text ?? planned.target.pick,
-    beganUs,
-    ...(endedUs !== undefined && { endedUs }),
-    ...(isOwn && effect !== undefined && { effect }),
-  }
+function namedFault({ planned, effect, isOwn }: FaultEvidence): NamedFault {
+  return { fault: planned.fault, ...(isOwn && effect !== undefined && { effect }) }
 }

@@ -1,6 +1,7 @@
 /** What a cause is derived from: the records of a run on one timeline, and the responses that show its failure. */
 
 import type { Matched } from 'porcupine-ts/formats'
+import type { Death } from '../../../cluster/interfaces/crashes.ts'
 import type { Stacks } from '../../../cluster/interfaces/stacks.ts'
 import type { BrokenInvariant, NodeStatus, QuotedLine } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
@@ -21,8 +22,10 @@ import { withoutFailed } from './values.ts'
 /** Only events within this time before or after a response are related to it. */
 export const nearUs = 1_000_000
 
-/** The fields of a problem that its cause depends on. */
+/** The fields of a failure that its cause depends on. */
 export interface Symptom extends Pick<Failure, 'type' | 'timesUs'> {
+  readonly death?: Pick<Death, 'node'>
+  readonly invariant?: BrokenInvariant
   readonly anomaly?: Pick<Anomaly, 'class' | 'core' | 'mentioned' | 'focus'>
 }
 
@@ -56,13 +59,11 @@ export interface RunRecords extends Inside {
   readonly hasCutSegments?: boolean
   /** Absent if the clients wrote numbers. */
   readonly payloads?: PayloadFacts | undefined
-  /** The first invariant that broke. */
+  /** The first invariant that broke. In `Records`, that of the failure takes its place. */
   readonly invariant?: BrokenInvariant | undefined
-  /** All of them, if several broke. */
-  readonly invariants?: readonly BrokenInvariant[] | undefined
 }
 
-export interface Records extends Omit<Symptom, 'anomaly'>, RunRecords, Timeline {
+export interface Records extends Pick<Symptom, 'type' | 'timesUs'>, RunRecords, Timeline {
   /** The class of the anomaly, the operations that its sentence mentions, and their responses. Empty for other failures. */
   readonly kind: string
   readonly example: readonly ShownOperation[]
@@ -78,7 +79,8 @@ export interface Records extends Omit<Symptom, 'anomaly'>, RunRecords, Timeline 
   readonly lagUs: number
 }
 
-export function recordsOf({ type, timesUs, anomaly }: Symptom, observed: RunRecords): Records {
+export function recordsOf(symptom: Symptom, observed: RunRecords): Records {
+  const { type, timesUs, anomaly, death, invariant = observed.invariant } = symptom
   const { events, faults, operations, reads } = observed
   const effective = events.filter((event) => !isIdleCut(event, faults))
   const timeline = timelineOf(effective, faults)
@@ -87,7 +89,9 @@ export function recordsOf({ type, timesUs, anomaly }: Symptom, observed: RunReco
   const responses = responsesOf(withoutFailed(example, operations), reads)
   const endsUs = type === 'recovery' ? [endOf(operations), events.at(-1)?.timeUs ?? 0] : timesUs.slice(0, 1)
   const lastUs = Math.max(...(anomaly ? responses.map(({ timeUs }) => timeUs) : endsUs))
-  const crashed = timeline.dead.find((each) => type === 'crash' && each.timeUs === lastUs && !each.wanted)?.node
+  // Several nodes may crash at one instant.
+  const deaths = timeline.dead.filter((each) => type === 'crash' && each.timeUs === lastUs && !each.wanted)
+  const crashed = (death ?? deaths[0])?.node
   const failure = {
     type,
     timesUs,
@@ -99,12 +103,11 @@ export function recordsOf({ type, timesUs, anomaly }: Symptom, observed: RunReco
     crashed,
     lastUs,
   }
-  return { ...observed, ...timeline, ...failure, lagUs: lagOf(events) }
+  return { ...observed, ...timeline, ...failure, invariant, lagUs: lagOf(events) }
 }
 
 /** The broken rule that is the failure, or else the first one if it came before the failure. */
-export function brokenBefore({ invariant, invariants = [], lastUs, type }: Records): BrokenInvariant | undefined {
-  if (type === 'rule') return [invariant ?? [], invariants].flat().find(({ timeUs }) => timeUs === lastUs)
+export function brokenBefore({ invariant, lastUs }: Records): BrokenInvariant | undefined {
   return invariant !== undefined && invariant.timeUs <= lastUs ? invariant : undefined
 }
 

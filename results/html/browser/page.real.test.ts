@@ -1,4 +1,5 @@
 /** Reports in Chromium: a simulated run from the command line, and generated runs with up to 100,000 ops. */
+
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -8,6 +9,8 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { timestamp } from '../../format/figures.ts'
 import { bigRun } from '../../store/big-run.fixture.ts'
+import { withFurther } from '../../store/examples.fixture.ts'
+import { ruleFailure } from '../../store/failure.ts'
 import { readRun } from '../../store/load.ts'
 import { migratedMessage } from '../../store/migrations/messages.ts'
 import { matchedOperations } from '../../store/operations.ts'
@@ -138,7 +141,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
         await row.press('Enter')
         await page.keyboard.press('Tab')
         const responseUs = Math.max(
-          ...readRun(dirname(file)).outcome!.anomaly!.core.map(({ returnUs = 0 }) => returnUs),
+          ...readRun(dirname(file)).outcome!.failures[0]!.anomaly!.core.map(({ returnUs = 0 }) => returnUs),
         )
         expect(await page.locator('#inspector:focus header').innerText()).toContain(timestamp(responseUs))
         await page.keyboard.press('Escape')
@@ -157,7 +160,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
     test('a broken rule opens with its entry marked in each log', async () => {
       const run = readRun(dirname(file))
       const invariant = { name: 'log-matching', node: 'n2', timeUs: 500_000, term: 1, index: 1, sentence: 'it broke' }
-      await open(written('rule.html', reportHtml({ ...run, outcome: { ...run.outcome!, invariant } })), '#moment-panel')
+      await open(written('rule.html', reportHtml(withFurther(run, ruleFailure(invariant)))), '#moment-panel')
       expect(await page.locator('.rule.is-chosen').innerText()).toBe('At 0.500 s, it broke.')
       expect(await page.locator('#moment .index.is-marked').innerText()).toBe('1')
       expect(await page.locator('#moment .raft .is-held.is-marked').count()).toBe(run.plan.system.nodes)

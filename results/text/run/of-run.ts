@@ -196,15 +196,9 @@ export function summaryOf(
     example: exampleWithOutput(headline),
     cause: subject ? summaryText(subject) : 'the run ended before its history was checked',
     ...(why && { why }),
-    ...(anomaly === undefined
-      ? {}
-      : {
-          anomaly: {
-            key: anomaly.key,
-            ...(anomaly.class === undefined ? {} : { class: anomaly.class }),
-            sentence: anomaly.sentence,
-          },
-        }),
+    ...(anomaly && {
+      anomaly: { key: anomaly.key, ...(anomaly.class && { class: anomaly.class }), sentence: anomaly.sentence },
+    }),
     ...(failures.length > 0 && { problems: failures.map((each) => listed(outcome, each)) }),
     ...(invariant === undefined ? {} : { invariant }),
     mode: environment.mode,
