@@ -107,7 +107,7 @@ describe.skipIf(browserPath === undefined)(`the first screen${missing}`, { tags:
     expect(await page.textContent('#gaps')).toContain(
       '2 of 3 tests in simulation were not reached: failed-compaction, long-log.',
     )
-    const [simulated, real] = await page.locator('details:has-text("The suite")').all()
+    const [simulated, real] = await page.locator('details:has(.tested):has-text("The suite")').all()
     expect(await simulated!.innerText()).toMatch(
       /^The suite in simulation: 151 passed, 2 not reached.*aim\s+failed-compaction\s+not reached\s+no node took a snapshot/is,
     )

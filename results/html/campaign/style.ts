@@ -26,15 +26,16 @@ time { white-space: nowrap } details { margin-top: 14px } summary { cursor: poin
 thead a { color: inherit } thead th { vertical-align: bottom } th, td { overflow-wrap: break-word }
 button { cursor: pointer; white-space: nowrap } .compare { margin: 0 0 8px; text-align: right }
 td:first-child { max-width: 340px }
-.run-list td:first-child { min-width: 250px; font: 12.5px/1.5 var(--mono); overflow-wrap: anywhere } .run-list td { padding-right: 10px }
-.run-list :is([data-name=system], [data-name=bug], [data-name=seed]) { min-width: 11ch; overflow-wrap: anywhere } .run-list td[data-name=seed] { font-size: 12px; min-width: 16ch } .run-list time { display: inline-block; min-width: 10ch; white-space: normal }
+.run-list td:first-child { width: 38%; max-width: none; font: 12.5px/1.5 var(--mono); overflow-wrap: anywhere } .run-list td > div { font: 14px/1.5 var(--sans) } .run-list td { padding-right: 10px }
+.run-list td[data-name=seed] { font-size: 12px; min-width: 12ch; overflow-wrap: anywhere } .run-list time { display: inline-block; min-width: 10ch; white-space: normal }
 td code { display: inline-block; font-size: 12.5px; overflow-wrap: anywhere }
+.tested [data-name=state] { white-space: nowrap } .tested td:first-child, .tested [data-name=why] { min-width: 22ch }
 .tone-quiet { --tone: var(--soft); --tone-ground: var(--ground) }
 .verdict h1 { margin: 10px 0 6px } h1, h2, h3, dd, .class { overflow-wrap: anywhere }
 .frames { margin: 8px 0; border: 1px solid var(--line); border-radius: 9px; overflow: hidden; font-size: 12px; line-height: 18px }
 .figures { display: flex; flex-wrap: wrap; gap: 2px 22px; margin: 6px 0 0; color: var(--soft) } .figures b { color: var(--ink) }
 .notice { margin: 10px 0 0; padding: 8px 14px; border-radius: 9px; background: var(--warn-ground); font-size: 14px; white-space: pre-wrap }
-.latest { border-left: 5px solid var(--tone, var(--soft)); padding: 14px 20px } .panel.latest h2 { margin: 0; font-size: 21px } .latest .badge { margin-right: 6px; vertical-align: middle }
+.latest { border-left: 5px solid var(--tone, var(--soft)); padding: 14px 20px } .panel.latest h2 { margin: 0; font-size: 21px } .latest .badge { margin-right: 6px; font-size: 14px; vertical-align: middle }
 .latest h2 a { color: inherit } .latest h2 a:not(:hover) { text-decoration: none } :is(.latest, .finding) > .note { margin: 4px 0 0 } .finding h2 small { color: var(--soft); font-size: 13.5px; font-weight: 400 }
 .finding { border-left: 5px solid var(--tone); padding: 14px 20px; margin-top: 12px }
 .finding header { display: flex; flex-wrap: wrap; align-items: center; gap: 4px 12px }
@@ -65,7 +66,7 @@ ${Array.from({ length: 101 }, (_none, percent) => `.share-${percent} { --share: 
 details.panel { padding-block: 12px; margin-top: 12px } details.panel > summary { color: var(--ink) }
 .spaced { margin: 18px 0 0 }
 .runs details { margin: 0 } .runs summary { color: var(--ink); font-weight: 400 } .runs th:last-child { width: 55% }
-@media (max-width: 1100px) { :is(.run-list, .campaign-list) .wide { ${rowsAsLists} } }
+@media (max-width: 1100px) { :is(.run-list, .campaign-list) .wide { ${rowsAsLists} } .run-list td:first-child { width: auto } }
 @media (max-width: 700px) {
   .panel:not(#figures, #plan) .wide:not(.trail *) { ${rowsAsLists} }
   .overview { font-size: 12.5px; line-height: 1.35 } .overview .panel { padding: 8px 12px } .overview h2 { font-size: 14.5px; margin-bottom: 4px } .gaps li { margin-bottom: 4px }

@@ -74,7 +74,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
     return page
   }
 
-  const names = (page: Page): Promise<string[]> => page.locator('td:first-child').allInnerTexts()
+  const names = (page: Page): Promise<string[]> => page.locator('td:first-child > a').allInnerTexts()
 
   test('runs are searched, filtered by outcome and sorted by clicks', async () => {
     const page = await open('')
@@ -149,6 +149,18 @@ describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
     for (const box of await page.getByRole('checkbox').all()) await box.press('Space')
     await page.getByText('Compare two').press('Enter')
     await page.waitForSelector('text=Two runs compared')
+  })
+
+  test('at 1280 px, the list has room for a long title, and breaks a path only at its slashes', async () => {
+    const { dir } = makeRun(root, { name: 'far', outcome: 'valid', system: 'documentation/example/raft.yaml' })
+    onTestFinished(() => rmSync(dir, { recursive: true }))
+    await withScript.page.setViewportSize({ width: 1280, height: 800 })
+    const page = await open('?q=far')
+    expect((await page.locator('td > div').boundingBox())?.width).toBeGreaterThan(350)
+    const linesOfParts = `[...document.querySelector('[data-name=system]').childNodes]
+      .filter((node) => node.data)
+      .map((node) => { const range = new Range(); range.selectNode(node); return range.getClientRects().length })`
+    expect(await page.evaluate(linesOfParts)).toEqual([1, 1, 1])
   })
 
   test('a running campaign reloads with its sections as the reader left them, and has Copy buttons', async () => {

@@ -100,22 +100,29 @@ function chips(all: readonly RunRow[], query: URLSearchParams, name: 'outcome' |
 }
 
 function table(root: string, rows: readonly RunRow[], query: URLSearchParams): Html {
-  const heads = ['name', 'outcome', ...Object.keys(columns)].map((sort) => {
+  const [byName, byOutcome, ...heads] = ['name', 'outcome', ...Object.keys(columns)].map((sort) => {
     const isDown = (query.get('sort') ?? 'started') === sort && query.get('way') !== 'up'
     return html`<a href="${changed(query, { sort, way: isDown ? 'up' : 'down' })}">${sort}</a>`
   })
   const lines = rows.map((row) => [
-    row.isRemoved ? `${row.name} (removed)` : runLink(row.name, query.size > 0 ? `?${query}` : '', row.name),
-    html`${badge(statusOf(root, row))} <div>${row.state === 'damaged' ? row.cause : (row.title ?? row.class)}</div>`,
+    [
+      row.isRemoved ? `${row.name} (removed)` : runLink(row.name, query.size > 0 ? `?${query}` : '', row.name),
+      html`<div>${badge(statusOf(root, row))} ${row.state === 'damaged' ? row.cause : (row.title ?? row.class)}</div>`,
+    ],
     ...Object.entries(columns).map(([name, textOf]) =>
-      name === 'started' ? html`<time>${textOf(row)}</time>` : textOf(row),
+      name === 'started' ? html`<time>${textOf(row)}</time>` : withBreaks(textOf(row)),
     ),
     row.isRemoved ? undefined : runLink(row.name, 'archive.tar.gz', 'download'),
     row.isRemoved
       ? undefined
       : html`<input type="checkbox" name="run" value="${row.name}" aria-label="compare ${row.name}">`,
   ])
-  return html`<form action="/compare" class="run-list"><p class="compare"><button>Compare two</button></p>${tableOf([...heads, '', ''], lines, ['', '', ...Object.keys(columns)])}</form>`
+  return html`<form action="/compare" class="run-list"><p class="compare"><button>Compare two</button></p>${tableOf([[byName, ' · ', byOutcome], ...heads, '', ''], lines, ['', ...Object.keys(columns)])}</form>`
+}
+
+/** A browser may break a path after each slash. */
+function withBreaks(text: string | undefined): Part {
+  return text?.split(/(?<=\/)/).map((part, at) => (at === 0 ? part : html`<wbr>${part}`))
 }
 
 function statusOf(root: string, { name, state, outcome }: RunRow): Status {
