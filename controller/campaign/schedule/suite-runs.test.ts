@@ -102,6 +102,7 @@ test('a failed run fails only the test that has exposed the failure, and the oth
   const first = suite.next()!
   suite.learn({ run: failedIn(first, { kind: 'scenario', name: 'handover' }) }, 'illegal')
   expect(statesOf(suite, 'handover', 'tie')).toEqual(['failed', 'not run'])
+  expect(rowOf(suite, 'tie')?.why).toMatch(/^another test of its run failed/)
   expect(play(suite, passedRun)).toMatchObject([[{ tests: [testTitle({ kind: 'scenario', name: 'tie' })] }]])
   expect([rowOf(suite, 'handover')?.run, rowOf(suite, 'tie')?.state]).toEqual([first.id, 'passed'])
 })

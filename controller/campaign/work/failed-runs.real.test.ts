@@ -35,6 +35,12 @@ test('a finding keeps its first play, or else its plan, if the simulation that s
   const whole = await failed.storedAsItIs(finding, { root, signal: new AbortController().signal })
   expect(listRuns(root)).toEqual([whole?.run])
 
+  // A search that finds nothing smaller does not store the run a second time.
+  const stored = { plan: finished.plan, repeat: undefined, simulated, dir: failed.dirOf(finished.run.id) }
+  const trials = { mode: 'sim', root, signal: new AbortController().signal, jobs: 1 } as const
+  const same = await simulatedExample(stored, soughtOf(finished.run.failures[0]!), { trials, forMs: 0 })
+  expect([same?.run, listRuns(root)]).toEqual([whole?.run, [whole?.run]])
+
   const local = new FailedRuns()
   local.add({ ...finished, simulated: simulated! })
   const once = await local.storedAsItIs(finding, { root, signal: stop.signal })
@@ -45,7 +51,6 @@ test('a finding keeps its first play, or else its plan, if the simulation that s
 
   // The time of a search ends before its best plan is played again.
   const limit = new AbortController()
-  const trials = { mode: 'sim', root, signal: new AbortController().signal, jobs: 1 } as const
   const search = { trials, forMs: 10_000, signal: limit.signal, onProgress: () => limit.abort() }
   const shrunk = await simulatedExample(
     { plan: finished.plan, repeat: undefined },

@@ -48,13 +48,14 @@ async function reproduce(finding: Finding, turn: Turn, search: ExampleSearch): P
 }
 
 async function fromSimulated(
-  { plan, run: { repeat }, failure, simulated }: FailedRun,
+  { plan, run: { id, repeat }, failure, simulated }: FailedRun,
   finding: Finding,
   turn: Turn,
   search: ExampleSearch,
 ): Promise<Example | undefined> {
   const { trials, leftMs } = turn
-  const example = await simulatedExample({ plan, repeat, simulated }, soughtFor(failure, finding, turn), {
+  const dir = turn.failedRuns.dirOf(id)
+  const example = await simulatedExample({ plan, repeat, simulated, dir }, soughtFor(failure, finding, turn), {
     ...search,
     // Real runs can regroup the simulated failures into a new finding, so this may be the real part.
     trials: { ...trials, mode: 'sim' },

@@ -49,6 +49,8 @@ export interface FailedPlan {
   readonly original?: Plan | undefined
   /** Its failed run, which spares a simulation. */
   readonly simulated?: SimulatedRun | undefined
+  /** The directory of that run, if it is stored. It is the reproducer unless the search finds another. */
+  readonly dir?: string | undefined
   /** The records of its stored run. They guide the search, so the plan is repeated only up to its failure. */
   readonly records?: FailedRun | undefined
 }
@@ -60,7 +62,7 @@ export interface FailedPlan {
  * even after the time is over. Only the signal of the trials, such as Ctrl-C, stores it unexplained.
  */
 export async function simulatedExample(
-  { plan, original, repeat, simulated, records }: FailedPlan,
+  { plan, original, repeat, simulated, dir: storedDir, records }: FailedPlan,
   sought: Sought,
   { signal, ...search }: ExampleSearch & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
@@ -86,7 +88,9 @@ export async function simulatedExample(
   const measured = { finding: sought.finding, mode: 'sim', plan: smallest, keepsSeed: false } as const
   const facts = factsOf(shrunk, storeMeasurement(trials.root, measured, shrunk.measured))
   const outcome = withFacts(run.outcome, facts)
-  const { dir } = storeSimulated(smallest, { ...run, outcome }, { root: trials.root, finding: sought.finding, ...own })
+  const place = { root: trials.root, finding: sought.finding, ...own }
+  const isStored = storedDir !== undefined && smallest === plan && !shrunk.hit
+  const dir = isStored ? storedDir : storeSimulated(smallest, { ...run, outcome }, place).dir
   for (const [file, { plan: tried }] of shrunk.kept ?? [])
     writeAtomically(dir, file, `${JSON.stringify(tried, undefined, 2)}\n`)
   if (smallest !== plan || original)
