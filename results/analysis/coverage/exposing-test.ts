@@ -20,11 +20,11 @@ export function exposingTest(
   const scenario = scenarios.list.find(({ id }) => id === ids.at(-1))
   if (scenario === undefined) return { kind: 'workload', name: workload.name }
   const earlierTests = new Set(ids).size - 1
-  return { ...nameOf(scenario), scenarioId: scenario.id, ...(earlierTests > 0 && { earlierTests }) }
+  return { ...testOf(scenario), scenarioId: scenario.id, ...(earlierTests > 0 && { earlierTests }) }
 }
 
 /** The suite tests most faults with the scenario `single`. */
-function nameOf({ aim, name, steps }: PlannedScenario): ExposingTest {
+export function testOf({ aim, name, steps }: PlannedScenario): ExposingTest {
   if (aim !== undefined) return { kind: 'scenario', name, aim }
   if (name === longRun.name) return longRun
   if (name === stableLeader.name) return stableLeader

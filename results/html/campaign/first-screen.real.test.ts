@@ -173,7 +173,7 @@ describe.skipIf(browserPath === undefined)(`the first screen${missing}`, { tags:
     await reportReady(page)
     expect(await page.locator('h1:visible').allTextContents()).toEqual(['Node crash: n1'])
     expect(await page.innerText('.other-failure')).toMatch(
-      /Repeat this run.*faultline shrink raft-kv\/node-crash\/boom/s,
+      /Repeat this run.*faultline shrink both --root \S+ --finding raft-kv\/node-crash\/boom/s,
     )
     expect(await page.textContent('#moment-panel')).toContain('9.000 s, when n1 crashed')
     await page.evaluate("location.hash = 't=1&failure=failure-boom'")

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { headlineOf } from '../../headline/headline.ts'
 import { outcomeJson } from '../../headline/outcome-file.ts'
@@ -107,6 +108,25 @@ test('the page of a failure gives the next step of `test`, before the command th
     /Edit the store, and run npx faultline test raft-kv --bug read-without-quorum --set sync=false .*Repeat this run/,
   )
   expect(pageOf(validRun())).not.toContain('Edit the store')
+})
+
+test.each([
+  ['results/runs', ''],
+  ['other/runs', ' --root other/runs'],
+  ['/elsewhere/runs', ' --root /elsewhere/runs'],
+])('the commands of a run in %s find it there', (root, flag) => {
+  const run = illegalRun()
+  const environment = { ...run.environment, setOptions: {} }
+  const text = textOf(reportHtml({ ...run, environment, dir: resolve(root, run.name) }, ''))
+  expect(text).toContain(`npx faultline test raft-kv --bug read-without-quorum${flag} Copy`)
+  expect(text).toContain(`npx faultline shrink ${run.name}${flag} searches`)
+})
+
+test('the table of faults names the test to which a fault belongs', () => {
+  const run = validRun()
+  const scenarios = { failoverMs: 1, calmMs: 1, list: [{ id: 's2', name: 'sleeper', steps: [] }] }
+  const evidence = [{ planned: { ...run.plan.faults[0]!, id: 's2.2' } }]
+  expect(textOf(reportHtml({ ...run, plan: { ...run.plan, scenarios }, evidence }, ''))).toContain('s2.2 in sleeper')
 })
 
 test('a passed run names the faults and scenarios that it left out, and a failed run does not', () => {

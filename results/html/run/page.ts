@@ -3,21 +3,26 @@
  * without JavaScript. The page's program draws the explorer and the inspector, and arranges all panels on one screen.
  */
 
+import { dirname, relative } from 'node:path'
 import { effectsText, noDataText } from '../../../nemesis/faults/node-faults.ts'
-import { type FaultEvidence, faultsOf } from '../../../nemesis/plan/plan.ts'
+import { scenarioOf } from '../../../nemesis/plan/fault-id.ts'
+import { type FaultEvidence, faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import { testOf } from '../../analysis/coverage/exposing-test.ts'
+import { testTitle } from '../../analysis/coverage/suite-rows.ts'
 import { editStep } from '../../findings/advice.ts'
-import { signatureOfFailure } from '../../findings/failures.ts'
+import { failuresOf, signatureOfFailure } from '../../findings/failures.ts'
+import { isSame } from '../../findings/relation.ts'
 import { systemOfRun } from '../../findings/rows.ts'
 import { labelOf } from '../../findings/signatures.ts'
 import { asSentence, count, duration, moment, outcomeWord, plural, shortened } from '../../format/figures.ts'
 import { type Html, html, trusted } from '../../format/html.ts'
-import { withWholeFlags } from '../../format/shell.ts'
+import { commandOn, quoted, withWholeFlags } from '../../format/shell.ts'
 import { failuresHeading, listedFailures, listedTitle, whenOf } from '../../headline/failure-list.ts'
 import { headlineOf } from '../../headline/headline.ts'
 import { explain } from '../../headline/why.ts'
 import { type Failure, failureIn } from '../../store/failure.ts'
 import { lookOf } from '../../store/outcome.ts'
-import { defaultRoot, endOfRun, installText, type LoadedRun } from '../../store/run.ts'
+import { endOfRun, installText, type LoadedRun } from '../../store/run.ts'
 import { type FaultRecovery, recoveries } from '../../store/statistics.ts'
 import { experimentsHeading, reproducerLines } from '../../text/run/experiments.ts'
 import { notesOf } from '../../text/run/notes.ts'
@@ -98,7 +103,7 @@ ${headlinePart(run, id)}
 <div class="evidence">
 ${evidenceOf(run, endUs, id)}
 ${experimentList(run)}${failureList(run, id)}${notCoveredList(run)}
-${commandsOf(run)}
+${commandsOf(run, id)}
 ${noteList(run)}
 ${facts}</div>
 </section>`
@@ -111,17 +116,34 @@ ${headlinePart(run, failure.id)}
 <div class="evidence">
 ${evidenceOf(run, endUs, failure.id)}
 <p class="note">The report of this run begins with <a href="">${headlineOf(run.outcome, firstId).title}</a>.</p>
-${commandsOf(run, signatureOfFailure(labelOf(run.plan), failure))}
+${commandsOf(run, failure.id)}
 </div>
 </section>`
 }
 
-/** A failure has the next step of `test`. `shrink` aims at the worst failure, unless it is given the name of another. */
-function commandsOf(run: LoadedRun, name = run.name): Html {
+/** A failure has the next step of `test`. */
+function commandsOf(run: LoadedRun, id: string | undefined): Html {
   const system = hasFailed(run) ? systemOfRun(run) : undefined
-  const step = system && editStep(system, defaultRoot)
+  const step = system && editStep(system, rootOf(run))
+  const shrink = hasFailed(run) && !run.plan.inline ? shrinkCommand(run, id) : undefined
   return html`${step && html`<h2>${step.purpose}</h2>${commandBox(step.command)}`}<h2>Repeat this run</h2>${commandBox(withWholeFlags(run.environment.repeat))}
-<p class="note">${installText(run.environment)}${hasFailed(run) && !run.plan.inline ? html` <code>npx faultline shrink ${name}</code> searches for a smaller reproducer.` : undefined}</p>`
+<p class="note">${installText(run.environment)}${shrink && html` <code>${shrink}</code> searches for a smaller reproducer.`}</p>`
+}
+
+/** `shrink` aims at the worst failure, unless it is given the name of another. It cannot aim at a symptom. */
+function shrinkCommand(run: LoadedRun, id: string | undefined): string | undefined {
+  const { name, outcome, plan } = run
+  const [command, failure] = [commandOn('shrink', name, rootOf(run)), failureIn(outcome, id)]
+  if (outcome === undefined || failure === undefined || failure === failureIn(outcome)) return command
+  const signature = signatureOfFailure(labelOf(plan), failure)
+  const isCause = failuresOf(labelOf(plan), outcome).some((each) => isSame(each, signature))
+  return isCause ? `${command} --finding ${quoted(signature)}` : undefined
+}
+
+/** The directory of all runs, as a command in the current directory takes it. */
+function rootOf({ dir }: LoadedRun): string {
+  const root = relative('.', dirname(dir)) || '.'
+  return root.startsWith('..') ? dirname(dir) : root
 }
 
 function headlinePart(run: LoadedRun, id: string | undefined): Html {
@@ -212,7 +234,7 @@ function faultsPanel({ plan, evidence, operations, outcome }: LoadedRun): Html {
 <h2>Faults</h2>
 ${[...kinds].map(([kind, own]) => {
   const effects = effectsText(own, (proven) => `${proven} took effect`)
-  const rows = own.map((one) => faultRow(one, served.get(one.planned.id)))
+  const rows = own.map((one) => faultRow(one, plan, served.get(one.planned.id)))
   const summary = html`<summary>${kind}: ${own.length}, of which ${effects}</summary>`
   const table = html`<div class="wide"><table><thead><tr><th>fault</th>${faultColumns.map((name) => html`<th>${name}</th>`)}</tr></thead><tbody>${rows}</tbody></table></div>`
   return html`<details${evidence.length <= fewFaults ? html` open` : undefined}>${summary}${table}</details>`
@@ -222,6 +244,7 @@ ${[...kinds].map(([kind, own]) => {
 
 function faultRow(
   { planned, beganUs, endedUs, resolved, effect, hasNoData, skipped, refuted, unconfirmed }: FaultEvidence,
+  { scenarios }: Plan,
   recovery?: FaultRecovery,
 ): Html {
   const unobserved = endedUs === undefined ? '? still active at the end' : '✕ no effect observed'
@@ -244,7 +267,9 @@ function faultRow(
     took,
     recovery === undefined ? '–' : next,
   ]
-  return html`<tr><th>${planned.id}</th>${cells.map((cell, at) => html`<td data-name="${faultColumns[at]}">${cell}</td>`)}</tr>`
+  const scenario = scenarioOf(scenarios?.list ?? [], planned.id)
+  const test = scenario && html` <span class="quiet">in ${testTitle(testOf(scenario))}</span>`
+  return html`<tr><th>${planned.id}${test}</th>${cells.map((cell, at) => html`<td data-name="${faultColumns[at]}">${cell}</td>`)}</tr>`
 }
 
 /** Figures, settings and files of the run. */
