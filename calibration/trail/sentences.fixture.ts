@@ -2,18 +2,23 @@
  * Compares the sentences of a failure with the records of its run. It reads the text, as a user does, so a right fact in
  * wrong words is a falsehood too. The rows of a trail have their own law.
  */
-import type { TapedMessage } from '../../cluster/interfaces/tape.ts'
+import type { DiskStep, TapedMessage } from '../../cluster/interfaces/tape.ts'
 import { simulatedLines } from '../../controller/run/judge/log-errors.ts'
 import type { SimulatedRun } from '../../controller/run/simulate/simulate-here.ts'
 import { RunWire } from '../../controller/run/wire.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
+import { moment } from '../../results/format/figures.ts'
+import { whenOf } from '../../results/headline/failure-list.ts'
 import { headlineOf } from '../../results/headline/headline.ts'
+import { shownAt } from '../../results/headline/moments.ts'
 import { trailLines } from '../../results/headline/trail.ts'
+import type { Failure } from '../../results/store/outcome.ts'
 import { Witness } from './witness.fixture.ts'
 
 export interface Recorded {
   readonly run: SimulatedRun
   readonly messages: readonly TapedMessage[]
+  readonly disk: readonly DiskStep[]
   /** Each moment of the run that has a record, with the nodes of that record. */
   readonly moments: readonly { readonly timeUs: number; readonly nodes: readonly unknown[] }[]
 }
@@ -33,21 +38,35 @@ export async function recorded(plan: Plan): Promise<Recorded> {
     ...messages.flatMap(({ from, received, sent, to }) =>
       [sent, received ?? sent].map(({ timeUs }) => ({ timeUs, nodes: [from, to] })),
     ),
+    ...run.evidence.flatMap(({ beganUs, endedUs, resolved }) =>
+      [beganUs, endedUs].flatMap((timeUs) => (timeUs === undefined ? [] : { timeUs, nodes: resolved?.nodes ?? [] })),
+    ),
     ...periods.flatMap(({ fromUs, toUs }) => [fromUs, toUs].map((timeUs) => ({ timeUs, nodes: [] }))),
   ]
-  return { run, messages, moments }
+  return { run, messages, disk, moments }
 }
 
-/** Of each failure of the run: the example, the cause, the clues, and the line about the events between the rows. */
-export function sentencesOf({ run: { outcome } }: Recorded): string[] {
-  const texts = outcome.failures.flatMap(({ id }) => {
-    const { cause, clues, example, trail } = headlineOf(outcome, id)
-    const between = trailLines(trail.filter(({ type }) => type === 'between'))
-    // The text after the time of an error is the store's own.
-    const own = clues.map(({ text }) => text.replace(/(?<= s( \([^)]*\))?): .*/, ''))
-    return [example, cause, ...own, ...between]
-  })
-  return [...new Set(texts.flatMap((text) => text.replace(/"(\\.|[^"])*"/g, '"…"').split(/(?<=\.) |; (?!also)/)))]
+/** Those of all failures of the run. */
+export function sentencesOf(seen: Recorded): string[] {
+  return [...new Set(seen.run.outcome.failures.flatMap((failure) => sentencesAbout(failure, seen)))]
+}
+
+/** The faults, the example, the cause, the clues, and the line about the events between the rows. */
+export function sentencesAbout(failure: Failure, { run }: Recorded): string[] {
+  const { cause, clues, example, faults, title, trail } = headlineOf(run.outcome, failure.id)
+  const between = trailLines(trail.filter(({ type }) => type === 'between'))
+  // The text after the time of an error is the store's own.
+  const own = clues.map(({ text }) => text.replace(/(?<= s( \([^)]*\))?): .*/, ''))
+  const parts = [example, cause, ...own, ...between].flatMap((text) =>
+    text.replace(/"(\\.|[^"])*"/g, '"…"').split(/(?<=\.) |; (?!also)/),
+  )
+  // The text after the target of a fault is that fault's own.
+  const ofFaults = faults.slice(1).map((line) => line.trim().replace(/; .*/, ''))
+  // The title, the list of failures and the picture must be about one crash.
+  const { timeUs, what } = shownAt(run, 0, failure.id)
+  const ofCrash =
+    failure.outcome === 'node-crash' ? [`${title} (${whenOf(failure)}). ${what} at ${moment(timeUs)}`] : []
+  return [...ofFaults, ...parts, ...ofCrash]
 }
 
 /** Returns the parts of the sentence that the records refute, and the number of parts that were compared. */
@@ -64,6 +83,7 @@ type Claim = readonly [pattern: string, isTrue: (parts: string[], seen: Recorded
 const node = String.raw`\b(n\d)\b`
 const nodes = String.raw`\b((?:n\d, )*n\d(?: and n\d)?)`
 const time = String.raw`(-?\d+\.\d{3})\b(?: s)?(?! s)( before the clients)?`
+const seconds = String.raw`(-?\d+\.\d{3})`
 const number = String.raw`(\d+(?:,\d{3})*)`
 /** Up to the next node, time or clause. */
 const words = String.raw`(?:(?!\bn\d\b|\d\.\d{3})[^,.:])*`
@@ -142,6 +162,59 @@ const claims: readonly Claim[] = [
           type === 'ok' && f !== 'read' && Number(from) + 0.001 < timeUs / 1e6 && timeUs / 1e6 < Number(to) - 0.001,
       ),
   ],
+  [
+    String.raw`^${seconds} (?:on|to ${seconds}) +([\w-]+): (.*)`,
+    ([from, to, fault, target = ''], { run }) =>
+      run.evidence.some(
+        ({ beganUs = Number.NaN, endedUs = Number.NaN, planned, resolved }) =>
+          planned.fault === fault &&
+          secondsOf(beganUs) === from &&
+          (to === undefined || secondsOf(endedUs) === to) &&
+          namesIn(target).every((name) => JSON.stringify(resolved).includes(name)),
+      ),
+  ],
+  [`^${seconds} +${node} `, ([at, name], seen) => eventsAt(name, at, seen).some(({ type }) => type === 'disk-hit')],
+  [
+    String.raw`at ${seconds} s, the \w+ of (.+) on ${node} (?:threw|failed with) (E[A-Z]+)`,
+    ([at, file, name, code], seen) =>
+      callsAt({ name, at, file }, seen).some((each) => each.type === 'error' && each.code === code),
+  ],
+  [
+    `at ${seconds} s, the write of (.+) on ${node} returned ${number} for ${number} byte`,
+    ([at, file, name, kept, asked], seen) =>
+      numberOf(kept) < numberOf(asked) &&
+      callsAt({ name, at, file }, seen).some((each) => each.type === 'write' && each.bytes.length === numberOf(kept)),
+  ],
+  [
+    `at ${seconds} s, ${node} (?:was killed|lost power)`,
+    ([at, name], seen) => eventsAt(name, at, seen).some((each) => each.type === 'node-dead' && each.wanted),
+  ],
+  [`${node} (?:exited|crashed) at ${seconds}`, ([name, at], seen) => hasExited(name, at, seen)],
+  [
+    `Next, at ${seconds} s, ${node} (accepted an append of|accepted a snapshot of|granted its vote to) ${node}`,
+    ([at, name, what = '', peer], { messages }) =>
+      messages.some(
+        ({ from, raft, sent, to }) =>
+          from === name &&
+          to === peer &&
+          secondsOf(sent.timeUs) === at &&
+          raft?.isYes !== false &&
+          (raft?.kind === 'vote-reply') === what.includes('vote'),
+      ),
+  ],
+  [
+    String.raw`Next, at ${seconds} s, ${node} acknowledged \S.* on (\S+) to a client`,
+    ([at, name, key], { run }) =>
+      run.history.some(
+        (each) =>
+          each.type === 'ok' && each.node === name && each.key === key && each.timeUs / 1e6 > Number(at) - 0.001,
+      ),
+  ],
+  [
+    String.raw`^Node crash: ${node} (?:with (\w+))?.* \((?:.* )?at ${seconds} s[^()]*\)\. ${node} crashed at ${seconds}`,
+    ([name = '', error = '', listed, pictured, at], { run }) =>
+      name === pictured && listed === at && run.logs?.[name]?.includes(error) === true,
+  ],
 ]
 
 const numberOf = (text = ''): number => Number(text.replaceAll(',', ''))
@@ -151,6 +224,21 @@ const secondsOf = (timeUs: number): string => (timeUs / 1e6).toFixed(3)
 function momentsAt([at, isBefore]: string[], { moments }: Recorded): Recorded['moments'] {
   const us = Number(at) * (isBefore ? -1e6 : 1e6)
   return moments.filter(({ timeUs }) => Math.abs(timeUs - us) <= 500.5)
+}
+
+function eventsAt(name: string | undefined, at: string | undefined, { run }: Recorded): SimulatedRun['events'] {
+  return run.events.filter((each) => 'node' in each && each.node === name && secondsOf(each.timeUs) === at)
+}
+
+function hasExited(name: string | undefined, at: string | undefined, seen: Recorded): boolean {
+  return eventsAt(name, at, seen).some((each) => each.type === 'node-dead' && !each.wanted)
+}
+
+function callsAt({ name, at, file }: Record<string, string | undefined>, { disk }: Recorded): DiskStep[] {
+  const path = file === 'its directory' ? '.' : file
+  return disk.filter(
+    (each) => each.node === name && secondsOf(each.at.timeUs) === at && 'path' in each && each.path === path,
+  )
 }
 
 function isKnownTerm(term: number, { messages, run }: Recorded): boolean {
