@@ -23,7 +23,8 @@ test('the bug is found, shrunk and fixed', async (context) => {
   const [{ faults }, { counts }] = [stored('latest/evidence'), stored('latest/outcome')]
   await shrink(user, `npx faultline shrink ${finding}`)
   const { size } = stored('findings').findings[0].example
-  expect(size.faults).toBeLessThan(faults.length)
+  // `test` has stored the failed test alone, which may need each of its faults.
+  expect(size.faults).toBeLessThanOrEqual(faults.length)
   expect(size.operations).toBeLessThan(counts.ok + counts.fail + counts.info)
   expect(await user.type(`npx faultline replay ${finding}`, 1)).toMatch(/^identical: .*\nillegal: Stale read/m)
   await fixStore(user)
