@@ -7,7 +7,6 @@
  *    `/tmp`, and the permissions and times of files. It uses no `ptrace`, so `strace` can attach to the same processes.
  */
 import { spawnSync } from 'node:child_process'
-import { closeSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { asBefore, newUser } from '../namespaces.ts'
@@ -31,6 +30,8 @@ export interface WatcherSetup {
   readonly port: MessagePort
   /** Gets the tester's end of the socket. */
   readonly socket: Int32Array
+  /** Set to 1 to make the thread close that end. A tester in a worker must not close a descriptor that it has not opened. */
+  readonly closing: Int32Array
 }
 
 export type Seen = Observation & { readonly node: string }
@@ -52,6 +53,7 @@ const flags = [
 const threadStartMs = 60_000
 
 export class Confinement {
+  readonly #closing = sharedInteger()
   readonly #enforcement: Enforcement
   readonly #port: MessagePort
   readonly #seen: Seen[] = []
@@ -61,7 +63,7 @@ export class Confinement {
   constructor(enforcement: Enforcement, events: { onSeen(): void; onError(error: unknown): void }) {
     this.#enforcement = enforcement
     const { port1, port2 } = new MessageChannel()
-    const workerData: WatcherSetup = { port: port2, socket: new Int32Array(new SharedArrayBuffer(4)) }
+    const workerData: WatcherSetup = { port: port2, socket: sharedInteger(), closing: this.#closing }
     const options = { workerData, transferList: [port2], env: compileCache(), execArgv: flags }
     new Worker(new URL('./watcher-thread.ts', import.meta.url), options).on('error', events.onError).unref()
     if (Atomics.wait(workerData.socket, 0, 0, threadStartMs) === 'timed-out')
@@ -100,8 +102,12 @@ export class Confinement {
 
   /** No command may start afterwards. */
   close(): void {
-    closeSync(this.#socket)
+    Atomics.store(this.#closing, 0, 1)
   }
+}
+
+function sharedInteger(): Int32Array {
+  return new Int32Array(new SharedArrayBuffer(4))
 }
 
 type Trial = { readonly enforcement: Enforcement } | { readonly problem: string }

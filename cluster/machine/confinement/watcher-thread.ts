@@ -8,7 +8,7 @@ import type { LaunchSettings, WatcherSetup } from './confinement.ts'
 import { decide } from './decide.ts'
 import { call, checked, messageOf, structOf } from './libc.ts'
 
-const { port, socket }: WatcherSetup = workerData
+const { closing, port, socket }: WatcherSetup = workerData
 const [receiveCall, sendResponse, isWaiting, setFlags] = [0xc050_2100, 0xc018_2101, 0x4008_2102, 0x4008_2104]
 const [unixFamily, packets, closeOnExec, receivedCloseOnExec, readable] = [1, 5, 0o2000000, 0x4000_0000, 1]
 /** The tester cannot exit while this thread is in a call. */
@@ -25,6 +25,7 @@ Atomics.store(socket, 0, ends.readInt32LE(4))
 Atomics.notify(socket, 0)
 
 while (open.size > 0) {
+  if (Atomics.exchange(closing, 0, 0) === 1) call('close', ends.readInt32LE(4))
   const entries = [...open]
   const polled = structOf(...entries.map(([fd]) => (BigInt(readable) << 32n) | BigInt(fd)))
   if (call('poll', polled, entries.length, pollMs) <= 0) continue

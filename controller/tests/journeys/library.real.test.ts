@@ -41,7 +41,9 @@ test('the example passes its tests and its type check', async (context) => {
 
 test('the example also runs in threads, and from the command line', { tags: ['long'] }, async (context) => {
   const user = await inCopyOfExample(context)
-  expect(await user.type('npm test -- --pool threads')).toMatch(/Tests +4 passed/)
+  const output = await user.type('npm test -- --pool threads')
+  expect(output).toMatch(/Tests +4 passed/)
+  expect(output).not.toContain('Warning: File descriptor')
   await user.type('npx faultline simulate --system ./warehouse.ts --runs 1 --first-seed v6-1 --time 5 --faults kill')
 })
 
