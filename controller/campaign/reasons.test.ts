@@ -65,9 +65,12 @@ test('the failed runs that are not stored are counted, and each has its command'
 })
 
 test('a campaign that does not search never says that it is shrinking', async () => {
-  // The first line of progress is printed at once.
+  // The first line of progress is printed at once. The timer of the next one could not be cleared, so it is not started.
   const { setTimeout: start } = globalThis
-  vi.stubGlobal('setTimeout', (show: () => void, ms: number) => (ms === 10_000 ? show() : start(show, ms)))
+  vi.stubGlobal('setTimeout', (show: () => void, ms: number) => {
+    if (ms === 10_000) return show()
+    return ms === 20_000 ? undefined : start(show, ms)
+  })
   onTestFinished(() => void vi.unstubAllGlobals())
   const { out } = await simulated({ system: 'stale-replica' }, 3, policies.simulate)
   expect(out).toMatch(/^preparing the reproducer of stale-replica/m)
