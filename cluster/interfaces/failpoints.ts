@@ -19,6 +19,18 @@ export interface Failpoint {
   readonly role: (typeof failpointRoles)[number]
 }
 
+/** The faults that can wait for a failpoint, and the calls that each can strike. */
+export const struckCalls = {
+  'disk:error': failpointCalls,
+  'disk:sync': ['sync'],
+  'disk:full': ['write'],
+  'disk:stall': ['read', 'write', 'truncate', 'sync', 'rename'],
+  'disk-step:kill': failpointCalls,
+  'disk-step:power': failpointCalls,
+} satisfies Record<string, readonly Failpoint['call'][]>
+
+export type FailpointFaultName = keyof typeof struckCalls
+
 /** A call on a file that a node has made or changed. */
 export interface StoreCall {
   readonly node: NodeId

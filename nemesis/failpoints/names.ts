@@ -1,18 +1,6 @@
 /** The names of the strikes at failpoints. Each is also the name of its test. */
-import { callText, type Failpoint, failpointCalls, roleText } from '../../cluster/interfaces/failpoints.ts'
+import { callText, type Failpoint, roleText } from '../../cluster/interfaces/failpoints.ts'
 import type { Target } from '../../cluster/interfaces/fault-target.ts'
-
-/** The faults that can wait for a failpoint, and the calls that each can strike. */
-export const struckCalls = {
-  'disk:error': failpointCalls,
-  'disk:sync': ['sync'],
-  'disk:full': ['write'],
-  'disk:stall': ['read', 'write', 'truncate', 'sync', 'rename'],
-  'disk-step:kill': failpointCalls,
-  'disk-step:power': failpointCalls,
-} satisfies Record<string, readonly Failpoint['call'][]>
-
-export type FailpointFaultName = keyof typeof struckCalls
 
 const verbs: Readonly<Record<string, string>> = { error: 'fails', sync: 'fails', full: 'is short', stall: 'stalls' }
 

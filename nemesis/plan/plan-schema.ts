@@ -13,11 +13,10 @@ import {
 } from '../../cluster/base/schema.ts'
 import { payloadLimit } from '../../cluster/definitions/schema.ts'
 import { aimedCalls } from '../../cluster/interfaces/disk.ts'
-import { failpointCalls, failpointRoles } from '../../cluster/interfaces/failpoints.ts'
+import { failpointCalls, failpointRoles, struckCalls } from '../../cluster/interfaces/failpoints.ts'
 import { directions, places } from '../../cluster/interfaces/fault-target.ts'
 import { holdExtents } from '../../cluster/interfaces/hold.ts'
 import { payloadKinds } from '../../cluster/interfaces/payloads.ts'
-import { struckCalls } from '../failpoints/names.ts'
 import { faultsOf, openSettings, type Plan, planVersion, type TriggerEvent } from './plan.ts'
 import { labelsOf, type PlannedScenario, type Step } from './scenario.ts'
 

@@ -8,7 +8,7 @@ import type { DefinedNode, SystemDefinition } from '../definition.ts'
 import { assignPorts, definedNodes, servingNodes } from '../nodes.ts'
 import { nativeWords } from './go/native.ts'
 import { type NodeCommand, startOf } from './node-start.ts'
-import { withoutVariables } from './project-paths.ts'
+import { withoutVariables } from './scripts/leading-variables.ts'
 
 /** Calls the functions that describe a node, and looks for the commands, packages and ports that it names. */
 export function checkCommands(

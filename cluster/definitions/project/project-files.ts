@@ -8,7 +8,7 @@ import { DefinitionError } from '../../base/definition-error.ts'
 import { makeDirectory } from '../../base/make-directory.ts'
 import type { SystemDefinition } from '../definition.ts'
 import { possiblePaths } from '../shell-text.ts'
-import { statsOf } from './files/list-files.ts'
+import { isFile } from './files/list-files.ts'
 import { nodeProgram } from './project-paths.ts'
 import { directoryWith } from './scripts/package-manager.ts'
 
@@ -81,10 +81,6 @@ export function linkProjectFiles(files: ReadonlyMap<string, string>, directory: 
     makeDirectory(dirname(path))
     if (lstatSync(path, { throwIfNoEntry: false }) === undefined) symlinkSync(source, path)
   }
-}
-
-export function isFile(path: string): boolean {
-  return statsOf(path)?.isFile() === true
 }
 
 /** Also splits the line of a shell. */

@@ -31,19 +31,6 @@ export function withPathsInOptions({ directory, env }: Invocation): Variables {
   return flags === undefined ? env : { ...env, NODE_OPTIONS: flags }
 }
 
-/** Moves the variables of a leading `env` out of the words. */
-export function withoutVariables(command: readonly string[]): {
-  words: readonly string[]
-  env: Record<string, string>
-} {
-  const [first = '', ...words] = command
-  const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(first) ?? []
-  const isWrapper = /^(env|cross-env|exec)$/.test(basename(first)) || (first === 'npx' && words[0] === 'cross-env')
-  if (name === undefined && !isWrapper) return { words: command, env: {} }
-  const rest = withoutVariables(words)
-  return { words: rest.words, env: { ...(name !== undefined && { [name]: value }), ...rest.env } }
-}
-
 /** The words after the script of a Node.js command, or after any other program. */
 export function argumentsOf(command: readonly string[]): string[] {
   return command.slice((nodeWordsIn(command)?.script ?? 0) + 1)

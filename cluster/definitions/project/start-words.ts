@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { describeValue } from '../../interfaces/user-code.ts'
 import { isInstalled } from '../check-definition.ts'
-import { withoutVariables } from './project-paths.ts'
+import { withoutVariables } from './scripts/leading-variables.ts'
 import { directoryWith } from './scripts/package-manager.ts'
 
 const launcher = /^(tsx|ts-node(-esm|-transpile-only)?)$/

@@ -1,8 +1,7 @@
 /** The ways in which the suite strikes a failpoint, and the plans that do it. */
 import { seededRandom } from '../../../cluster/base/random.ts'
-import type { Failpoint } from '../../../cluster/interfaces/failpoints.ts'
+import type { Failpoint, FailpointFaultName } from '../../../cluster/interfaces/failpoints.ts'
 import type { Sighting } from '../../../nemesis/failpoints/failpoints.ts'
-import type { FailpointFaultName } from '../../../nemesis/failpoints/names.ts'
 import { type Plan, withPlanning } from '../../../nemesis/plan/plan.ts'
 import type { Step } from '../../../nemesis/plan/scenario.ts'
 import { workloadFor } from '../inputs/parts.ts'

@@ -85,6 +85,10 @@ export function statsOf(path: string): Stats | undefined {
   }
 }
 
+export function isFile(path: string): boolean {
+  return statsOf(path)?.isFile() === true
+}
+
 export function entriesOf(directory: string): Dirent[] {
   try {
     return readdirSync(directory, { withFileTypes: true })

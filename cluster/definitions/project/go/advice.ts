@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { quote } from 'shlex'
 import { findProgram } from '../../programs.ts'
-import { isFile } from '../project-files.ts'
-import { withoutVariables } from '../project-paths.ts'
+import { isFile } from '../files/list-files.ts'
+import { withoutVariables } from '../scripts/leading-variables.ts'
 import { mainPackagesOf } from './sources.ts'
 
 /** A part of what `go version -m -json` prints. */

@@ -5,7 +5,7 @@
 import { basename, resolve } from 'node:path'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { realPathOf } from '../files/list-files.ts'
-import { withoutVariables } from '../project-paths.ts'
+import { withoutVariables } from '../scripts/leading-variables.ts'
 import type { Variables } from '../scripts/recorder.ts'
 
 /** What to build. It is the same for all nodes, unless their commands differ in it. */

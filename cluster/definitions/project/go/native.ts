@@ -5,16 +5,21 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { programFolder, remembered } from '../../../base/scratch.ts'
-import type { NodeCommand } from '../node-start.ts'
 import { failureText } from '../scripts/recorder.ts'
 import { linkGo } from './go-command.ts'
-import type { GoBuild } from './go-run.ts'
+import type { GoBuild, GoRun } from './go-run.ts'
 import { goSourcesOf } from './sources.ts'
 
 type Result = { readonly path: string } | { readonly problem: string }
 
 /** The words that start a real process. Those of `go run` are replaced by the built program. */
-export function nativeWords({ go, words }: NodeCommand): readonly string[] {
+export function nativeWords({
+  go,
+  words,
+}: {
+  readonly go?: GoRun
+  readonly words: readonly string[]
+}): readonly string[] {
   if (go === undefined) return words
   const variables = Object.entries(go.env).map(([name, value]) => `${name}=${value}`)
   return [...(variables.length > 0 ? ['env', ...variables] : []), nativeProgramOf(go.build), ...go.args]

@@ -4,7 +4,7 @@ import type { SourceLine } from '../../../interfaces/stacks.ts'
 import type { Waiting } from '../../../interfaces/waiting.ts'
 import type { GoProgram } from '../guest/process.ts'
 import type { Memory } from './linux/memory.ts'
-import { type Exports, type Module, wasm } from './wasm.ts'
+import { type Exports, type Module, wasm } from './linux/wasm.ts'
 
 type Frame = Waiting['frames'][number]
 type GoString = readonly [address: number, length: number]

@@ -12,8 +12,8 @@ import { type Imports, instanceOf } from './instances.ts'
 import { Kernel } from './linux/kernel.ts'
 import { Memory } from './linux/memory.ts'
 import { dieOfSignal, fillRandom, systemCall } from './linux/system-calls.ts'
+import type { Exports } from './linux/wasm.ts'
 import { Switches } from './switches.ts'
-import type { Exports } from './wasm.ts'
 
 /** An address in a program's memory that holds zeros. It stands for the arguments, which the program asks for later. */
 const zeros = 4096

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { setFlagsFromString } from 'node:v8'
-import { type Exports, type Module, wasm } from './wasm.ts'
+import { type Exports, type Module, wasm } from './linux/wasm.ts'
 
 /** The functions of each module that a program imports. */
 export type Imports = Readonly<Record<string, Readonly<Record<string, ((...given: number[]) => unknown) | undefined>>>>

@@ -1,5 +1,5 @@
 /** The memory of a Go program. Its numbers are little-endian, and its structures are those of Linux on amd64. */
-import type { Exports } from '../wasm.ts'
+import type { Exports } from './wasm.ts'
 
 export class Memory {
   /** Valid until the program grows its memory. */

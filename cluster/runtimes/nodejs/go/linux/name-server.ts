@@ -1,5 +1,5 @@
 /** What Go's own resolver asks for: three files, and a name server. Neither depends on the real machine. */
-import dnsPacket from 'dns-packet'
+import { dnsPacket } from '../../../../base/lazy-packages.ts'
 import { addressOf, hostnameOf } from '../../guest/dns.ts'
 import type { Process } from '../../guest/process.ts'
 import { refuse } from '../../guest/refusals.ts'
@@ -7,6 +7,8 @@ import { File } from '../../machine/files.ts'
 import type { Address } from '../../machine/listeners.ts'
 import { again, Channel, type Kernel } from './kernel.ts'
 
+/** Loaded before any run, during which the files are simulated. Only a simulating process imports this module. */
+const dns = dnsPacket()
 const dnsPort = 53
 const unknownName = 3
 
@@ -53,11 +55,11 @@ export class Datagrams extends Channel {
   write(bytes: Buffer): number {
     const { self } = this.#kernel
     if (this.remote?.port !== dnsPort) refuse(self, 'uses UDP')
-    const { id, questions = [] } = dnsPacket.decode(bytes)
+    const { id, questions = [] } = dns.decode(bytes)
     const asked = questions.filter(({ type }) => type === 'A')
     const answers = asked.map(({ name }) => ({ type: 'A', name, data: addressOf(self, name) }) as const)
-    const flags = dnsPacket.RECURSION_AVAILABLE | (answers.length === 0 ? unknownName : 0)
-    this.#responses.push(dnsPacket.encode({ type: 'response', id, flags, questions, answers }))
+    const flags = dns.RECURSION_AVAILABLE | (answers.length === 0 ? unknownName : 0)
+    this.#responses.push(dns.encode({ type: 'response', id, flags, questions, answers }))
     return bytes.length
   }
 

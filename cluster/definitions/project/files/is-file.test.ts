@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { expect, test } from 'vitest'
-import { projectWith } from './project.fixture.ts'
-import { isFile } from './project-files.ts'
+import { projectWith } from '../project.fixture.ts'
+import { isFile } from './list-files.ts'
 
 test('a file may vanish while `isFile` looks at it, as those below /proc do', async () => {
   const path = join(projectWith({}), 'file')
