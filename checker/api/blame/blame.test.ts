@@ -53,6 +53,16 @@ test('a refused delete that explains a read is the anomaly, and is shown', () =>
   })
 })
 
+test('each occurrence can become the example, without the earlier deletes of its core', () => {
+  const steps = 'delete; write 1; delete!; read; delete@b; write 1@b; delete@b!; read@b'
+  const [anomaly] = anomaliesOf(steps, 'cas-register', { refusals, listsOccurrences: true })
+  const examples = [anomaly, ...(anomaly?.occurrences ?? []).map((each) => each.diagnose())]
+  expect(examples.map((each) => [each?.kind, each?.shown.map(({ id }) => id)])).toEqual([
+    [failedWrite, [2, 4, 6]],
+    [failedWrite, [10, 12, 14]],
+  ])
+})
+
 test.each([
   ['a write of an earlier value', 'cas-register', 'write 1; write 2; write 1!; read 1', failedWrite, 4],
   ['a write of a new value', 'cas-register', 'write 1; write 2!; read 2', failedWrite, 2],

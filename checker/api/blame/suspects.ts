@@ -74,23 +74,33 @@ function asFailedWrite(
     return undefined
   const times = anomalies.flatMap((each) => each.times).sort((a, b) => a - b)
   if (first.kind === failedWrite) return { ...first, times }
+  const renamedAgain = (other: Anomaly): Anomaly => {
+    const own = suspicionAbout(other, suspecting)
+    return own === undefined || isPending(own.suspect) ? other : { ...renamed(other, own, suspecting), times }
+  }
+  const occurrences = anomalies
+    .flatMap((each) => each.occurrences ?? [])
+    .sort((a, b) => a.time - b.time)
+    .map((each) => ({ ...each, kind: failedWrite, diagnose: () => renamedAgain(each.diagnose()) }))
+  return { ...renamed(first, suspicion, suspecting), times, ...(first.occurrences && { occurrences }) }
+}
+
+/** The other operations of the core only prove that nothing else explains the response, so they are not shown. */
+function renamed(anomaly: Anomaly, suspicion: Suspicion, suspecting: Suspecting): Anomaly {
+  const { input, mentioned } = anomaly
   const { suspect, wrong } = suspicion
-  const { occurrences: _occurrences, ...example } = showing({ ...first, mentioned: [] }, [suspect, wrong])
+  const shown = isAbout(anomaly, suspicion) ? mentioned : []
   return {
-    ...example,
-    ...namedText(
-      failedWrite,
-      `${leadOf(first.input, suspicion)} Either ${choiceOf(first.input, suspect, suspecting)}.`,
-    ),
-    focus: first.input.wording?.showing(wrong, suspect) ?? { wrong, source: suspect },
+    ...showing({ ...anomaly, shown, mentioned: [] }, [suspect, wrong]),
+    ...namedText(failedWrite, `${leadOf(input, suspicion)} Either ${choiceOf(input, suspect, suspecting)}.`),
+    focus: input.wording?.showing(wrong, suspect) ?? { wrong, source: suspect },
     damage: undefined,
     time: timeOf([suspect, wrong]),
-    times,
   }
 }
 
 function withSuspect(anomaly: Anomaly, suspecting: Suspecting): Anomaly {
-  const { input, kind, text, description, focus, partition } = anomaly
+  const { input, kind, text, description, focus } = anomaly
   const reworded = (change: (sentences: string) => string) =>
     kind !== undefined && description !== undefined ? namedText(kind, change(description)) : { text: change(text) }
   if (kind === failedWrite) {
@@ -103,9 +113,7 @@ function withSuspect(anomaly: Anomaly, suspecting: Suspecting): Anomaly {
       focus: focus && { ...focus, source: writer },
     }
   }
-  const hypotheses = new Hypotheses(input.model, suspecting.deadline)
-  const { found } = suspicionsIn({ input, operations: partition.operations }, hypotheses, suspecting, lastOf(anomaly))
-  const suspicion = found.find((each) => isAbout(anomaly, each))
+  const suspicion = suspicionAbout(anomaly, suspecting)
   if (suspicion === undefined || suspicion.suspect.id === focus?.source?.id) return anomaly
   const { suspect, wrong } = suspicion
   const choice = isPending(suspect) ? '' : ` Then either ${choiceOf(input, suspect, suspecting)}.`
@@ -114,6 +122,13 @@ function withSuspect(anomaly: Anomaly, suspecting: Suspecting): Anomaly {
     ...reworded((sentences) => `${leadOf(input, suspicion)}${choice} If it did not: ${sentences}`),
     ...((kind === undefined || focus === undefined) && { focus: { wrong, source: suspect } }),
   }
+}
+
+function suspicionAbout(anomaly: Anomaly, suspecting: Suspecting): Suspicion | undefined {
+  const { input, partition } = anomaly
+  const hypotheses = new Hypotheses(input.model, suspecting.deadline)
+  const { found } = suspicionsIn({ input, operations: partition.operations }, hypotheses, suspecting, lastOf(anomaly))
+  return found.find((each) => isAbout(anomaly, each))
 }
 
 function suspicionsIn(
