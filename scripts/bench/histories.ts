@@ -3,7 +3,7 @@
  * call and its return, so a history is legal unless it is corrupted.
  */
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs'
-import { type HistoryEvent, writers } from 'porcupine-ts/formats'
+import { type HistoryEvent, type WriterName, writers } from 'porcupine-ts/formats'
 import type { Json } from '../../checker/base/data/json.ts'
 import { chances } from '../../checker/tests/chances.fixture.ts'
 
@@ -139,14 +139,27 @@ export function writeOperations(path: string, history: readonly Generated[]): vo
   closeSync(file)
 }
 
-/** Writes a history of registers in the format `faultline`. */
-export function writeEvents(path: string, history: readonly Generated[]): void {
+/** Writes a history of registers in a format of events. */
+export function writeEvents(path: string, history: readonly Generated[], format: WriterName = 'faultline'): void {
+  writeFileSync(path, writers[format]({ events: eventsOf(history), model: 'cas-register', initial: null, notes: [] }))
+}
+
+/** Writes a history of one register as Jepsen's `history.txt`, or with a prefix as its log. */
+export function writeLogLines(path: string, history: readonly Generated[], prefix = ''): void {
+  const lines = eventsOf(history).map(({ process, type, f, value = null, output }) => {
+    const { swapped, value: read }: { swapped?: boolean; value?: Json } = Object(output)
+    const edn = JSON.stringify(read ?? value).replaceAll('null', 'nil').replaceAll(',', ' ')
+    return `${prefix}${process}\t:${swapped === false ? 'fail' : type}\t:${f}\t${edn}\n`
+  })
+  writeFileSync(path, lines.join(''))
+}
+
+function eventsOf(history: readonly Generated[]): HistoryEvent[] {
   // Calls get even times and returns odd ones, so that operations that touch stay concurrent.
   const events = history.flatMap(({ process, input, output, call, return: end }): HistoryEvent[] => {
     const invocation = { index: 0, timeUs: 2 * call, process, type: 'invoke', ...input } as const
     const response = output === undefined ? ({ type: 'info' } as const) : ({ type: 'ok', output } as const)
     return [invocation, { ...invocation, timeUs: 2 * end + 1, ...response }]
   })
-  events.sort((a, b) => a.timeUs - b.timeUs)
-  writeFileSync(path, writers.faultline({ events, model: 'cas-register', initial: null, notes: [] }))
+  return events.sort((a, b) => a.timeUs - b.timeUs).map((event, index) => ({ ...event, index }))
 }

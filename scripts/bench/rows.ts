@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { writeMixedReport, writePlainReport } from './etcd-reports.ts'
-import { generate, type Shape, writeEvents, writeOperations } from './histories.ts'
+import { type Generated, generate, type Shape, writeEvents, writeLogLines, writeOperations } from './histories.ts'
 import { writeKafkaLog, writeLog } from './log-histories.ts'
 import { randomHistory } from './random-history.ts'
 import { appendTransactions, registerTransactions } from './transactions.ts'
@@ -79,6 +79,13 @@ export const rows: readonly Row[] = [
   ...records('short', 10_000),
   ...records('medium', 100_000),
   ...records('large', 1_000_000),
+  nested('medium', 100_000),
+  nested('large', 1_000_000),
+  ...(['faultline', 'jepsen', 'jepsen-json'] as const).map((format) =>
+    ofFormat(format, 100, (path, history) => writeEvents(path, history, format)),
+  ),
+  ofFormat('jepsen-text', 1, writeLogLines),
+  ofFormat('etcd-log', 1, (path, history) => writeLogLines(path, history, 'INFO  jepsen.util - ')),
   explained('explain-short', 100_000),
   explained('explain-long', 1_000_000),
   registersAt('strict-serializable', 'strict'),
@@ -150,6 +157,26 @@ function records(size: string, operations: number): readonly Row[] {
       return { ...command(path), peer: ['records', path] }
     },
   }))
+}
+
+/** Porcupine's own format, whose requests and responses are objects. */
+function nested(size: string, operations: number): Row {
+  return {
+    name: `${size}-porcupine`,
+    title: `${operations.toLocaleString('en-US')} operations on 100 keys, in Porcupine's format`,
+    prepare(path) {
+      writeOperations(path, generate({ object: 'register', operations, clients: 10, keys: 100 }))
+      return { ...command(path), peer: ['register', path] }
+    },
+  }
+}
+
+/** With the rows above and those of etcd's reports, each format has a row. */
+function ofFormat(format: string, keys: number, write: (path: string, history: readonly Generated[]) => void): Row {
+  const title = `100,000 operations on ${keys === 1 ? 'one key' : `${keys} keys`}, in the format ${format}`
+  return written(`format-${format}`, title, (path) =>
+    write(path, generate({ object: 'register', operations: 100_000, clients: 10, keys })),
+  )
 }
 
 function explained(name: string, operations: number): Row {
