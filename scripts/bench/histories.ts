@@ -148,7 +148,9 @@ export function writeEvents(path: string, history: readonly Generated[], format:
 export function writeLogLines(path: string, history: readonly Generated[], prefix = ''): void {
   const lines = eventsOf(history).map(({ process, type, f, value = null, output }) => {
     const { swapped, value: read }: { swapped?: boolean; value?: Json } = Object(output)
-    const edn = JSON.stringify(read ?? value).replaceAll('null', 'nil').replaceAll(',', ' ')
+    const edn = JSON.stringify(read ?? value)
+      .replaceAll('null', 'nil')
+      .replaceAll(',', ' ')
     return `${prefix}${process}\t:${swapped === false ? 'fail' : type}\t:${f}\t${edn}\n`
   })
   writeFileSync(path, lines.join(''))
