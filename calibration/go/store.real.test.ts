@@ -3,9 +3,10 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { hasGo } from '../../cluster/definitions/project/go/go.fixture.ts'
 import { checkedPlan } from '../../controller/planning/inputs/read-plan.ts'
-import { runSimulated } from '../../controller/run/simulate/simulate.ts'
+import { runSimulated, type SimulateOptions } from '../../controller/run/simulate/simulate.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { headlineOf } from '../../results/headline/headline.ts'
+import { cluesIn } from '../../results/store/failure.ts'
 
 const read = (file: string): string => readFileSync(join(import.meta.dirname, file), 'utf8')
 
@@ -42,6 +43,15 @@ test('the stall of a deadlock names both of its locks (needs go)', { tags: ['lon
   expect(clues).toContainEqual({ text: expect.stringMatching(/waited for `snapshotMu`.*InstallSnapshot/) })
 })
 
+test('a stale read has the stack of its handler (needs go)', { tags: ['long'], skip: !hasGo }, async () => {
+  const plan: Plan = JSON.parse(read('plans/old-reply-confirms-read.json'))
+  const outcome = await outcomeOf({ ...plan, seed: '1' }, 'old-reply-confirms-read', { takesStacks: true })
+  expect(cluesIn(outcome)?.sources[0]?.stack).toMatchObject([
+    { name: 'main.respond' },
+    { name: 'main.(*Node).serveOperation' },
+  ])
+})
+
 /** Returns the outcome of the first seed that fails. */
 async function comparePlan(bug: string, failure: string) {
   const plan: Plan = JSON.parse(read(`plans/${bug}.json`))
@@ -55,11 +65,11 @@ async function comparePlan(bug: string, failure: string) {
   return expect.unreachable(`${bug} has passed with ${mostSeeds} seeds`)
 }
 
-async function outcomeOf(plan: Plan, bug: string) {
+async function outcomeOf(plan: Plan, bug: string, options: SimulateOptions = {}) {
   const system = {
     ...plan.system,
     name: join(import.meta.dirname, 'kv.yaml'),
     options: { ...plan.system.options, bug },
   }
-  return (await runSimulated(checkedPlan({ ...plan, system }, { mode: 'sim' }))).outcome
+  return (await runSimulated(checkedPlan({ ...plan, system }, { mode: 'sim' }), options)).outcome
 }

@@ -50,6 +50,10 @@ test('a failure names its disk event, and says that its plan passes without the 
   const { outcome } = await simulateToStore(checkedPlan({ ...plan, system }, { mode: 'sim' }))
   const { clues, faults, trail } = headlineOf(outcome)
   expect(clues).toContainEqual({ text: 'The same plan passes without its disk faults (disk:sync).' })
+  expect(clues.slice(1, 3).map(({ text }) => text)).toEqual([
+    expect.stringMatching(/^Struck call in writeRecords .* the sync of log-\d+ on n\d failed with EIO\.$/),
+    expect.stringMatching(/^That error was caught in writeRecords .*\. Next, at .* n\d accepted an append of n\d\.$/),
+  ])
   expect(faults).toContainEqual(expect.stringContaining('gets EIO from the sync'))
   expect(
     trailLines(trail)

@@ -43,7 +43,7 @@ function placeOf(source: Source): Place {
   if (source.type === 'crash') return { role: 'crash', text: `${node} crashed in ${frames}`, stack }
   const [noun, to] = source.type === 'message' ? ['message', source.to] : ['response', `the ${operationName(source.f)}`]
   const event = `of ${node} to ${to} at ${moment(source.timeUs)}`
-  return source.isWrong
+  return source.type === 'response' && source.isHandler
     ? { role: 'handler', text: `Handler of the wrong response ${event}: ${frames}`, stack }
     : { role: 'sender', text: `The ${noun} ${event} was sent from ${frames}`, stack }
 }
@@ -59,9 +59,10 @@ function placesOfStrike(strike: Strike): Place[] {
   const result = `${start} the ${call === 'remove' ? 'removal' : call} of ${file === '.' ? 'its directory' : file} on ${node} ${resultText(strike, node)}`
   const sequel = next ? ` ${nextText(next, node)}` : exitUs === undefined ? '' : ` ${node} exited at ${moment(exitUs)}.`
   if (caught === undefined) return [{ role: 'struck-call', text: `${result}${sequel}`, stack }]
+  const error = strike.effect === 'short-write' ? 'The error from writing the rest' : 'That error'
   return [
     { role: 'struck-call', text: result, stack },
-    { role: 'catch', text: `That error was caught in ${sourceText(caught)}.${sequel}`, stack: [caught] },
+    { role: 'catch', text: `${error} was caught in ${sourceText(caught)}.${sequel}`, stack: [caught] },
   ]
 }
 

@@ -142,11 +142,10 @@ export type Source = {
   readonly node: string
   readonly timeUs: number
   readonly stack: Stack
-  /** It is a response, to a client or a forwarding node, that is wrong in itself and does not only reveal earlier damage. */
-  readonly isWrong?: true
 } & (
   | { readonly type: 'message'; readonly to: string }
-  | { readonly type: 'response'; readonly f: string }
+  /** `isHandler`: the response is wrong in itself, and its stack sends only this kind of response. */
+  | { readonly type: 'response'; readonly f: string; readonly isHandler?: true }
   | { readonly type: 'crash' }
 )
 
@@ -164,7 +163,7 @@ export interface FailedCall extends DiskHit, Omit<StruckCall, 'order'> {
   readonly exitUs?: number
 }
 
-/** A successful response to a client's write, or an accepting reply to a peer. */
+/** A successful response to a client's write, at the client's time, or an accepting reply to a peer. */
 export type Acknowledgement = { readonly timeUs: number } & (
   | { readonly type: 'operation'; readonly request: string; readonly key?: string }
   | { readonly type: 'append' | 'snapshot' | 'vote'; readonly peer: string }

@@ -6,15 +6,17 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
+import { codeLines } from '../../../results/headline/code.ts'
 import { outcomeJson } from '../../../results/headline/outcome-file.ts'
-import { placesOf } from '../../../results/headline/places.ts'
+import { headlinePlaces, placesOf } from '../../../results/headline/places.ts'
 import { trailLines } from '../../../results/headline/trail.ts'
 import { cluesIn } from '../../../results/store/failure.ts'
 import { readRun } from '../../../results/store/load.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { explain } from './explain.ts'
-import { printedCode } from './kept-code/excerpts.ts'
+import { keptCodeOf } from './kept-code/excerpts.ts'
+import { withNeedTests } from './need-tests.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 import { storeSimulated } from './store-simulated.ts'
 
@@ -103,7 +105,7 @@ test('the repetition of a failure takes the stack of the wrong response, and sta
   const repeated = await explain(plan, plain)
   expect(clues(plain)).toEqual([])
   expect(clues(repeated)[0]).toMatch(
-    /^The response of n\d to the \w+ was sent from reply \(store.mjs:11\) ← serve \(store.mjs:1[69]\)$/,
+    /response of n\d to the \w+\b.* reply \(store.mjs:11\) ← serve \(store.mjs:1[69]\)$/,
   )
   expect(trailLines(cluesIn(repeated.outcome)!.trail!).join('\n')).toMatch(
     /responds.*sent from reply store.mjs:11 ← serve store.mjs:1[69]/,
@@ -133,10 +135,11 @@ test.each(['tsx', 'a built bundle'])(
     const build = { bundle: true, minifyWhitespace: true, platform: 'node', sourcemap: true }
     esbuild.buildSync({ ...build, entryPoints: [join(dir, 'src/store.mts')], outfile: join(dir, 'dist/store.js') })
     const run = await withStacks(system)
-    expect(clues(run)[0]).toMatch(/ was sent from reply \(src\/store.mts:14\) ← serve \(src\/store.mts:(19|22)\)$/)
+    expect(clues(run)[0]).toMatch(/ reply \(src\/store.mts:14\) ← serve \(src\/store.mts:(19|22)\)$/)
     expect(run.messages?.[0]?.stack?.[0]).toMatchObject({ name: 'onWrite', line: 15 })
     const stored = storeSimulated(planFor(system), run, { root: join(dir, 'runs') })
-    expect(printedCode(stored.dir, cluesIn(run.outcome), true)[1]).toMatch(/> 14 │ function reply/)
+    const [place] = placesOf(cluesIn(run.outcome))
+    expect(codeLines(place!, keptCodeOf(readRun(stored.dir))!, 20).join('\n')).toMatch(/> 14 │ function reply/)
   },
 )
 
@@ -192,9 +195,58 @@ test.each([
   })
   const { origin } = run.outcome.failures!.find(({ type }) => type === 'crash')!
   expect(origin?.clues?.sources).toMatchObject([{ type: 'crash', stack: [{ line: 6 }] }])
+  expect(origin?.clues?.strikes).toMatchObject([
+    { type: 'death', crashPoint: 'before-write', stack: [{ line: 12 }, {}] },
+  ])
   expect(trailLines(origin!.clues!.trail!).join('\n')).toMatch(
     /n1 (truncates|creates) state.*store.mjs:12.*\n.*n1 dies.*\n.*reads state \(0 bytes\)/,
   )
+})
+
+/** The example store, in which the leader serves reads through its log. */
+function example(...edits: [from: string, to: string][]): string {
+  const dir = mkdtempSync(join(root, 'store-'))
+  cpSync(join(repository, 'docs/example'), dir, { recursive: true })
+  const code = readFileSync(join(dir, 'raft.mjs'), 'utf8').replace("command.f === 'read' &&", 'false &&')
+  writeFileSync(
+    join(dir, 'raft.mjs'),
+    edits.reduce((text, [from, to]) => text.replace(from, to), code),
+  )
+  return join(dir, 'raft.yaml')
+}
+
+const followerRead = "if (command.f === 'read') return respond(200, { value: data.get(command.key) })"
+
+test.each([
+  ['names the handler of a read at a follower', [], ['handler']],
+  [
+    'does not name a line that sends all responses',
+    [
+      [
+        'else serve(body, respond)',
+        'else respond(...(await new Promise((done) => serve(body, (...all) => done(all)))))',
+      ],
+    ],
+    [],
+  ],
+] as [string, [string, string][], string[]][])('a headline %s', async (_title, edits, roles) => {
+  const serve = 'function serve(command, respond) {'
+  const { outcome } = await withStacks(example([serve, `${serve} ${followerRead}`], ...edits), { durationMs: 2000 })
+  expect(placesOf(cluesIn(outcome))).toHaveLength(1)
+  expect(headlinePlaces(cluesIn(outcome)).map(({ role }) => role)).toEqual(roles)
+})
+
+test('a failure that does not need its disk fault names no struck call', async () => {
+  const head = "setInterval(() => { try { fs.appendFileSync('log', 'x') } catch {} }, 50)"
+  const respond = 'response.end(JSON.stringify(performance.now() > 5000 ? { value: -1 } : body))'
+  const code = store({ head, respond }).replace("peers.split(',')[0]", "''")
+  const plan = planFor(project({ 'store.mjs': code }), { faults: ['disk:error:n1'], nodes: 1, durationMs: 6000 })
+  const { outcome } = await runSimulated(plan, { takesStacks: true })
+  const [failure] = (await withNeedTests(plan, outcome, {})).failures
+  expect(cluesIn(outcome)?.strikes).toMatchObject([
+    { isThrown: true, caught: { line: 6 }, next: { type: 'operation' } },
+  ])
+  expect([failure?.diskNeed?.passesWithout, failure?.origin?.clues?.strikes]).toEqual([false, undefined])
 })
 
 const faultline = (cwd: string, words: string[], env = {}) =>

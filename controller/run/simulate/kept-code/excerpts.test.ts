@@ -43,7 +43,7 @@ function storedWith(frames: Stack, { text = numbered, hash = '', type = 'respons
   })
   const clues: Clues = {
     quoted: [],
-    sources: [{ type, f: 'read', node: 'n1', timeUs: 1, stack: frames, isWrong: true }],
+    sources: [{ type, f: 'read', node: 'n1', timeUs: 1, stack: frames, isHandler: true }],
   }
   stored.historyWriter({ workload: 'register', model: 'register' }).close()
   writeOutcome(

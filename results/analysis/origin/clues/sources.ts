@@ -1,11 +1,12 @@
 /**
- * Finds the places in the user's code for reports and the debugger. Each is the stack of one event of
- * the failure: the crash, the repeated message, the message that broke a rule, or the wrong response.
+ * Finds the places in the user's code for reports and the debugger. Each is the stack of one event of the failure: the
+ * crash, the repeated message, the message that broke a rule, or the wrong response.
  */
+import type { Stack } from '../../../../cluster/interfaces/stacks.ts'
 import type { NodeMessage } from '../../../../cluster/interfaces/system.ts'
 import { isKind, lostWrites } from '../../../store/anomaly-kinds.ts'
 import type { Source } from '../../../store/clues.ts'
-import { shownOperation } from '../../../store/operations.ts'
+import { outcomeOf, shownOperation } from '../../../store/operations.ts'
 import { type Fact, isAtWrongNode, type Response, requestViewOf } from '../../../store/origin.ts'
 import type { Trail } from '../../../store/trail.ts'
 import { brokenBefore, type Records, responsesOf } from '../../records/records.ts'
@@ -28,10 +29,7 @@ export function sourcesOf({ facts, seen, trail }: Explained, records: Records): 
   const looping = isLoop ? seen.messages.flatMap(ofMessage) : []
   const wrong = wrongResponseOf(facts, records)
   const rule = ofMessage(accusedMessage(records))
-  const isWrong = wrong !== undefined && isWrongInItself(wrong, { facts, trail }, records)
-  const response = wrong
-    ? ofResponse(wrong, trail, records).map((each) => ({ ...each, ...(isWrong && { isWrong }) }))
-    : []
+  const response = wrong ? ofResponse(wrong, { facts, trail }, records) : []
   return [crash, looping, ...(facts.some(isAtWrongNode) ? [response, rule] : [rule, response])].flat()
 }
 
@@ -85,8 +83,8 @@ function accusedMessage(records: Records): NodeMessage | undefined {
 }
 
 /** The result of a request that was passed on comes from the reply to the forwarder. */
-function ofResponse(response: Response, trail: Trail, { stacks }: Records): Source[] {
-  const view = requestViewOf(response, trail)
+function ofResponse(response: Response, explained: Omit<Explained, 'seen'>, records: Records): Source[] {
+  const view = requestViewOf(response, explained.trail)
   if (view?.forwarder !== undefined) {
     const { node, forwarder: to, toUs: timeUs, rows } = view
     const row = rows.findLast((each) => each.type === 'sent' && each.peer === to && each.timeUs === timeUs)
@@ -94,6 +92,18 @@ function ofResponse(response: Response, trail: Trail, { stacks }: Records): Sour
     return [{ type: 'message', node, to, timeUs, stack: row.stack }]
   }
   const { f, node, timeUs } = response
-  const stack = stacks?.ofResponse(node, timeUs)
-  return stack ? [{ type: 'response', node, timeUs, f, stack }] : []
+  const stack = records.stacks?.ofResponse(node, timeUs)
+  if (stack === undefined) return []
+  const isHandler = isWrongInItself(response, explained, records) && !sendsOtherResults(stack, records)
+  return [{ type: 'response', node, timeUs, f, stack, ...(isHandler && { isHandler }) }]
+}
+
+/** In `respond(await handle(request))`, the handler has returned, and one stack sends reads, writes and refusals alike. */
+function sendsOtherResults(stack: Stack, { operations, reads, stacks }: Records): boolean {
+  const results = operations.flatMap((operation) =>
+    responsesOf([shownOperation(operation)], reads)
+      .filter(({ node, timeUs }) => stacks?.ofResponse(node, timeUs) === stack)
+      .map(({ isRead }) => (outcomeOf(operation) === 'fail' ? 'refusal' : isRead)),
+  )
+  return new Set(results).size > 1
 }

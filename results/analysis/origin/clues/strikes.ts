@@ -86,19 +86,20 @@ function nextAcknowledgement(
   const toPeers = messages.flatMap(({ from, isHeartbeat, raft, sent, to }) => {
     const request = repliedTo.get(raft?.kind)
     if (from !== node || !request || !raft?.isYes || isHeartbeat) return []
-    return { at: sent, what: { type: request, peer: to } }
+    return { at: sent, what: { type: request, peer: to, timeUs: sent.timeUs } }
   })
   const toClients = operations.flatMap((operation) => {
     const shown = shownOperation(operation)
     const [response] = outcomeOf(operation) === 'ok' && shown.node === node ? responsesOf([shown], reads) : []
     const exchange = response?.isRead === false && exchangeOf?.({ ...response, returnUs: response.timeUs })
-    if (!exchange) return []
+    if (!response || !exchange) return []
     const request = printable(describeRequest(operation.invocation), 60)
     const key = shown.key && printable(shown.key, 40)
-    return { at: exchange.responded, what: { type: 'operation' as const, request, ...(key && { key }) } }
+    const what = { type: 'operation' as const, timeUs: response.timeUs, request, ...(key && { key }) }
+    return { at: exchange.responded, what }
   })
   const [first] = [...toPeers, ...toClients].filter(({ at }) => isLater(at)).sort((a, b) => a.at.order - b.at.order)
-  return first && { ...first.what, timeUs: first.at.timeUs }
+  return first?.what
 }
 
 const repliedTo = new Map<string | undefined, 'append' | 'snapshot' | 'vote'>([
