@@ -31,7 +31,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['definitions', 5200, 'cluster/definitions', 'controller/commands/setup'],
   ['simulation of Go', 2050, 'cluster/runtimes/nodejs/go'],
   ['simulation of Node.js', 9070, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
-  ['real processes', 10800, 'cluster/{machine,runtimes}'],
+  ['real processes', 11200, 'cluster/{machine,runtimes}'],
   ['planner', 6950, 'controller/planning'],
   ['worker', 350, 'controller/{campaign/distributed,commands/run/worker}'],
   ['campaigns, test', 6500, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],

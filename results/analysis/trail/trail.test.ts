@@ -101,6 +101,16 @@ test.each<[string, TracedCall[], string]>([
   expect([names?.join(' '), atN2?.slice(2).join(' ')]).toEqual(['received written synced', cells])
 })
 
+test('without messages, the table still has the writes and syncs, and claims no receipt', () => {
+  const tape = () => ({ messages: [], isComplete: () => true, exchangeOf: () => undefined, traced: [written, sync] })
+  expect(trailLines(trailWith({}, { tape })).slice(2, 6)).toEqual([
+    '  n1  client    -        -',
+    '  n2  ?         0.003    0.005',
+    '  n3  ?         -        -',
+    expect.stringContaining('No messages between the nodes were recorded'),
+  ])
+})
+
 test('a response has the time of its client too, if that differs', () => {
   const lineAt = (returnUs: number) =>
     trailLines([{ type: 'lives', rows: [{ type: 'response', node: 'n2', timeUs: 7_554_400, returnUs }] }])[1]

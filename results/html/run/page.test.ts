@@ -147,6 +147,7 @@ test('a passed run names the faults and scenarios that it left out, and a failed
   expect(text).toMatch(/never began: weather, wipe .*no proven effect: clock .*never began: straggler /)
   expect(text).toContain(`Only these faults took effect: ${planned!.fault}.`)
   expect(reportText({ ...run, plan, evidence })).toContain('; the run ended before it got to wipe\n')
+  expect(reportText({ ...illegalRun(), plan, evidence })).not.toContain('before it got to')
   expect(textOf(reportHtml(illegalRun()))).not.toContain('Not covered')
 })
 

@@ -176,7 +176,7 @@ test('a fingerprint that was computed in another way is unknown', () => {
 test('the view of the disks of 0.10.0 keeps its rows', () => {
   const hit = { type: 'disk-hit', node: 'n1', timeUs: 1e6, effect: 'eio', call: 'sync', file: 'wal' }
   const clues = { quoted: [], sources: [], trail: [{ type: 'disk', rows: [hit] }] }
-  expect(trailLines(headlineOf(loaded({ outcome: 'stuck', clues })).trail)).toEqual([
+  expect(trailLines(headlineOf(loaded({ outcome: 'harness', clues })).trail)).toEqual([
     'What faults did to the nodes:',
     '  1.000  n1 gets EIO from the sync of wal',
   ])
