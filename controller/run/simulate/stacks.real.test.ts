@@ -238,7 +238,7 @@ test.each([
 
 test('a failure that does not need its disk fault names no struck call', async () => {
   const head = "setInterval(() => { try { fs.appendFileSync('log', 'x') } catch {} }, 50)"
-  const respond = 'response.end(JSON.stringify(performance.now() > 5000 ? { value: -1 } : body))'
+  const respond = 'response.end(JSON.stringify(body.value && performance.now() > 5000 ? { value: -1 } : body))'
   const code = store({ head, respond }).replace("peers.split(',')[0]", "''")
   const plan = planFor(project({ 'store.mjs': code }), { faults: ['disk:error:n1'], nodes: 1, durationMs: 6000 })
   const { outcome } = await runSimulated(plan, { takesStacks: true })

@@ -39,7 +39,7 @@ function kindOf(strike: Strike): string {
   return strike.type === 'death' ? strike.crashPoint : `${strike.effect} ${strike.call}`
 }
 
-/** First come the failed calls after which a node went on, then the calls that left a part of their work on the disk. */
+/** First come the failed calls after which a node went on, then those that left a part of their work on the disk. */
 function rankOf(strike: Strike): number {
   if (strike.type === 'disk-hit' && strike.next) return strike.effect === 'short-write' ? 0 : 1
   if (strike.type === 'death' || strike.effect === 'short-write') return 2
