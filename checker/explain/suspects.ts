@@ -41,7 +41,9 @@ export interface Suspected {
 
 const maxWrongResponses = 6
 /** Of each kind of suspect, only the latest ones before a wrong response are tried. */
-const maxCandidates = 24
+const [minCandidates, maxCandidates] = [2, 24]
+/** Each candidate takes a few checks of the partition, so a long one gets fewer of them. */
+const operationsPerKind = 100_000
 
 const unexplained: Suspicions = { found: [], isComplete: false }
 
@@ -113,11 +115,12 @@ function wrongResponses(
 function candidatesFor(wrong: Op, hypotheses: Hypotheses, { operations, failed }: Suspected): readonly Op[] {
   const refused = operations.filter((each) => isRefusal(hypotheses, each))
   const indeterminate = operations.filter((each) => isPending(each) && !isRead(hypotheses.model, each))
+  const count = Math.min(maxCandidates, Math.max(minCandidates, operationsPerKind / operations.length))
   return [failed, refused, indeterminate].flatMap((ofKind) =>
     ofKind
       .filter(({ call }) => call <= wrong.return)
       .sort((a, b) => b.call - a.call)
-      .slice(0, maxCandidates),
+      .slice(0, count),
   )
 }
 
