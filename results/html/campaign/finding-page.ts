@@ -58,10 +58,11 @@ function story(headline: Headline, report: string | undefined): Html {
 function facts(finding: ShownFinding, place: Place): Html {
   const { row } = finding
   const last = lastSeen(finding) ?? row
+  const others = otherTexts({ ...row, ...last })
   return definitions({
     ...standingFacts(finding, place),
     symptoms: symptomsText(last),
-    'other failures': otherTexts({ ...row, ...last }).join('\n'),
+    'other failures': others.length === 0 ? undefined : others.map((text) => html`<div>${text}</div>`),
     'in common': row.common,
     workloads: last.workloads.join(', '),
     'planted bugs': Object.keys(last.bugs).join(', '),

@@ -123,6 +123,12 @@ test('the bars of a campaign need no inline style, which the policy of `serve` b
   expect(page).not.toContain(' style="')
 })
 
+test('each other failure of a finding has its own line', () => {
+  const others = { 'x/illegal/one': { runs: 1, alone: 0 }, 'x/illegal/two': { runs: 2, alone: 0 } }
+  new SiteWriter({ dir, root }).write(summaryOf({ findings: [row(stale, { others })] }), [], 'ended')
+  expect(read(findingFile(stale))).toContain('<div>x/illegal/one in 1 run</div><div>x/illegal/two in 2 runs</div>')
+})
+
 test('the log of a crash is on the page of its finding, and not in the list', () => {
   const cause = 'n1 exited (at raft.js:3). The log of n1 ends with:\nout of range'
   new SiteWriter({ dir, root }).write(summaryOf({ findings: [migratedFindingRow(row(stale, { cause }))] }), [], 'ended')

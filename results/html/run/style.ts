@@ -38,7 +38,7 @@ html:not(.has-program) :is(.other-failure:not(:target), main:has(.other-failure:
 #problems { margin: 8px 0; padding-left: 22px; font-size: 14px } #problems li { margin: 6px 0; overflow-wrap: anywhere }
 .notes { margin: 12px 0 0; padding: 10px 16px 10px 32px; background: var(--warn-ground); border-radius: 9px; font-size: 14px }
 dl { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 4px 18px; font-size: 13.5px; margin: 8px 0 }
-dl div { display: contents }
+dl > div { display: contents }
 dt { color: var(--soft) }
 dd { margin: 0 }
 .flow { --time: 60px; --lanes: min(42%, var(--nodes) * 84px); border: 1px solid var(--line); border-radius: 9px; overflow: hidden; font-size: 12.5px; font-variant-numeric: tabular-nums }
