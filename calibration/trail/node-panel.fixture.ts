@@ -48,8 +48,7 @@ function claimsOf({ term, role, commit, log }: RaftState, records: NodeRecords):
       ),
     log:
       log?.value.runs.every(({ from, term, to }) => records.isNamed(from, term) && records.isNamed(to, term)) &&
-      // A leader only appends, so its log cannot end before an entry that it has sent in this term.
-      !(log.value.isEnded && records.before(log).some((each) => isOfTerm(each) && isLed(each) && endOf(each) > last)),
+      !(log.value.isEnded && records.before(log).some((each) => isMadeLater(each, log) && endOf(each) > last)),
   }
 }
 
@@ -58,6 +57,11 @@ function hasRole({ value }: Shown<string>, earlier: readonly TapedMessage[], own
   if (value === 'follower') return own !== undefined && isAccepting(own)
   if (value === 'pre-candidate') return own?.raft?.kind === 'pre-vote'
   return own?.raft?.kind === 'vote' && !earlier.some((each) => isLed(each) || isAccepting(each))
+}
+
+/** A node asks for the votes of a term before it leads that term. It may lose entries before it asks for those of a later one. */
+function isMadeLater(each: TapedMessage, { message }: Shown<unknown>): boolean {
+  return isLed(each) && (each.term ?? 0) >= (message.term ?? 0)
 }
 
 /** A reply is made after its request, so its term may really have fallen. A request with a lower term has only left late. */
