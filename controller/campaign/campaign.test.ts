@@ -111,7 +111,7 @@ test('a run whose outcome cannot be shown is refused as damaged', () => {
   const { dir } = makeRun(root, { name: 'numbered', outcome: 'illegal' })
   const { outcome } = readJudged(dir)
   const anomaly = { key: 5, class: 'duplicate id', sentence: 'Two clients got the id 5', core: [] }
-  writeFileSync(join(dir, files.outcome), JSON.stringify({ ...outcome, anomaly }))
+  writeFileSync(join(dir, files.outcome), JSON.stringify({ ...outcomeJson(outcome!), problems: [], anomaly }))
   expect(() => readJudged(dir)).toThrow(DamagedRunError)
 })
 

@@ -2,7 +2,8 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { freshRoot } from '../catalog/runs.fixture.ts'
-import { validRun } from '../store/examples.fixture.ts'
+import { writeOutcome } from '../headline/outcome-file.ts'
+import { crashNamed, failedWith, validRun } from '../store/examples.fixture.ts'
 import { files } from '../store/run.ts'
 import type { Example, Finding } from './finding.ts'
 import { withoutHits } from './findings.ts'
@@ -32,7 +33,8 @@ test.each<[string, Run, Run | undefined, boolean, string]>([
       const own = { ...environment, codeFingerprint, startedAt: `2027-01-0${day}T00:00:00.000Z` }
       const clues = { quoted: [], sources: [], ...(!lacksTrail && { trail: [] }) }
       mkdirSync(join(root, run))
-      writeFileSync(join(root, run, files.outcome), JSON.stringify({ ...outcome, clues }))
+      const crash = { ...crashNamed('boom', 1), origin: { kind: 'unknown', facts: [], clues } } as const
+      writeOutcome(join(root, run), failedWith(outcome, crash))
       writeFileSync(join(root, run, files.plan), JSON.stringify(plan))
       writeFileSync(join(root, run, files.environment), JSON.stringify(own))
     }

@@ -17,7 +17,8 @@ export function shownRunOf({ example, recent = [], sightings }: Finding, root: s
   const { codeFingerprint: code, startedAt } = own.environment
   const isLater = startedAt > other.environment.startedAt
   if (code !== undefined && code === other.environment.codeFingerprint) {
-    const [hasOwnTrail, hasOtherTrail] = [own, other].map(({ outcome }) => cluesIn(outcome)?.trail !== undefined)
+    const hasOwnTrail = cluesIn(own.outcome, example.failureId)?.trail !== undefined
+    const hasOtherTrail = cluesIn(other.outcome, newest.failureId)?.trail !== undefined
     if (hasOwnTrail !== hasOtherTrail) return hasOwnTrail ? example : newest
     return example.isShrunk || isLater ? example : newest
   }

@@ -165,7 +165,7 @@ test('the first page has the open findings of all campaigns, and folds the other
     { ...sighting, campaign: 'monday', status: 'new' },
     { ...sighting, campaign: 'tuesday', status: 'not seen', hits: 0, groups: {} },
   ] as const
-  const example = { mode: 'sim', cause: 'c1 read 1 again', run: 'one' } as const
+  const example = { mode: 'sim', cause: 'c1 read 1 again', run: 'one', failureId: 'stale-read' } as const
   const finding = { outcome: 'illegal', sightings, example } as const
   const issue = { name: '123', workloads: ['register'] }
   storeFindings(root, [
