@@ -19,7 +19,7 @@ import { longestPrefixBy } from '../explain/longest-prefix.ts'
 import { coreAround, coreOfWindow, longHistory, type Minimized, reduced, smallestCore } from '../explain/minimize.ts'
 import { type DeadEnd, deadEndText, type NameOf, operationText } from '../explain/stuck.ts'
 import { type Budget, defaultBudget, isIllegalByBruteForce } from '../explain/trial.ts'
-import { staleEvidence } from './blame/stale-read.ts'
+import { staleEvidence } from './blame-stale-read.ts'
 import type { CheckInput } from './check-input.ts'
 
 export interface Diagnosis<Op> extends Minimized<Op> {

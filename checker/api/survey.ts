@@ -24,8 +24,8 @@ import {
   type Occurrence,
   timeOf,
 } from './anomaly.ts'
-import { staleEvidence } from './blame/stale-read.ts'
-import type { IllegalKey } from './blame/suspects.ts'
+import { staleEvidence } from './blame-stale-read.ts'
+import type { IllegalKey } from './blame-suspects.ts'
 import type { Explaining } from './diagnose.ts'
 
 export interface Survey {

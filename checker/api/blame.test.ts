@@ -1,19 +1,14 @@
 /** Tests which operation an anomaly blames: by examples, and by properties against brute force. */
 import { expect, test } from 'vitest'
-import { caseCount } from '../../../scripts/case-count.ts'
-import type { Json } from '../../base/data/json.ts'
-import type { HistoryEvent } from '../../base/history/history.ts'
-import type { KvValue } from '../../base/history/kv-operations.ts'
-import { pairs } from '../../base/history/pairs.ts'
-import { isPending } from '../../base/operation.ts'
-import {
-  bruteForce,
-  type KvOperation,
-  plain,
-  randomHistory,
-} from '../../engines/register/register-histories.fixture.ts'
-import { chances } from '../../tests/chances.fixture.ts'
-import { type ExamineOptions, examine } from '../examine.ts'
+import { caseCount } from '../../scripts/case-count.ts'
+import type { Json } from '../base/data/json.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
+import type { KvValue } from '../base/history/kv-operations.ts'
+import { pairs } from '../base/history/pairs.ts'
+import { isPending } from '../base/operation.ts'
+import { bruteForce, type KvOperation, plain, randomHistory } from '../engines/register/register-histories.fixture.ts'
+import { chances } from '../tests/chances.fixture.ts'
+import { type ExamineOptions, examine } from './examine.ts'
 
 /** `write 1`, `read 1` or `cas [1,2]`, with `@key`. It ends in `!` if it failed, `?` if it timed out, and `~` if it did not match. */
 function eventsOf(steps: string): HistoryEvent[] {

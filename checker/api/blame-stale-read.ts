@@ -1,12 +1,12 @@
 /** Words a stale read that shows only at a later response. `explain/stale-read.ts` finds it. */
 
-import type { CoreExplanation } from '../../base/object-model.ts'
-import type { Operation } from '../../base/operation.ts'
-import { namedText } from '../../base/text/named.ts'
-import { type Hypotheses, isRead } from '../../explain/hypotheses.ts'
-import { staleReadAt } from '../../explain/stale-read.ts'
-import type { CheckInput } from '../check-input.ts'
-import { phrasesOf } from './phrases.ts'
+import type { CoreExplanation } from '../base/object-model.ts'
+import type { Operation } from '../base/operation.ts'
+import { namedText } from '../base/text/named.ts'
+import { type Hypotheses, isRead } from '../explain/hypotheses.ts'
+import { staleReadAt } from '../explain/stale-read.ts'
+import { phrasesOf } from './blame-phrases.ts'
+import type { CheckInput } from './check-input.ts'
 
 /** An explanation of an illegal partition, as far as it matters here. */
 export interface Blame<Op> {

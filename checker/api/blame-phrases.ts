@@ -1,10 +1,10 @@
 /** The phrases for an operation of any model, in the sentences that move the blame for an anomaly. */
 
-import type { HistoryEvent } from '../../base/history/history.ts'
-import type { Operation } from '../../base/operation.ts'
-import { timeFormatOf } from '../../explain/key-facts.ts'
-import { operationText } from '../../explain/stuck.ts'
-import type { CheckInput } from '../check-input.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
+import type { Operation } from '../base/operation.ts'
+import { timeFormatOf } from '../explain/key-facts.ts'
+import { operationText } from '../explain/stuck.ts'
+import type { CheckInput } from './check-input.ts'
 
 type Op = Operation<unknown, unknown>
 type Input = CheckInput<unknown, unknown, unknown, Op>

@@ -5,14 +5,14 @@
  * keeps its name, unless refused operations explain all wrong responses of the history. Then they are one anomaly.
  */
 
-import type { HistoryEvent } from '../../base/history/history.ts'
-import { byCall, isPending } from '../../base/operation.ts'
-import { namedText } from '../../base/text/named.ts'
-import type { Deadline } from '../../explain/deadline.ts'
-import { Hypotheses, isRead } from '../../explain/hypotheses.ts'
-import { type Suspicion, type Suspicions, suspicionsOf } from '../../explain/suspects.ts'
-import { type Anomaly, type AnyInput, type AnyOperation, timeOf } from '../anomaly.ts'
-import { eventsOf, phrasesOf } from './phrases.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
+import { byCall, isPending } from '../base/operation.ts'
+import { namedText } from '../base/text/named.ts'
+import type { Deadline } from '../explain/deadline.ts'
+import { Hypotheses, isRead } from '../explain/hypotheses.ts'
+import { type Suspicion, type Suspicions, suspicionsOf } from '../explain/suspects.ts'
+import { type Anomaly, type AnyInput, type AnyOperation, timeOf } from './anomaly.ts'
+import { eventsOf, phrasesOf } from './blame-phrases.ts'
 
 /** What the caller knows about the operations that failed. */
 export interface Refusals {
