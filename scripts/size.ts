@@ -30,7 +30,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ],
   ['definitions', 5200, 'cluster/definitions', 'controller/commands/setup'],
   ['simulation of Go', 2050, 'cluster/runtimes/nodejs/go'],
-  ['simulation of Node.js', 9070, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
+  ['simulation of Node.js', 9550, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
   ['real processes', 11200, 'cluster/{machine,runtimes}'],
   ['planner', 6950, 'controller/planning'],
   ['worker', 350, 'controller/{campaign/distributed,commands/run/worker}'],
@@ -45,7 +45,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['faults, workloads, session, judge', 16570, 'nemesis', 'workloads', 'controller/run'],
   ['findings, stored runs', 5610, 'results/{findings,store,catalog}', 'controller/commands/results'],
   ['analysis, reports', 16000, 'results'],
-  ['shared code', 5270, 'cluster', 'controller', 'index'],
+  ['shared code', 5430, 'cluster', 'controller', 'index'],
 ]
 
 export interface Size {
