@@ -1,5 +1,5 @@
 /** Counts what the runs of a finding have in common. */
-import { count } from '../format/figures.ts'
+import { count, countBy } from '../format/figures.ts'
 import { traits } from '../store/traits.ts'
 import { causeOf } from './causes.ts'
 import { kindsOf } from './failures.ts'
@@ -80,9 +80,4 @@ export function commonIn(runs: readonly Pick<CampaignRun, 'traits'>[]): string {
     .toSorted((a, b) => b.hits - a.hits)
   if (most === undefined || most.hits < 2 || most.hits * 2 < runs.length) return ''
   return `in ${count(most.hits)} of ${count(runs.length)} runs ${most.shown}`
-}
-
-function countBy(names: readonly string[]): Record<string, number> {
-  const groups = [...Map.groupBy(names, (name) => name)].map(([name, same]): [string, number] => [name, same.length])
-  return Object.fromEntries(groups.sort(([a], [b]) => (a < b ? -1 : 1)))
 }

@@ -1,10 +1,9 @@
 /** Resolves the names that commands and pages take, so that all of them get the same finding and the same run. */
-import { existsSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { nearest, UsageError } from '../../cluster/base/usage.ts'
 import { commandOn } from '../format/shell.ts'
-import { isRunName, listRuns, resolveRun } from '../store/load.ts'
-import { files, latest } from '../store/run.ts'
+import { isRun, isRunName, listRuns, resolveRun } from '../store/load.ts'
+import { latest } from '../store/run.ts'
 import { causeOf, findingNamed } from './causes.ts'
 import type { Finding, FindingName } from './finding.ts'
 import { statusOf } from './findings.ts'
@@ -172,8 +171,4 @@ function lacksOnlyRole(signature: string, finding: Finding): boolean {
 /** The name of a finding has a slash. A run opens even if the file of the findings is damaged. */
 function mayBeFinding(root: string, given: string): boolean {
   return given.includes('/') && !isRun(given) && !isRun(join(root, given))
-}
-
-function isRun(dir: string): boolean {
-  return existsSync(join(dir, files.plan))
 }

@@ -34,6 +34,11 @@ export function count(value: number): string {
   return String(value).replace(/\B(?=(\d{3})+$)/g, ',')
 }
 
+/** How often each name occurs, in the order of the names. */
+export function countBy(names: readonly string[]): Record<string, number> {
+  return Object.fromEntries([...Map.groupBy(names.toSorted(), String)].map(([name, { length }]) => [name, length]))
+}
+
 /** `21.5 %`. */
 export function share(part: number, whole: number): string {
   return `${digits((part / whole) * 100)} %`

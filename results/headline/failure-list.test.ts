@@ -4,7 +4,7 @@ import { reportHtml } from '../html/run/page.ts'
 import { failedWith, illegalRun, stuckRun, validRun } from '../store/examples.fixture.ts'
 import { anomalyFailure, occurrences, ruleFailure, withFaults } from '../store/failure.ts'
 import { runJunit, runMarkdown, summaryOf } from '../text/run/of-run.ts'
-import { reportText } from '../text/run/text.ts'
+import { reportText, textReportOf } from '../text/run/text.ts'
 import { failuresHeading, listedTitle } from './failure-list.ts'
 import { headlineOf } from './headline.ts'
 import { outcomeJson } from './outcome-file.ts'
@@ -26,7 +26,12 @@ test('the terminal, the page and the summaries list the same failures', () => {
     'at 4.000 s, after a fault had begun',
     'n1 and n2 both led term 2.',
   ]
-  for (const shown of [text, reportHtml(run, ''), runJunit(summary, run.outcome), runMarkdown(summary, text)])
+  for (const shown of [
+    text,
+    reportHtml(run, ''),
+    runJunit(summary, run.outcome),
+    runMarkdown(summary, textReportOf(run)),
+  ])
     expect(parts.filter((part) => !shown.includes(part))).toEqual([])
   expect(summary.problems).toMatchObject([
     { type: 'anomaly', name: 'stale read', count: 3, firstUs: 220_000, isAfterFault: false },

@@ -7,7 +7,7 @@ import type { FindingName } from '../findings/finding.ts'
 import { files } from '../store/run.ts'
 import { readRun, writeAtomically } from '../store/store.ts'
 import { runJunit, runMarkdown, summaryOf, writeSummaries } from '../text/run/of-run.ts'
-import { reportText, type TextReport, textReportOf } from '../text/run/text.ts'
+import { type TextReport, textReportOf } from '../text/run/text.ts'
 import { withLinksKept } from './run/links.ts'
 import { reportHtml } from './run/page.ts'
 
@@ -17,13 +17,13 @@ import { reportHtml } from './run/page.ts'
  */
 export function writeReport(dir: string, run = readRun(dir), finding?: FindingName): TextReport {
   const id = failureIdOf(finding, run)
-  const { text, paragraphs } = textReportOf(run, id)
+  const report = textReportOf(run, id)
   const summary = summaryOf(run)
-  const markdown = runMarkdown(summary, id === undefined ? text : reportText(run))
+  const markdown = runMarkdown(summary, id === undefined ? report : textReportOf(run))
   writeSummaries(dir, { json: summary, junit: runJunit(summary, run.outcome), markdown })
-  writeAtomically(dir, files.text, text)
+  writeAtomically(dir, files.text, report.text)
   const page = join(dir, files.page)
   const replaced = lstatSync(page, { throwIfNoEntry: false })?.isFile() ? readFileSync(page, 'utf8') : ''
   writeAtomically(dir, files.page, withLinksKept({ report: reportHtml(run, undefined, { id }), replaced }))
-  return { text, paragraphs }
+  return report
 }

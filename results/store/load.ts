@@ -169,9 +169,9 @@ export function isLatestCopied(root: string): boolean {
 function runDirectories(root: string): string[] {
   if (!existsSync(root)) return []
   return readdirSync(root, { withFileTypes: true })
-    .filter((entry) => entry.isDirectory() && existsSync(join(root, entry.name, files.plan)))
+    .filter((entry) => entry.isDirectory() && isRun(join(root, entry.name)))
     .map(({ name }) => name)
-    .sort(byTimeAndNumber)
+    .sort(naturalOrder.compare)
 }
 
 /** Whether a word is `latest`, or begins the name of a run. */
@@ -204,7 +204,7 @@ function noSuchRun(root: string, given: string, candidates: readonly string[]): 
   })
 }
 
-function isRun(path: string): boolean {
+export function isRun(path: string): boolean {
   return existsSync(join(path, files.plan))
 }
 
@@ -343,8 +343,4 @@ function rawFiles(dir: string): string[] {
 }
 
 /** Names begin with the start time. Runs of the same second end in `-2` … `-10`, which are compared as numbers. */
-function byTimeAndNumber(a: string, b: string): number {
-  return naturalOrder.compare(a, b)
-}
-
 const naturalOrder = new Intl.Collator('en', { numeric: true })

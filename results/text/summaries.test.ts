@@ -15,7 +15,7 @@ import { campaignJunit } from './campaign/campaign-junit.ts'
 import { campaignMarkdown } from './campaign/campaign-markdown.ts'
 import { campaignSummary } from './campaign/of-campaign.ts'
 import { runJunit, runMarkdown, summaryOf } from './run/of-run.ts'
-import { reportText } from './run/text.ts'
+import { textReportOf } from './run/text.ts'
 
 let dir = ''
 beforeEach(() => {
@@ -84,7 +84,7 @@ describe('the summaries of a run', () => {
     expect(summary.outcome).toBeUndefined()
     expect(summary.ops.ok).toBeGreaterThan(50)
     expect(runJunit(summary)).toContain('<failure type="no outcome"')
-    expect(runMarkdown(summary, reportText(interrupted))).toMatch(/^# … Unfinished run\n/)
+    expect(runMarkdown(summary, textReportOf(interrupted))).toMatch(/^# … Unfinished run\n/)
   })
 
   test('escape markup in keys, values and names', () => {
@@ -99,7 +99,7 @@ describe('the summaries of a run', () => {
     }
     const summary = summaryOf(marked)
     // Indented lines are code.
-    expect(runMarkdown(summary, reportText(marked)).replace(/^ {4}.*/gm, '')).not.toContain('<img')
+    expect(runMarkdown(summary, textReportOf(marked)).replace(/^ {4}.*/gm, '')).not.toContain('<img')
     expect(runJunit(summary)).not.toContain('<img')
   })
 })

@@ -1,7 +1,6 @@
 /** Counts the runs of a campaign in which the audit of messages did not check some rules. */
 import { plural } from '../../format/figures.ts'
 import type { AuditLimit } from '../../store/outcome.ts'
-import { escapeMarkdown, inlineCode } from '../formats/markdown.ts'
 
 /** Only a blind spot that lasted for whole runs has `why` and `advice`. */
 export interface BlindSpotRow extends Partial<AuditLimit> {
@@ -29,14 +28,6 @@ export class BlindSpotTally {
   rows(): BlindSpotRow[] {
     return [...this.#rows.values()].sort((a, b) => b.runs - a.runs || (a.note < b.note ? -1 : 1)).slice(0, maxRows)
   }
-}
-
-/** Keeps the suggested setting as code, so that it can be copied. */
-export function blindSpotMarkdown(line: string): string {
-  return line
-    .split(/`([^`]+)`/)
-    .map((part, at) => (at % 2 === 1 ? inlineCode(part) : escapeMarkdown(part)))
-    .join('')
 }
 
 export function blindSpotLines(rows: readonly BlindSpotRow[] = []): string[] {

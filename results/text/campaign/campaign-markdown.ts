@@ -27,7 +27,7 @@ import { outcomes } from '../../store/outcome.ts'
 import { campaignIndex, files } from '../../store/run.ts'
 import { defaultRoot } from '../../store/store.ts'
 import { escapeAroundCode, escapeMarkdown, linkTarget, table } from '../formats/markdown.ts'
-import { blindSpotLines, blindSpotMarkdown } from './blind-spots.ts'
+import { blindSpotLines } from './blind-spots.ts'
 import { caveatsOf } from './caveats.ts'
 import { missingText, scenarioHeads, scenarioRows, tableHeads, tableRows } from './coverage-table.ts'
 import { type FunctionSummary, functionsHeading, neverRanTexts } from './functions.ts'
@@ -66,7 +66,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
       : ['', escapeMarkdown(originText(summary)), '', pageLink(name, artifacts)]),
     ...(planned === finished ? [] : ['', `${plural(planned - finished, 'planned run')} without a result.`]),
     ...(missing === undefined ? [] : ['', `✕ ${escapeMarkdown(missing)}`]),
-    ...setupWarningLines(summary).flatMap((line) => ['', blindSpotMarkdown(line)]),
+    ...setupWarningLines(summary).flatMap((line) => ['', escapeAroundCode(line)]),
     ...(summary.lacksFailover ? ['', escapeAroundCode(noFailoverText)] : []),
     ...(canary === undefined ? [] : ['', `${canary.isCaught ? '✓' : '✕'} canary: ${escapeMarkdown(canary.text)}`]),
     ...(summary.mistake === undefined ? [] : ['', `✕ ${escapeMarkdown(summary.mistake)}`]),
@@ -102,7 +102,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...(tested.length === 0 ? [] : ['', ...table(tableHeads, tested)]),
     ...scenariosMarkdown(summary),
     ...(summary.functions ? functionsMarkdown(summary.functions) : []),
-    ...blindSpotLines(summary.blindSpots).flatMap((line) => ['', blindSpotMarkdown(line)]),
+    ...blindSpotLines(summary.blindSpots).flatMap((line) => ['', escapeAroundCode(line)]),
     ...(summary.hints
       ? [
           '',
@@ -129,7 +129,7 @@ function trailMarkdown(row: FindingRow, root: string): string[] {
 function overviewMarkdown(summary: CampaignSummary): string[] {
   const { amounts, comparison, faultsText, gaps, hasSurvived, subject } = overviewOf(summary)
   if (summary.coverage === undefined) return []
-  const items = gaps.slice(0, gapsAtMost).map(({ text, fix }) => `  - ${blindSpotMarkdown(`${text} ${fix}`)}`)
+  const items = gaps.slice(0, gapsAtMost).map(({ text, fix }) => `  - ${escapeAroundCode(`${text} ${fix}`)}`)
   return [
     '',
     `- **Tested:** ${escapeMarkdown(`${subject && `${subject}: `}${amounts.join(', and ')}`)}.`,
@@ -162,7 +162,7 @@ function nextCommands(findings: readonly FindingRow[], root: string, artifacts?:
     if (dir === undefined) return []
     const report = `# ${signature}: the report is ${join(root, basename(row.newestDir ?? dir), files.page)}`
     const steps = nextSteps(row, root).map(({ command }) => command)
-    return ['', report, ...(repeat === undefined ? [] : [repeat]), ...steps, issueCommand(signature, root)]
+    return ['', report, ...(repeat === undefined ? [] : [repeat]), ...steps, commandOn('issue', signature, root)]
   })
   if (commands.length === 0) return []
   const unpacked =
@@ -184,11 +184,6 @@ function nextCommands(findings: readonly FindingRow[], root: string, artifacts?:
 function closingMarkdown(row: FindingRow, root: string): string[] {
   const lines = nextSteps(row, root).flatMap(({ command, purpose }) => [`# ${purpose}`, visible(command)])
   return ['', `**${escapeMarkdown(findingTitle(row))}** is still open.`, '', '```sh', ...lines, '```']
-}
-
-/** Prints a finding of this directory of runs as the text of an issue. */
-export function issueCommand(signature: string, root: string): string {
-  return commandOn('issue', signature, root)
 }
 
 function hintCells(row: HintRow, artifacts?: string): string[] {

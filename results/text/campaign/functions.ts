@@ -34,12 +34,8 @@ export class FunctionTally {
   add(covered: readonly CoveredFile[]): void {
     this.#runs++
     for (const { file, compiled, lengths, functions } of covered) {
-      const merged: Merged = this.#files.get(file) ?? { lengths: new Map(), isEdited: false, functions: new Map() }
-      this.#files.set(file, merged)
-      for (const length of lengths) {
-        merged.isEdited ||= length !== (merged.lengths.get(compiled) ?? length)
-        merged.lengths.set(compiled, length)
-      }
+      const merged = this.#files.getOrInsert(file, { lengths: new Map(), isEdited: false, functions: new Map() })
+      for (const length of lengths) merged.isEdited ||= length !== merged.lengths.getOrInsert(compiled, length)
       for (const each of functions) {
         const key = `${each.line}:${each.column} ${each.name}`
         if (!merged.functions.get(key)?.hasRun) merged.functions.set(key, each)

@@ -12,11 +12,11 @@ export function escapeMarkdown(text: string): string {
     .replace(/:\/\//g, '&#58;//')
 }
 
-/** Escapes a table cell, but keeps simple code between backticks, such as options. */
+/** Escapes a text or a table cell, but keeps the code between backticks, such as a setting, so that it can be copied. */
 export function escapeAroundCode(text: string): string {
   return text
-    .split(/(`[\w .,:=+-]+`)/)
-    .map((part, at) => (at % 2 === 1 ? part : escapeMarkdown(part)))
+    .split(/`([^`|]+)`/)
+    .map((part, at) => (at % 2 === 1 ? inlineCode(part) : escapeMarkdown(part)))
     .join('')
 }
 

@@ -6,7 +6,7 @@ import { type LostAppends, lostAppends } from 'porcupine-ts'
 import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
 import type { Recovery } from '../../../nemesis/plan/plan.ts'
 import { upgradeOf } from '../../analysis/timeline/versions.ts'
-import { outcomeWord } from '../../format/figures.ts'
+import { countBy, outcomeWord } from '../../format/figures.ts'
 import { escapeWorkflowCommands } from '../../format/html.ts'
 import { failureLines, listedExample, listedTitle } from '../../headline/failure-list.ts'
 import { exampleWithOutput, headlineOf } from '../../headline/headline.ts'
@@ -31,6 +31,7 @@ import { writeAtomically } from '../../store/store.ts'
 import { junitXml } from '../formats/junit.ts'
 import { escapeMarkdown } from '../formats/markdown.ts'
 import { noteLines } from './notes.ts'
+import { paragraphText, type TextReport } from './text.ts'
 
 export const summaryFiles = { json: summaryFile, junit: 'junit.xml', markdown: 'summary.md' } as const
 
@@ -85,13 +86,13 @@ export function runJunit(summary: RunSummary, judged?: Outcome): string {
 }
 
 /** The report for a terminal as Markdown: the title, the example and the cause, and then the rest as it is. */
-export function runMarkdown({ name, outcome, title, install }: RunSummary, text: string): string {
-  const [sentences = '', ...others] = text.trimEnd().split('\n\n')
+export function runMarkdown({ name, outcome, title, install }: RunSummary, { paragraphs }: TextReport): string {
+  const [headline, ...others] = paragraphs
   return `${[
     `# ${lookOf(outcome).sign} ${escapeMarkdown(title)}`,
-    ...sentences.split('\n').slice(1).map(escapeMarkdown),
+    ...(headline?.lines ?? []).slice(1).map(({ text }) => escapeMarkdown(text)),
     `The outcome of the run ${escapeMarkdown(name)} is **${outcomeWord(outcome ?? 'missing')}**.`,
-    others.join('\n\n').replace(/^/gm, '    '),
+    others.map(paragraphText).join('\n\n').replace(/^/gm, '    '),
     escapeMarkdown(install),
   ].join('\n\n')}\n`
 }
@@ -257,9 +258,7 @@ function listed(judged: Outcome | undefined, failure: Failure) {
 }
 
 function kindsOf({ evidence, plan }: Pick<LoadedRun, 'evidence' | 'plan'>): Record<string, number> {
-  const kinds = new Map<string, number>()
   // Which faults of scenarios there were is known only after the run.
-  for (const { fault } of plan.scenarios ? evidence.map(({ planned }) => planned) : plan.faults)
-    kinds.set(fault, (kinds.get(fault) ?? 0) + 1)
-  return Object.fromEntries([...kinds].sort(([a], [b]) => (a < b ? -1 : 1)))
+  const faults = plan.scenarios ? evidence.map(({ planned }) => planned) : plan.faults
+  return countBy(faults.map(({ fault }) => fault))
 }

@@ -54,9 +54,7 @@ export class Files {
   }
 
   #fileOf(inode: number): File {
-    const file = this.#files.get(inode) ?? new File()
-    this.#files.set(inode, file)
-    return file
+    return this.#files.getOrInsertComputed(inode, () => new File())
   }
 }
 

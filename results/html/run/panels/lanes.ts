@@ -86,7 +86,7 @@ function candidaciesOf(node: string, events: readonly SystemEvent[]): Period[] {
 function summaryOf(parts: readonly Part[]): string {
   const inOrder = parts.toSorted((a, b) => a.fromUs - b.fromUs)
   const words = [...Map.groupBy(inOrder, ({ text }) => text)].map(([text, same]) => {
-    if (same[0]?.state !== 'dead') return text === 'isolated' ? 'cut off from the majority (dashed)' : text
+    if (same[0]?.state !== 'dead') return same[0]?.state === 'isolated' ? 'cut off from the majority (dashed)' : text
     return same.length > timesAtMost
       ? `${text} ${count(same.length)} times`
       : `${text} at ${same.map(({ fromUs }) => moment(fromUs)).join(' and ')}`

@@ -6,7 +6,7 @@ import type { LoadedRun } from '../../../store/run.ts'
 import type { Trail } from '../../../store/trail.ts'
 import { issueText } from '../../../text/issue.ts'
 import { runMarkdown, summaryOf } from '../../../text/run/of-run.ts'
-import { reportText } from '../../../text/run/text.ts'
+import { reportText, textReportOf } from '../../../text/run/text.ts'
 import { reportHtml } from '../page.ts'
 import { trailPanel } from './trail.ts'
 
@@ -48,7 +48,7 @@ test('the terminal, the summary and the issue keep the columns', () => {
   const run = runWith({ ...old, trail })
   const [text, lines] = [reportText(run), trailLines(trail).join('\n')]
   expect(text).toContain(`\n\n${lines}\n\n`)
-  expect(runMarkdown(summaryOf(run), text)).toContain(`\n\n${lines.replace(/^/gm, '    ')}\n`)
+  expect(runMarkdown(summaryOf(run), textReportOf(run))).toContain(`\n\n${lines.replace(/^/gm, '    ')}\n`)
   expect(issueText(undefined, run)).toContain(['```', lines, '```'].join('\n'))
 })
 
