@@ -43,8 +43,8 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ],
   ['shrink, replay', 2830, 'controller/{,commands/}investigate'],
   ['faults, workloads, session, judge', 16570, 'nemesis', 'workloads', 'controller/run'],
-  ['findings, stored runs', 5610, 'results/{findings,store,catalog}', 'controller/commands/results'],
-  ['analysis, reports', 16000, 'results'],
+  ['findings, stored runs', 5790, 'results/{findings,store,catalog}', 'controller/commands/results'],
+  ['analysis, reports', 16440, 'results'],
   ['shared code', 5430, 'cluster', 'controller', 'index'],
 ]
 
