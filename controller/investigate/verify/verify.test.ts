@@ -224,7 +224,8 @@ test('the rate of a partial fix decides the passes of the next one', async () =>
 
 test('another kind of stall gives no pass, even if it is a known issue', async () => {
   storeIssue('raft-kv/stuck/hung-node')
-  const failure = failedRecovery('hung node', { behind: [], boundMs: 1000, hung: { nodes: ['n1'], forMs: 1000 } }, [])
+  const hung = { nodes: ['n1'], forMs: 1000, mayBeNormal: false }
+  const failure = failedRecovery('hung node', { behind: [], boundMs: 1000, hung }, [])
   const reproducer = { ...measured, finding: wantedNamed('raft-kv/stuck/no-leader') }
   const { answer, text } = await verified(() => ({ ...stuck, counts, failures: [failure] }), { reproducer })
   expect([answer, text]).toEqual(['undecided', expect.stringContaining('hung-node may have hidden this failure')])
