@@ -49,7 +49,7 @@ export const disk = defineFault({
       slow: slowText(target),
       stall: `${callText(target, target.call ?? 'sync')} stalls`,
       full: target.sparesLog || target.nth ? `no space left from ${callText(target, 'write')} on` : 'no space left',
-      error: `${target.call ? callText(target, target.call) : 'every operation'} fails`,
+      error: target.call ? `${callText(target, target.call)} fails` : 'operations fail',
       sync: `${callText(target, 'sync')} fails`,
       flip: 'one bit flipped',
       truncate: 'one file truncated',

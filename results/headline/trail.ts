@@ -188,10 +188,9 @@ type ShownCell = Copy['received' | 'files'] | 'inapplicable' | 'no'
 
 /** A dash marks a missing step. A leader confirms to no other node, and commits before any message shows it. */
 function shownCell(copy: Copy, field: (typeof columns)[number][0], isLeader: boolean): ShownCell {
-  if (copy[field] !== 'never') return copy[field]
-  if (field === 'died') return copy.received === 'never' ? 'inapplicable' : 'no'
-  if (isLeader && field === 'confirmed') return 'inapplicable'
-  return isLeader && field === 'sawCommit' ? 'unknown' : 'never'
+  if (isLeader && (field === 'confirmed' || field === 'sawCommit')) return copy[field] && 'inapplicable'
+  if (field !== 'died' || copy.died !== 'never') return copy[field]
+  return copy.received === 'never' ? 'inapplicable' : 'no'
 }
 
 function cellOf(cell: ShownCell = 'unknown'): TrailPart {

@@ -141,7 +141,7 @@ test('a dash marks neither a step that a leader does not take, nor its unannounc
   const copies = ['n1', 'n2'].map((node) => ({ node, ...cells }))
   const write = { node: 'n1', result: 'ok', timeUs: 0 } as const
   const lines = trailLines([{ type: 'value', value: '1', write, entries: [], leader: 'n1', toUs: 9, copies, rows: [] }])
-  expect(lines.slice(2).map((line) => line.split(/ +/).slice(-3).join(' '))).toEqual(['n/a ? no', '- - no'])
+  expect(lines.slice(2).map((line) => line.split(/ +/).slice(-3).join(' '))).toEqual(['n/a n/a no', '- - no'])
 })
 
 test('a crash shows the work of the process that died, although the next one starts at once', () => {

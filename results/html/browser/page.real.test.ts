@@ -161,7 +161,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
       const run = readRun(dirname(file))
       const invariant = { name: 'log-matching', node: 'n2', timeUs: 500_000, term: 1, index: 1, sentence: 'it broke' }
       await open(written('rule.html', reportHtml(withFurther(run, ruleFailure(invariant)))), '#moment-panel')
-      expect(await page.locator('.rule.is-chosen').innerText()).toBe('At 0.500 s, it broke.')
+      expect(await page.locator('.rule.is-chosen').innerText()).toBe('A rule broke at 0.500 s: it broke.')
       expect(await page.locator('#moment .index.is-marked').innerText()).toBe('1')
       expect(await page.locator('#moment .raft .is-held.is-marked').count()).toBe(run.plan.system.nodes)
     })

@@ -42,7 +42,7 @@ export function violations({ failures = [] }: Audited, shown?: Failure): Entry[]
     const rule = ruleNamed(name)
     if (rule === undefined || lines === undefined) return []
     return {
-      sentence: broken === shown?.invariant ? undefined : `At ${moment(timeUs)}, ${sentence}.`,
+      sentence: broken === shown?.invariant ? undefined : `A rule broke at ${moment(timeUs)}: ${sentence}.`,
       lines,
       advice: [
         `${rule.demand} (Raft, section ${rule.section}; rule ${name}).`,
