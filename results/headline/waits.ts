@@ -3,7 +3,8 @@ import { type Stack, stackText } from '../../cluster/interfaces/stacks.ts'
 import { count, moment, plural } from '../format/figures.ts'
 import type { NodeWaits, WaitPlace } from '../store/clues.ts'
 
-const [linesOfNode, linesInAll, placesInLine] = [3, 6, 3]
+/** A goroutine that holds another lock may wait at any of the places, so a line leaves out few. */
+const [linesOfNode, linesInAll, placesInLine] = [3, 6, 6]
 
 /** The most telling comes first. */
 const purposes: Readonly<Record<WaitPlace['kind'], string>> = {

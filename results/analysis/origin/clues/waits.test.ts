@@ -103,12 +103,12 @@ test('the threads of a JVM wait for locks and for room in a queue', () => {
 
 test('many waits take few lines, which leave room for a send and for each node', () => {
   const waiting = [
-    ...[1, 2, 5, 6, 7, 8, 9].map((line) => at(line, 'sync.Mutex.Lock', 20 - line)),
+    ...[1, 2, 5, 6, 7, 8, 9, 10, 11, 12].map((line) => at(line, 'sync.Mutex.Lock', 20 - line)),
     at(4, 'chan send', 3),
   ]
   expect(linesOf({ n1: waiting })).toEqual([
-    '4 goroutines of n1 had waited for a lock, the first since 11.000 s: 1 at kv.f9 (node.go:9); 1 at kv.f8 (node.go:8); ' +
-      '1 at kv.f7 (node.go:7); 1 elsewhere',
+    '7 goroutines of n1 had waited for a lock, the first since 8.000 s: 1 at kv.f12 (node.go:12); 1 at kv.f11 (node.go:11); ' +
+      '1 at kv.f10 (node.go:10); 1 at kv.f9 (node.go:9); 1 at kv.f8 (node.go:8); 1 at kv.f7 (node.go:7); 1 elsewhere',
     expect.stringContaining('for `a`'),
     expect.stringContaining('to send'),
   ])
