@@ -48,6 +48,10 @@ export function sentencesOf(fact: Fact, trail?: Trail): string[] {
       return [
         `${responseText(fact.response)}, although it had stepped down by ${moment(fact.timeUs)}, while that request was open`,
       ]
+    case 'member-change': {
+      const { node, what, timeUs } = fact.change
+      return what === 'removed' ? [`${node} had been removed ${duration(fact.atUs - timeUs)} earlier`] : []
+    }
     case 'claims':
       return [`${list.format(fact.nodes)} ${fact.nodes.length > 2 ? 'all' : 'both'} claimed to lead`]
     case 'versions': {
@@ -68,6 +72,8 @@ export function sentencesOf(fact: Fact, trail?: Trail): string[] {
           ? ['The network split or merged TCP segments, so a read need not be one whole message']
           : []),
       ]
+    case 'only-fault':
+      return [`No fault other than ${fact.fault} had begun${fact.effect ? ` (its first effect: ${fact.effect})` : ''}`]
     case 'outage': {
       const { lastOkUs, endUs } = fact
       if (lastOkUs === undefined) return ['No operation ever succeeded']
@@ -86,8 +92,9 @@ export function sentencesOf(fact: Fact, trail?: Trail): string[] {
     }
     case 'last-reports':
       return reportSentences(fact)
-    // This was only near in time. It may name a finding, but explains nothing.
+    // These were only near in time. They may name a finding, but explain nothing.
     case 'near':
+    case 'fault':
       return []
     default:
       return fact satisfies never

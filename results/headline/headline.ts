@@ -24,6 +24,8 @@ export interface Headline {
   readonly example: string
   /** What had happened to the nodes. Empty if nothing is known. */
   readonly cause: string
+  /** As in `Explanation`. */
+  readonly isCircumstantial?: true
   readonly test?: ExposingTest
   /** A heading and the faults that had hit the nodes. Empty if none had, or the run has no trail. */
   readonly faults: readonly string[]
@@ -43,13 +45,14 @@ export function headlineOf(outcome: Outcome | undefined, id?: string): Headline 
   const failure = failureIn(outcome, id)
   const subject = failure ?? outcome
   const { title, cause: text, log } = subject ? shownWords(subject, outcome?.counts) : unfinished
-  const { why = (outcome?.warnings ?? []).map(warningText).join(' ') } = explain(subject ?? {})
+  const { why = (outcome?.warnings ?? []).map(warningText).join(' '), isCircumstantial } = explain(subject ?? {})
   const clues = subject?.origin?.clues
   const [example = '', ...output] = text.split('\n')
   return {
     title,
     example: asSentence(example),
     cause: why,
+    ...(isCircumstantial && { isCircumstantial }),
     ...(failure?.test && { test: failure.test }),
     faults: faultLines(clues?.faults),
     clues: [...clueLines(clues), ...needLines(failure, outcome).map((text) => ({ text }))],

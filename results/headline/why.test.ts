@@ -156,6 +156,12 @@ test.each<[string, Partial<Case>, string]>([
     { events: death('n1', 10.2), operations: [op('txn', 'n1', 10)], kind: 'write skew', isolation: 'repeatable read' },
     "The isolation level was set to 'repeatable read'.",
   ],
+  [
+    'an own fault is the only one',
+    { faults: [{ ...fault('compact', 'n3', 2, 3), isOwn: true, effect: 'up to 4' }] },
+    'No fault other than compact had begun (its first effect: up to 4).',
+  ],
+  ['another node was removed', { events: member('n3', 'removed', 9.5) }, unknown],
   ['a fault without an effect is not named', { faults: [fault('slow-disk', 'n1', 9, 12)] }, unknown],
   [
     'a partition without an effect isolates no node',
@@ -189,6 +195,12 @@ test.each<[string, Partial<Case>, string]>([
   ['an invariant broke afterwards, so it explains nothing', { invariant: { ...invariant, timeUs: 11e6 } }, unknown],
   ['no fault had begun', { faults: [fault('kill', 'n1', 11, 12)] }, 'No fault had begun yet.'],
   ['nothing is known', {}, unknown],
+  ['a removed node answers', { events: member('n1', 'removed', 8.8) }, 'n1 had been removed 1.2 s earlier.'],
+  [
+    'a node that was removed long ago answers',
+    { events: [...member('n1', 'removed', 2), ...member('n2', 'leaving', 9)] },
+    'n1 had been removed 8 s earlier.',
+  ],
   [
     'a node is cut off from the only other member',
     { events: [...member('n2', 'removed', 2), ...cut('n3', 9)] },
@@ -197,13 +209,9 @@ test.each<[string, Partial<Case>, string]>([
   [
     'an isolated leader removes the others, which are still a majority',
     { events: [...cut('n3', 9), ...member('n1', 'removed', 9.5), ...member('n2', 'removed', 9.5)] },
-    unknown,
+    'n1 had been removed 500 ms earlier.',
   ],
-  [
-    'a node is cut off from one of two other members, as the removal of the other was refused',
-    { events: [...member('n2', 'leaving', 2), ...member('n2', 'member', 2.1), ...cut('n3', 9)] },
-    unknown,
-  ],
+  ['a removal was refused', { events: [...member('n3', 'leaving', 9), ...member('n3', 'member', 9.1)] }, unknown],
   ['no operation was answered', { operations: [{ process: 1, f: 'read', text: '', callUs: 1 }], faults: [] }, unknown],
 ])('%s', (_title, { events = [], ...given }, sentence) => {
   const { why = '' } = whyOf({
@@ -238,6 +246,36 @@ test.each<[string, Partial<Case>, OriginKind]>([
     },
     'power-cut',
   ],
+  [
+    'only a fault is known',
+    { faults: [{ ...fault('clock', 'n3: 2 s ahead', 9, 12), effect: 'it jumped' }] },
+    'unknown',
+  ],
+  [
+    'several own faults come before a read',
+    {
+      faults: [
+        { ...fault('compact', 'n3', 2, 2.1), isOwn: true, effect: 'up to 4' },
+        { ...fault('compact', 'n2', 8, 8.5), isOwn: true, effect: 'up to 9' },
+        { ...fault('defrag', 'n1', 9, 9.9), isOwn: true, unconfirmed: 'refused' },
+        { ...fault('compact', 'n1', 10.1, 10.2), isOwn: true, effect: 'after the anomaly' },
+      ],
+    },
+    'own-fault',
+  ],
+  [
+    'an own fault follows a write that is lost',
+    {
+      faults: [
+        { ...fault('compact', 'n1', 9.9, 9.95), isOwn: true, effect: 'before the write' },
+        { ...fault('flush', 'n1', 10.2, 11), isOwn: true, effect: '3 keys' },
+      ],
+      operations: [write, op('read', 'n2', 12)],
+      kind: 'lost acknowledged write',
+    },
+    'own-fault',
+  ],
+  ['a removal is open', { events: member('n3', 'leaving', 9.5) }, 'member-change'],
 ])('nearness in time gives a kind, but no sentence: %s', (_title, { events = [], ...given }, expected) => {
   const { kind, why } = whyOf({ operations: [read], faults: [before], ...given, events: [...started, ...events] })
   expect([kind, why]).toEqual([expected, undefined])

@@ -36,6 +36,7 @@ export function explain({
   const explained = openingOf(clues) ?? explainedIn(origin.facts)
   return {
     ...(all.length > 0 && { why: all.slice(0, length).join(' ') }),
+    ...(all.length > 0 && direct.length === 0 && !votes && { isCircumstantial: true }),
     ...(all.length > length && { circumstances: all.slice(length) }),
     traits: traitsOf(origin),
     ...(explained && { explained }),
@@ -49,7 +50,8 @@ function isDirect(fact: Fact): boolean {
 const directFacts: readonly Fact['type'][] = ['two-leaders', 'deposed', 'other-key', 'isolation-level', 'stalled-since']
 
 /** The state of a node matters only if that node itself produced the failure. */
-function concernsFailure(fact: Fact, { clues }: Origin, anomaly: Anomaly | undefined): boolean {
+function concernsFailure(fact: Fact, { actor, clues }: Origin, anomaly: Anomaly | undefined): boolean {
+  if (fact.type === 'member-change') return actor === fact.change.node
   if (!('response' in fact)) return true
   const { response } = fact
   if (requestViewOf(response, clues?.trail)?.forwarder !== undefined) return false

@@ -23,7 +23,8 @@ export interface Origin {
  * - `power-cut`, `election`, `restart`: a value vanished, and this is the first of the three that happened meanwhile.
  * - `follower`: the node that served a read was not the leader.
  * - `new-leader`, `restarted-node`: the node that served a read had just been elected, or restarted or resumed.
- * - `own-fault`: a value vanished during a fault of the user or of the definition.
+ * - `member-change`: the members had just changed, or the responding node had been removed.
+ * - `own-fault`: a fault of the user or of the definition came before.
  * - `no-fault`: no fault had begun.
  */
 export type OriginKind =
@@ -37,6 +38,7 @@ export type OriginKind =
   | 'follower'
   | 'new-leader'
   | 'restarted-node'
+  | 'member-change'
   | 'own-fault'
   | 'no-fault'
   | 'unknown'
@@ -58,11 +60,16 @@ export type Fact =
   | { readonly type: 'deposed'; readonly response: Response; readonly timeUs: number }
   /** What happened to a node shortly before it served a read, or shortly after it acknowledged a write. */
   | { readonly type: 'near'; readonly response: Response; readonly event: NearEvent }
+  /** The fault nearest to a response. A built-in one is only named if it was active, and nothing else is known. */
+  | { readonly type: 'fault'; readonly response: Response; readonly fault: NamedFault; readonly isOwn: boolean }
+  | { readonly type: 'member-change'; readonly change: MemberChange; readonly atUs: number }
   /** These nodes all said that they led when one of them gave the blamed response, or at the end of a stuck run. */
   | { readonly type: 'claims'; readonly nodes: readonly string[] }
   | { readonly type: 'versions'; readonly upgrade: Upgrade; readonly atUs?: number; readonly crashed?: string }
   | { readonly type: 'invariant'; readonly invariant: BrokenInvariant }
   | { readonly type: 'no-fault'; readonly hasLaterFaults: boolean; readonly hasCutSegments?: true }
+  /** All faults that had begun were this one of the user. No trail shows it, so `effect` has its first evidence. */
+  | { readonly type: 'only-fault'; readonly fault: string; readonly effect?: string }
   /** No operation succeeded from `lastOkUs` to the end of the run. It is absent if none ever succeeded. */
   | { readonly type: 'outage'; readonly lastOkUs?: number; readonly endUs: number }
   /** The writes had stopped at this time, well before the liveness check that proved the stall. */
@@ -198,6 +205,13 @@ export interface NamedFault {
   readonly fault: string
   /** The evidence of a user's fault. Absent if that fault is unconfirmed, and for built-in faults. */
   readonly effect?: string
+}
+
+export interface MemberChange {
+  readonly node: string
+  readonly timeUs: number
+  /** `leaving`: the removal was requested, but not proven. */
+  readonly what: 'added' | 'leaving' | 'removed'
 }
 
 /** The nodes ran `from` at the start. Those that were upgraded have run `to` since their time, on the history's clock. */

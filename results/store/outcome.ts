@@ -273,6 +273,8 @@ export interface Explainable {
 export interface Explanation {
   /** What led to the failure, in at most three sentences. Absent if nothing is known. */
   readonly why?: string
+  /** The events in `why` preceded the failure, but no evidence links them to it. */
+  readonly isCircumstantial?: true
   /** The sentences that did not fit into `why`. */
   readonly circumstances?: readonly string[]
   /** The facts in `why` by which campaigns tell causes apart. */

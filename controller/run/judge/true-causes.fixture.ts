@@ -158,6 +158,19 @@ const forms: readonly (readonly [string, Check])[] = [
     },
   ],
   [
+    'NODE had been removed SPAN earlier',
+    ([node, span], { run, responses, failedUs, toUs }) => {
+      const moments = [...responses.map(({ us }) => us), failedUs, toUs]
+      return run.events.some(
+        (each) =>
+          each.type === 'member' &&
+          each.node === node &&
+          ['removed', 'wiped'].includes(each.state) &&
+          moments.some((us) => isSpan(span, us - each.timeUs)),
+      )
+    },
+  ],
+  [
     'No operation succeeded after TIME, for the last SPAN of the run',
     ([time, span], { run: { history, events } }) => {
       const lastUs = history.findLast(({ type }) => type === 'ok')?.timeUs ?? Number.NaN

@@ -27,6 +27,7 @@ test('a loss is explained between the last read with the value and the first one
   ]
   expect(explained(lost, register, [1, 5], { events, faults })).toEqual({
     kind: 'election',
+    isCircumstantial: true,
     why: period,
     traits: [],
     explained: { timeUs: 6e6, what: 'the value was first missing', period: { fromUs: 2_999_000, toUs: 6e6 } },
@@ -221,6 +222,16 @@ test.each<[string, Matched[], SystemEvent[], boolean]>([
   const symptom = { type: 'anomaly', timesUs: [], anomaly: { class: lost, core } } as const
   const { facts } = originOf(symptom, { operations, events: [...started, ...events], faults: [] })
   expect(facts.flatMap((fact) => (fact.type === 'loss' ? !fact.isUnconfirmed : []))).toEqual([isConfirmed])
+})
+
+test('a member list that breaks a rule is not its own cause', () => {
+  const events: SystemEvent[] = [
+    { timeUs: -2e6, type: 'member', node: 'n4', state: 'removed', why: '' },
+    { timeUs: 4e6, type: 'member', node: 'n4', state: 'member', why: '' },
+  ]
+  const observed = { operations: [], events, faults: [fault('kill', 0, 0.1)] }
+  expect(originOf({ type: 'rule', timesUs: [4e6] }, observed).facts).toEqual([])
+  expect(originOf({ type: 'rule', timesUs: [5e6] }, observed).kind).toBe('member-change')
 })
 
 test('a leader that the tester has numbered has no term', () => {

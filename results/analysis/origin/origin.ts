@@ -33,7 +33,17 @@ import { trailOf } from '../trail/trail.ts'
 import { quotesOf, seenIn } from './clues/clues.ts'
 import { sourcesOf, wrongResponseOf } from './clues/sources.ts'
 import { strikesOf } from './clues/strikes.ts'
-import { claims, deposedMeanwhile, follower, lossBetween, near, outdated } from './responses.ts'
+import {
+  activeFault,
+  claims,
+  deposedMeanwhile,
+  follower,
+  lossBetween,
+  memberChange,
+  near,
+  outdated,
+  ownFault,
+} from './responses.ts'
 import { haltedNodes, recoveryFacts, stalledSince } from './stuck.ts'
 
 export function originOf(symptom: Symptom, observed: RunRecords): Origin {
@@ -86,6 +96,7 @@ function factsOf(records: Records): Facts {
   if (timeUs === undefined) return []
   const upgrade = upgradeOf(events, timeUs)
   return [
+    memberChange({ node: crashed ?? invariant?.node ?? '', timeUs }, records),
     upgrade && crashed !== undefined ? { type: 'versions', upgrade, atUs: timeUs, crashed } : undefined,
     type === 'crash' && invariant && hasBroken(records) ? { type: 'invariant', invariant } : undefined,
     withoutFaults(records),
@@ -117,8 +128,7 @@ function clusterFacts(trace: Trace): Facts {
     ...ofNodes,
     ofNodes.some((fact) => fact.type === 'outdated' && isAtWrongNode(fact)) ? undefined : deposedMeanwhile(trace),
     shown && { type: 'returned', shown },
-    // An outdated leader is already said to act as one.
-    ofNodes[0]?.type === 'follower' ? claims(ofNodes[0].response, trace) : undefined,
+    ...factsAround(ofNodes[0], blamed),
     ...backgroundFacts(isTold ? { ...trace, invariant: undefined } : trace),
   ]
 }
@@ -162,6 +172,21 @@ function onlyStaleRead(had: Response, lacking: readonly Response[], records: Rec
   return first?.type === 'outdated' && lacking.every(isStale) ? { ...first, isOnlyWitness: true } : undefined
 }
 
+/** The change of members and the system's own fault near the response that the best fact blames, or else near the last one. */
+function factsAround(best: Fact | undefined, records: Records): Facts {
+  const blamed =
+    best?.type === 'loss' && !best.isLater ? best.lacked : best && 'response' in best ? best.response : undefined
+  const response = blamed ?? records.responses.at(-1)
+  if (response === undefined) return []
+  const isExplainedLoss = best?.type === 'loss' && kindOf(best) !== undefined
+  return [
+    // An outdated leader is already said to act as one.
+    best?.type === 'follower' ? claims(response, records) : undefined,
+    memberChange(response, records),
+    isExplainedLoss ? undefined : ownFault(response, records),
+  ]
+}
+
 /** The facts that hold for the whole cluster when the failure was complete. */
 function backgroundFacts(records: Records): Facts {
   const { events, invariant, lastUs } = records
@@ -170,7 +195,16 @@ function backgroundFacts(records: Records): Facts {
     upgrade && { type: 'versions', upgrade, atUs: lastUs },
     invariant && hasBroken(records) ? { type: 'invariant', invariant } : undefined,
     withoutFaults(records),
+    onlyFault(records),
   ]
+}
+
+function onlyFault({ faults, lastUs }: Records): Fact | undefined {
+  const begun = faults.filter(({ beganUs = Infinity }) => beganUs <= lastUs)
+  const fault = begun[0]?.planned.fault
+  if (fault === undefined || begun.some(({ isOwn, planned }) => !isOwn || planned.fault !== fault)) return undefined
+  const { effect } = begun.find((each) => each.effect !== undefined) ?? {}
+  return { type: 'only-fault', fault, ...(effect && { effect }) }
 }
 
 function hasBroken({ invariant, lastUs }: Records): boolean {
@@ -221,9 +255,10 @@ function nodeFacts(records: Trace, { isExplained }: { isExplained: boolean }): F
   const followers = about(follower).slice(-1)
   if (isEventful) return [loss, ...followers]
   if (isExplained) return []
-  return about((response) => follower(response, records) ?? near(response, records))
+  const nearby = about((response) => follower(response, records) ?? near(response, records))
     .slice(-2)
     .filter((fact, _, [, next]) => fact === next || !areWritesOfOneNode(fact, next))
+  return nearby.length > 0 ? nearby : about(activeFault).slice(-1)
 }
 
 /** Two writes of one node before the same event say the same thing. */
@@ -238,6 +273,7 @@ function kindOf(fact: Fact): OriginKind | undefined {
     case 'other-key':
     case 'two-leaders':
     case 'follower':
+    case 'member-change':
     case 'no-fault':
       return fact.type
     case 'outdated':
@@ -252,6 +288,8 @@ function kindOf(fact: Fact): OriginKind | undefined {
       if (fact.event.type === 'elected') return 'new-leader'
       if (fact.event.type === 'died') return fact.event.deaths.hadUnsyncedData ? 'power-cut' : 'restart'
       return fact.response.isRead ? 'restarted-node' : undefined
+    case 'fault':
+      return fact.isOwn ? 'own-fault' : undefined
     default:
       return undefined
   }

@@ -5,11 +5,14 @@ import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import { traitsOf } from '../../../nemesis/registry.ts'
 import type { Cut, Election, Fact, LastReport, Loss, NamedFault, NearEvent, Response } from '../../store/origin.ts'
 import { nearUs, type Records } from '../records/records.ts'
-import { cutOff, isolationAt } from '../timeline/isolations.ts'
+import { cutOff, isolationAt, lastChanges } from '../timeline/isolations.ts'
 import { isUnpolled } from '../timeline/leaderships.ts'
 import { claimantsAt, electionsOf, hasLedAt, isNewer, leadersAt, type Reign, shareTerm } from '../timeline/reigns.ts'
 import { byBeginning, ofNode } from '../timeline/timeline.ts'
 import { deathsIn, incidentsOf } from './incidents.ts'
+
+/** A wrong change of members shows only after the next election. */
+const changeNearUs = 5_000_000
 
 /** An election of the node that was recorded just after its response, and may have come before it. */
 function lateElection({ node, timeUs }: Response, { reigns, lagUs }: Records): Election | undefined {
@@ -88,10 +91,10 @@ export function stoppedAt({ down, paused }: Records, node: string, timeUs: numbe
   return found && { state: found.type === 'node-dead' ? 'dead' : 'paused', sinceUs: found.fromUs }
 }
 
+/** A leader learns of its successor only some time after the heal, so a partition that has just ended is still the cause. */
 /** Real links are cut and healed one by one, within about this time. */
 const oneByOneUs = 50_000
 
-/** A leader learns of its successor only some time after the heal, so a partition that has just ended is still the cause. */
 function healedCut(records: Records, node: string, timeUs: number): Cut | undefined {
   const healsUs = records.cuts
     .flatMap(({ link, toUs }) => (link.from === node || link.to === node ? toUs : []))
@@ -153,6 +156,18 @@ export function claims(response: Response, { events }: Records): Fact | undefine
   return nodes.length > 1 ? { type: 'claims', nodes } : undefined
 }
 
+/** The removal of the node, or else its own last change or that of any node shortly before this time. */
+export function memberChange({ node, timeUs }: Pick<Response, 'node' | 'timeUs'>, records: Records): Fact | undefined {
+  // A member list that breaks a rule is recorded as a change too, and is not its own cause.
+  const changes = lastChanges(records, timeUs - 1)
+  const recent = changes.filter((each) => timeUs - each.timeUs <= changeNearUs)
+  const change =
+    changes.find((each) => each.node === node && each.what === 'removed') ??
+    recent.find((each) => each.node === node) ??
+    recent.at(-1)
+  return change && { type: 'member-change', change, atUs: timeUs }
+}
+
 /** What happened between the last operation that had a value and the first one that lacked it. */
 export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, records: Records): Loss {
   const { faults, reigns } = records
@@ -180,6 +195,31 @@ export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, recor
 /** The deaths say all about these faults. */
 function isKiller({ isOwn, planned }: FaultEvidence): boolean {
   return killsNodes(traitsOf(planned.fault, isOwn))
+}
+
+/** No event shows what a fault of the user did to the nodes, so the one nearest to the response is named. */
+export function ownFault(response: Response, { faults, lastUs }: Records): Fact | undefined {
+  const [nearest] = faults
+    .filter(({ isOwn, effect, unconfirmed }) => isOwn && (effect ?? unconfirmed) !== undefined)
+    .filter(({ beganUs = lastUs }) => beganUs < lastUs)
+    .map((evidence) => {
+      const { beganUs = lastUs, endedUs = lastUs, effect } = evidence
+      const awayUs = Math.max(0, beganUs - response.timeUs, response.timeUs - endedUs)
+      // Faults after a write can lose it, and faults before a read can make it wrong.
+      const isOnOtherSide = awayUs > 0 && beganUs > response.timeUs === response.isRead
+      return { evidence, awayUs, penalty: 2 * Number(effect === undefined) + Number(isOnOtherSide) }
+    })
+    .toSorted((a, b) => a.penalty - b.penalty || a.awayUs - b.awayUs)
+  return nearest && { type: 'fault', response, fault: namedFault(nearest.evidence), isOwn: true }
+}
+
+export function activeFault(response: Response, { faults }: Records): Fact | undefined {
+  const { timeUs } = response
+  const active = faults.findLast(
+    ({ isOwn, effect, beganUs = timeUs, endedUs = timeUs }) =>
+      !isOwn && effect !== undefined && beganUs < timeUs && endedUs >= timeUs,
+  )
+  return active && { type: 'fault', response, fault: namedFault(active), isOwn: false }
 }
 
 function namedFault({ planned, effect, isOwn }: FaultEvidence): NamedFault {

@@ -7,7 +7,7 @@ import type { Fact, LastReport } from '../../store/origin.ts'
 import { endOf } from '../../store/statistics.ts'
 import { nearUs, type Records } from '../records/records.ts'
 import { stallOf } from '../records/stalls.ts'
-import { removedAt } from '../timeline/isolations.ts'
+import { lastChanges } from '../timeline/isolations.ts'
 import { hasTerms } from '../timeline/reigns.ts'
 import { ofNode } from '../timeline/timeline.ts'
 import { upgradeOf } from '../timeline/versions.ts'
@@ -77,7 +77,7 @@ export function haltedNodes(records: Records): Fact | undefined {
 
 function lastReports(records: Records): LastReport[] {
   const { events, operations, lastUs, statuses = [] } = records
-  const removed = removedAt(records, lastUs)
+  const removed = lastChanges(records, lastUs).flatMap(({ node, what }) => (what === 'removed' ? node : []))
   const members = records.nodes.filter((node) => !removed.includes(node)).sort()
   return members.map((node) => {
     const stopped = stoppedAt(records, node, lastUs)

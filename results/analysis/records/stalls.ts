@@ -1,6 +1,6 @@
 /** Finds the period in which a failure lacked progress, and the nodes that should have made it. */
 import { hasFailed } from '../../../nemesis/plan/liveness-check.ts'
-import { removedAt } from '../timeline/isolations.ts'
+import { lastChanges } from '../timeline/isolations.ts'
 import type { Period } from '../timeline/timeline.ts'
 import type { Records } from './records.ts'
 
@@ -47,7 +47,7 @@ export function stallOf(records: Records): Stall | undefined {
 }
 
 function runningAt(timeUs: number, records: Records): string[] {
-  const removed = removedAt(records, timeUs)
+  const removed = lastChanges(records, timeUs).flatMap(({ node, what }) => (what === 'removed' ? node : []))
   const down = records.down.flatMap(({ node, fromUs, toUs }) => (fromUs < timeUs && timeUs <= toUs ? node : []))
   return records.nodes.filter((node) => !removed.includes(node) && !down.includes(node))
 }

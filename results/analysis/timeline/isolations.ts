@@ -7,9 +7,9 @@
  *
  * Verdicts ask `phases.ts` instead which links surely worked.
  */
-import { isMember } from '../../../cluster/interfaces/members.ts'
+import { isMember, type MemberState } from '../../../cluster/interfaces/members.ts'
 import type { NodeId } from '../../../cluster/interfaces/system.ts'
-import type { Cut } from '../../store/origin.ts'
+import type { Cut, MemberChange } from '../../store/origin.ts'
 import { joined, type LinkPeriod, type Period, slicesOf, spansAt, type Timeline } from './timeline.ts'
 
 export interface Isolation extends Period {
@@ -59,14 +59,28 @@ function cutBy(links: readonly LinkPeriod[], node: NodeId, timeline: Timeline): 
     const peer = link.from === node ? link.to : link.to === node ? link.from : undefined
     if (peer !== undefined && timeline.nodes.includes(peer) && !cuts.has(peer)) cuts.set(peer, fromUs)
   }
-  const outside = removedAt(timeline, Math.min(...cuts.values())).filter((each) => each !== node)
-  for (const each of outside) cuts.delete(each)
+  const outside = lastChanges(timeline, Math.min(...cuts.values())).filter(
+    (change) => change.what === 'removed' && change.node !== node,
+  )
+  for (const each of outside) cuts.delete(each.node)
   const members = timeline.nodes.length - outside.length
   if (cuts.size === 0 || members - cuts.size > members / 2) return undefined
   return { peers: [...cuts.keys()].sort(), isIsolated: cuts.size === members - 1, sinceUs: Math.max(...cuts.values()) }
 }
 
-/** The nodes that were no members at this time. A removal that was only requested does not count. */
-export function removedAt({ members }: Timeline, timeUs: number): NodeId[] {
-  return spansAt(members, timeUs).flatMap(({ node, state }) => (isMember(state) ? [] : node))
+/** The newest change of each node until `untilUs`, oldest first. Refused requests changed nothing and do not count. */
+export function lastChanges({ members }: Timeline, untilUs: number): MemberChange[] {
+  const states = new Map<string, MemberState>()
+  const done = new Map<string, MemberChange>()
+  const requested = new Map<string, MemberChange>()
+  for (const { node, state, timeUs } of members) {
+    if (timeUs > untilUs) continue
+    const wasMember = isMember(states.get(node))
+    states.set(node, state)
+    requested.delete(node)
+    if (state === 'leaving') requested.set(node, { node, timeUs, what: 'leaving' })
+    if (wasMember === isMember(state)) continue
+    done.set(node, { node, timeUs, what: wasMember ? 'removed' : 'added' })
+  }
+  return [...new Map([...done, ...requested]).values()].sort((a, b) => a.timeUs - b.timeUs)
 }

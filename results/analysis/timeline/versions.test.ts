@@ -35,6 +35,16 @@ test('the cause of a crash names only the upgrades before it', () => {
   expect(whyAt(1_000_000)).toBe('The run had no faults.')
 })
 
+test('the cause of a crash names the removal of that node, and of no other', () => {
+  const whyAfter = (node: string) =>
+    whyOf('crash', 1_300_000, [
+      { timeUs: 100_000, type: 'member', node, state: 'removed', why: '' },
+      crashAt(1_300_000),
+    ])
+  expect(whyAfter('n2')).toBe('n2 had been removed 1.2 s earlier. The run had no faults.')
+  expect(whyAfter('n3')).toBe('The run had no faults.')
+})
+
 function whyOf(type: 'crash' | 'rule', timeUs: number, all: readonly SystemEvent[]): string | undefined {
   const origin = originOf({ type, timesUs: [timeUs] }, { events: all, faults: [], operations: [] })
   return explain({ origin }).why

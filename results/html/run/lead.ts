@@ -6,9 +6,11 @@ import { testLines } from '../../headline/exposing-test.ts'
 import type { Headline } from '../../headline/headline.ts'
 import { trailPanel } from './panels/trail.ts'
 
-export function leadOf({ test, example, cause }: Omit<Headline, 'title'>): Html {
+export function leadOf({ test, example, cause, isCircumstantial, trail }: Omit<Headline, 'title'>): Html {
+  // Without a trail, the label must say how much the sentences prove.
+  const label = trail.length > 0 ? 'Facts.' : isCircumstantial ? 'Clues, but no proven cause.' : 'Cause.'
   return html`${testLines(test).map((line) => html`<p class="lead" id="test">${line}</p>`)}<p class="lead">${example}</p>
-${cause === '' ? undefined : html`<p class="lead" id="cause"><b>Facts.</b> ${cause}</p>`}`
+${cause === '' ? undefined : html`<p class="lead" id="cause"><b>${label}</b> ${cause}</p>`}`
 }
 
 /** The faults, the trail, and what the nodes printed. `report` is the address of the page with the diagram. Without it, messages have no links. */

@@ -5,7 +5,7 @@
 import type { StoredOutcome, StoredProblem } from './outcome.ts'
 
 type Explained = StoredOutcome &
-  Partial<Record<'circumstances' | 'explained' | 'payloadNeed' | 'diskNeed' | 'origin', unknown>>
+  Partial<Record<'isCircumstantial' | 'circumstances' | 'explained' | 'payloadNeed' | 'diskNeed' | 'origin', unknown>>
 
 const types: Readonly<Partial<Record<string, string>>> = {
   illegal: 'anomaly',
@@ -19,8 +19,8 @@ const types: Readonly<Partial<Record<string, string>>> = {
 export function withFailures(stored: Explained): StoredOutcome {
   if (stored.origin || stored.problems?.some(({ id }) => id !== undefined)) return stored
   const { title, invariants, payloadNeed, diskNeed, ...outcome } = stored
-  const { why, circumstances, traits, explained, clues } = stored
-  const storedExplanation = { why, circumstances, traits, explained }
+  const { why, isCircumstantial, circumstances, traits, explained, clues } = stored
+  const storedExplanation = { why, isCircumstantial, circumstances, traits, explained }
   const problems = (stored.problems?.length ? stored.problems : problemsAtTop(stored)).map((problem) =>
     withFacts(problem, stored),
   )

@@ -152,9 +152,6 @@ function migratedProblem({ olderNames, origin, ...problem }: StoredProblem, vers
   }
 }
 
-/** These facts only repeated a fault or a change of members, which the evidence and the events of the run have. */
-const formerFacts = ['changes-before-stall', 'fault', 'member-change', 'only-fault']
-
 function migratedOrigin(stored: NonNullable<StoredProblem['origin']>, version: string) {
   const { clues, facts, stories: [story] = [], ...origin } = stored
   // Releases up to 0.6.0 did not observe whether a node with a successor had stepped down, so it must not pass for a follower.
@@ -163,7 +160,8 @@ function migratedOrigin(stored: NonNullable<StoredProblem['origin']>, version: s
   return {
     ...origin,
     facts: facts
-      .filter(({ type }) => !formerFacts.includes(type))
+      // This fact of those releases had no sentence.
+      .filter(({ type }) => type !== 'changes-before-stall')
       .map((fact) => (mayHaveLed(fact) ? { ...fact, wasLeader: true } : fact)),
     ...(story && { actor: story.node }),
     ...(clues && { clues: migratedClues(clues) }),

@@ -140,19 +140,6 @@ test('the clues that no run has any longer become notes, once', () => {
   expect(outcomeFrom(outcomeJson(outcome) as StoredOutcome, '0.10.0')).toEqual(outcome)
 })
 
-test('a further failure of 0.10.0 is worded without the facts that only named a fault or a change of members', () => {
-  const facts = [
-    { type: 'member-change', change: { node: 'n1', timeUs: 0, what: 'removed' }, atUs: 1 },
-    { type: 'fault', response: { node: 'n1', timeUs: 1 }, fault: { fault: 'compact' }, isOwn: true },
-    { type: 'only-fault', fault: 'compact' },
-    { type: 'claims', nodes: ['n1', 'n2'] },
-  ]
-  const crash = { type: 'crash', outcome: 'node-crash', name: 'a', cause: 'n1 exited', count: 1, timesUs: [1] }
-  const problems = [crash, { ...crash, name: 'b', origin: { kind: 'member-change', facts } }]
-  const outcome = loaded({ outcome: 'node-crash', cause: crash.cause, traits: [], problems })
-  expect(headlineOf(outcome, 'b').cause).toBe('n1 and n2 both claimed to lead.')
-})
-
 function migrated(fields: Partial<Environment>): Environment {
   const setup = { plan: {}, environment: { ...environment, ...fields } }
   return migratedSetup(setup, { dir: 'runs/a', outcome: undefined }).environment
