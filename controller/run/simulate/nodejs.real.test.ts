@@ -285,7 +285,10 @@ describe('a simulation is refused', () => {
   test('for a program that breaks the tester, which then cannot end the run', { tags: ['long'] }, async () => {
     const system = primaryWith((code) => `setTimeout(() => { Array.prototype.flatMap = undefined }, 2000)\n${code}`)
     await expect(simulate(system, { faults: [], durationMs: 3000 })).rejects.toMatchObject({
-      refusal: { why: expect.stringContaining('the simulating process crashed: TypeError') },
+      // The process ends at once if the tester meets the damage while it handles an uncaught error of a node.
+      refusal: {
+        why: expect.stringMatching(/the simulating process (crashed|ended with exit 7).*TypeError: .*flatMap/s),
+      },
     })
   })
 
