@@ -40,7 +40,7 @@ test('the report of a finding is headed by its failure, and still lists the othe
   await shrink('--finding', 'raft-kv/node-crash/sigabrt')
   await reportCommand().parseAsync(['raft-kv/node-crash/sigabrt', '--root', root], { from: 'user' })
   process.exitCode = undefined
-  expect(log.mock.lastCall?.[0].match(/n1 got \w+/g)).toEqual(['n1 got SIGABRT', 'n1 got SIGSEGV'])
+  expect(log.mock.lastCall?.[0].match(/(?<=n1 exited unexpectedly \()\w+/g)).toEqual(['SIGABRT', 'SIGSEGV'])
 })
 
 test('a name that is no failure of the run is refused with those that are', async () => {

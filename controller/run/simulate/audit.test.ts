@@ -27,7 +27,7 @@ test('a bug that clients do not see is named from the messages, and the audit do
   expect(audited.history).toEqual(blind.history)
   expect(outcomeJson(outcome)).toMatchObject({ outcome: 'invariant', invariant: { rule: 'leader-contradicts-itself' } })
   expect(failuresOf('store', outcome).map(({ signature }) => signature)).toEqual(['store/invariant/leader-append-only'])
-  expect(violationLines(outcome).slice(1)).toEqual([
+  expect(violationLines(outcome, outcome.failures[0]).slice(1)).toEqual([
     expect.stringMatching(/^ {2}\d\.\d+ s n\d → n\d \{"type":"/),
     expect.stringMatching(/^ {2}\d\.\d+ s n\d → n\d \{"type":"append-request"/),
     expect.stringContaining('(Raft, section 5.3; rule leader-contradicts-itself)'),
