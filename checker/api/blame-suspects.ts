@@ -183,7 +183,7 @@ function leadOf(input: AnyInput, { suspect, wrong }: Suspicion): string {
   return `${request(suspect)} ${refused} ${at(suspect.return)}${error}. If it took effect anyway, ${explains}`
 }
 
-/** What is wrong if a refused operation took effect. It follows the word "either". */
+/** Names the two possible mistakes if a refused operation took effect. The caller puts "either" before it. */
 function choiceOf(input: AnyInput, { id }: AnyOperation, { refusals }: Suspecting): string {
   if (eventsOf(input, id).completion?.type !== 'fail') return 'the store is wrong, or that response means no refusal'
   return refusals === undefined

@@ -45,7 +45,7 @@ export interface ExamineOptions extends Pick<Explaining, 'longestExaminedKey'> {
   readonly recorded?: readonly Matched[]
   /** Names an operation in a text that the model does not provide. Default: `event` and its id. */
   readonly nameOf?: NameOf | undefined
-  /** What is known about the operations that failed. It only affects explanations. */
+  /** Facts about the refused operations. They change explanations, and never the verdict. */
   readonly refusals?: Refusals | undefined
   /** Called as soon as the history is known to be illegal, before its anomalies are searched. Not called with `isBrief`. */
   readonly onIllegal?: (examined: Examination) => void

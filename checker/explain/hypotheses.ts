@@ -88,7 +88,7 @@ export class Hypotheses {
   }
 }
 
-/** Whether an operation changes nothing, whatever its response. */
+/** Whether the model knows from the input alone that an operation is read-only. */
 export function isRead(model: AnyModel, { input }: Operation<unknown, unknown>): boolean {
   return model.readOnly?.(input, undefined) === true
 }

@@ -354,7 +354,7 @@ interface Failed extends WithoutReason {
   readonly warnings?: never
 }
 
-/** What a run has recorded, whatever its outcome. */
+/** The fields that all outcomes share. */
 export interface RunFacts extends Pick<AuditResult, 'readings'> {
   /** Each kind of failure of the system, the most important first. */
   readonly failures: readonly Failure[]

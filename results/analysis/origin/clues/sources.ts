@@ -45,7 +45,7 @@ export function wrongResponseOf(facts: readonly Fact[], records: Records): Respo
 }
 
 /**
- * Whether the node should not have given this response, whatever its state was. Other responses may only reveal earlier
+ * Whether this response is wrong in every state of its node. Other responses may only reveal earlier
  * damage: a correct handler acknowledges a write that an election loses later, and another one finds it absent.
  */
 function isWrongInItself(response: Response, { facts, trail }: Omit<Explained, 'seen'>, records: Records): boolean {
