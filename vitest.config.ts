@@ -36,7 +36,7 @@ const common = {
     { name: 'slow', description: '`npm test` skips it. `.ci/run` runs it if its file is in the gate.' },
     { name: 'long', description: '`npm test` skips it, and only `.ci/run --all` runs it.' },
   ],
-  setupFiles: ['scripts/seed-properties.ts'],
+  setupFiles: ['scripts/test-setup.ts'],
   testTimeout: 120_000,
   // Some hooks start a browser.
   hookTimeout: 120_000,

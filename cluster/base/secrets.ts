@@ -99,6 +99,16 @@ export function knownSecrets(): readonly (readonly [value: string, placeholder: 
   return [...secrets]
 }
 
+/** For tests, whose files share a process. Also removes the variables that hold secrets which the user wrote out. */
+export function forgetSecrets(): void {
+  for (const placeholder of secrets.values()) {
+    const name = placeholder.slice('{env.'.length, -1)
+    if (name.startsWith(ownPrefix)) delete process.env[name]
+  }
+  for (const known of [secrets, spellings, wrappable]) known.clear()
+  textPattern = undefined
+}
+
 /** Replaces each secret by its placeholder, and other passwords by `PASSWORD`. */
 export function masked(text: string): string {
   textPattern ??= patternOf([...spellings.keys()])
