@@ -115,7 +115,7 @@ test('lanes are drawn to scale, and an op without an answer has an open end', ()
 test('a long request leaves room for its result', () => {
   const text = 'acquire {"owner":"c3-6004","leaseMs":2000}: 17'
   const [lane] = coreLanes([{ process: 3, f: 'acquire', text, callUs: 0, returnUs: 1 }])
-  expect(lane).toContain('acquire {"owner":"c3-6004","l…: 17 │')
+  expect(lane).toContain('acquire {"owner":"c3-…s":2000}: 17 │')
 })
 
 test('a fault that the run has not outlasted is still active, and not without effect', () => {

@@ -29,6 +29,7 @@ import { responseLines } from './responses.ts'
 
 const barWidth = 40
 const textWidth = 34
+const resultWidth = 12
 
 export interface Paragraph {
   readonly role: 'headline' | 'trail' | 'evidence' | 'statistics' | 'notes' | 'commands'
@@ -150,10 +151,11 @@ export function coreLanes(core: readonly ShownOperation[]): string[] {
   return [...lines, `${indent}${start}${' '.repeat(Math.max(1, barWidth - start.length - end.length))}${end}`]
 }
 
-/** If the request has an object as its value, that is cut, so that a short result stays visible. */
+/** A long text is cut in the middle, because the result stands at its end. */
 function laneText(text: string): string {
-  const [, request = text, result = ''] = /^(\S+ \{.*\})(: .{1,14})$/.exec(text) ?? []
-  return shortened(request, textWidth - result.length) + result
+  const characters = [...text]
+  if (characters.length <= textWidth) return text
+  return shortened(text, textWidth - resultWidth) + characters.slice(-resultWidth).join('')
 }
 
 function bar({ callUs, returnUs }: ShownOperation, column: (us: number) => number): string {
