@@ -366,7 +366,6 @@ function listedOf({ setupWarnings: _warnings, ...run }: CampaignRun): CampaignRu
     tally: _tally,
     hints: _hints,
     usualLogErrors: _usual,
-    blindSpots: _blindSpots,
     auditLimits: _limits,
     ...listed
   } = run

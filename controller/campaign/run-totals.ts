@@ -25,7 +25,7 @@ export class RunTotals {
     this.#acceptedPayloads = probes.sort((a, b) => b.kinds.length - a.kinds.length || b.bytes - a.bytes)[0]
     for (const warning of setupWarnings) this.#setupWarnings.add(warning)
     this.hints.add(run)
-    if (isFirstTry) this.#blindSpots.add(run.blindSpots, run.auditLimits)
+    if (isFirstTry) this.#blindSpots.add(run.auditLimits)
   }
 
   /** The fields of the summary. `before` is what an earlier process has done of this campaign. */

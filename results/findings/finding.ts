@@ -251,7 +251,6 @@ export interface CampaignRun extends Omit<StoredHeadline, 'title' | 'cause'> {
   /** The workload, faults and scenarios. Listed like `situations`. */
   readonly tally?: Tally
   /** What the audit of messages did not check. Listed like `situations`. */
-  readonly blindSpots?: readonly string[]
   readonly auditLimits?: readonly AuditLimit[]
   /** Those of its outcome. A summary lists them once for all runs. */
   readonly setupWarnings?: readonly string[]

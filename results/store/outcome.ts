@@ -109,9 +109,9 @@ export interface AuditCoverage {
   readonly mapping: Readonly<Record<string, Readonly<Partial<Record<string, string>>>>>
   /** The rules that were off for the whole run. The notes say why, and name those that were off for a part of it. */
   readonly uncheckedRules: readonly string[]
-  /** Those notes without their times, for the summary of a campaign. Absent if unknown. */
+  /** Those notes without their times and nodes. Absent if unknown. */
   readonly blindSpots?: readonly string[]
-  /** Those of them that hold for the whole run, with their parts. Absent if there are none. */
+  /** The same with their parts, for the summary of a campaign. Absent if there are none. */
   readonly limits?: readonly AuditLimit[]
   /** The rules that stayed on, but may have missed violations, apart from changes of the members. Absent if unknown. */
   readonly weakenedRules?: readonly string[]
@@ -125,8 +125,8 @@ export interface AuditCoverage {
 
 export interface AuditLimit {
   readonly note: string
-  /** The reason, as a clause. */
-  readonly why: string
+  /** The reason, as a clause. Absent if the limit held only for a part of the run. */
+  readonly why?: string
   /** Absent if no setting helps. */
   readonly advice?: string
 }

@@ -123,7 +123,11 @@ export class MessageAudit implements WireListener {
   gap(gap: Gap): void {
     const { detail, from, isOtherProtocol, to, timeUs } = gap
     const { assumptions } = this.#cluster
-    const failedAssumption = { why: `messages between ${from} and ${to} are missing`, fromUs: timeUs }
+    const failedAssumption = {
+      why: `messages between ${from} and ${to} are missing`,
+      commonWhy: 'messages between two nodes are missing',
+      fromUs: timeUs,
+    }
     if (detail !== undefined) this.#explainedGap ??= gap
     this.#understanding.missed()
     this.participants.gap(gap)

@@ -89,8 +89,13 @@ export class Understanding {
   inGroup(source: string, group: string | undefined): void {
     const first = group === undefined ? group : this.#firstOf(source, group)
     if (first === group) return
-    const why = `the nodes run several Raft groups, such as ${first} and ${group}`.replaceAll('\n', '/')
-    this.#cluster.assumptions.end('one-group', { why, ...(source === 'field' && { fix: { hasOneGroup: true } }) })
+    const commonWhy = 'the nodes run several Raft groups'
+    const why = `${commonWhy}, such as ${first} and ${group}`.replaceAll('\n', '/')
+    this.#cluster.assumptions.end('one-group', {
+      why,
+      commonWhy,
+      ...(source === 'field' && { fix: { hasOneGroup: true } }),
+    })
   }
 
   /** Any message may be missing from now on. */
@@ -242,8 +247,12 @@ export class Understanding {
 
   #comparePort({ kind, wire: { port, to } }: RaftMessage): void {
     if (port === undefined || this.#firstOf(`port ${to} ${kind}`, `${port}`) === `${port}`) return
-    const why = `${to} got the same kind of request at two ports, as if the nodes ran several Raft groups`
-    this.#cluster.assumptions.end('one-group', { why, fix: { hasOneGroup: true } })
+    const got = 'got the same kind of request at two ports, as if the nodes ran several Raft groups'
+    this.#cluster.assumptions.end('one-group', {
+      why: `${to} ${got}`,
+      commonWhy: `a node ${got}`,
+      fix: { hasOneGroup: true },
+    })
   }
 
   #voteRequested({ fields, firstTerm, label, wire }: RaftMessage): void {

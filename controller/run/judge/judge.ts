@@ -95,7 +95,7 @@ function outcomeOf(facts: Facts, reasons: readonly Objection[]): Outcome {
         ...coverageOf(rules.messages),
         ...(plays && { plays }),
         ...(timedOut && { timedOut }),
-        ...(isLeaderless && { blindSpots: [] }),
+        ...(isLeaderless && { blindSpots: [], limits: [] }),
       },
     }),
     ...(repetitions && { repeatedWrites: repetitions.writes.length }),

@@ -172,7 +172,6 @@ export function finishedRun(
     ...(failures[0] && { signature: failures[0].signature }),
     failures,
     ...(bug === undefined ? {} : { bug }),
-    ...(outcome.audited?.blindSpots?.length ? { blindSpots: outcome.audited.blindSpots } : {}),
     ...(outcome.audited?.limits && { auditLimits: outcome.audited.limits }),
     ...(outcome.isDiskFull && { isDiskFull: true }),
     ...(outcome.setupError && { setupErrorKind: outcome.setupError.kind }),

@@ -5,7 +5,8 @@ import { campaignSummary } from './of-campaign.ts'
 
 test('the summary of a campaign counts the runs with each blind spot, and keeps its setting as code', () => {
   const tally = new BlindSpotTally()
-  for (const notes of [['add `{ a: b_c }`', 'n3 was wiped'], ['n1 was wiped'], undefined]) tally.add(notes)
+  const wiped = { note: 'a node was wiped' }
+  for (const limits of [[{ note: 'add `{ a: b_c }`' }, wiped], [wiped, wiped], undefined]) tally.add(limits)
   const summary = campaignSummary({ name: 'night', exitCode: 0, planned: 0, runs: [], blindSpots: tally.rows() })
-  expect(campaignMarkdown(summary)).toContain('In 2 runs, n1 was wiped.\n\nIn 1 run, add `{ a: b_c }`.')
+  expect(campaignMarkdown(summary)).toContain('In 2 runs, a node was wiped.\n\nIn 1 run, add `{ a: b_c }`.')
 })

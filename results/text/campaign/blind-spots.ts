@@ -2,26 +2,18 @@
 import { plural } from '../../format/figures.ts'
 import type { AuditLimit } from '../../store/outcome.ts'
 
-/** Only a blind spot that lasted for whole runs has `why` and `advice`. */
-export interface BlindSpotRow extends Partial<AuditLimit> {
-  /** The note of one such run. */
-  readonly note: string
+export interface BlindSpotRow extends AuditLimit {
   readonly runs: number
 }
 
 const maxRows = 8
 
 export class BlindSpotTally {
-  /** By their note without its numbers, as it may name a node. */
   readonly #rows = new Map<string, BlindSpotRow>()
 
-  add(notes: readonly string[] = [], limits: readonly AuditLimit[] = []): void {
-    for (const [key, note] of new Map(notes.map((each) => [each.replace(/\d+/g, ''), each]))) {
-      const own = limits.find((limit) => limit.note === note) ?? { note }
-      const known = this.#rows.get(key) ?? { ...own, runs: 0 }
-      // The choice of the note must not depend on the order of the runs.
-      this.#rows.set(key, { ...(note < known.note ? own : known), runs: known.runs + 1 })
-    }
+  add(limits: readonly AuditLimit[] = []): void {
+    for (const [note, limit] of new Map(limits.map((each) => [each.note, each])))
+      this.#rows.set(note, { ...limit, runs: (this.#rows.get(note)?.runs ?? 0) + 1 })
   }
 
   /** The most frequent ones. */

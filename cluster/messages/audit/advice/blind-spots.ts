@@ -7,9 +7,7 @@ import type { Assumptions, FailedAssumption, Habits } from '../assumptions/assum
 import { assumptionsOf, needing, rules } from '../rules/rules.ts'
 import type { Advice, Adviser } from './adviser.ts'
 
-export interface BlindSpot extends Advice, Pick<Gap, 'lacksProto'> {
-  /** A clause. */
-  readonly why: string
+export interface BlindSpot extends Advice, Pick<Gap, 'lacksProto'>, Pick<FailedAssumption, 'why' | 'commonWhy'> {
   /** Absent if it holds for the whole run. */
   readonly fromUs?: number
   /** Absent if it holds until the end. */
@@ -45,9 +43,10 @@ export function blindSpots(
     fixes.map((fix) => (fix && assumptions.habits.isLibrary && 'roles' in fix ? undefined : fix)),
   )
   return byReason.map(([why, items], at) => {
-    const { fromUs } = items[0]?.failedAssumption ?? {}
+    const { commonWhy, fromUs } = items[0]?.failedAssumption ?? {}
     return {
       why,
+      ...(commonWhy && { commonWhy }),
       ...(fromUs !== undefined && { fromUs }),
       rules: items.flatMap(({ rule, isOff }) => (isOff ? rule : [])),
       weakened: items.flatMap(({ rule, isOff }) => (isOff ? [] : rule)),

@@ -28,6 +28,8 @@ export type Fix =
 /** Why an assumption fails, as a clause. Without `fromUs`, it fails for the whole run. */
 export interface FailedAssumption {
   readonly why: string
+  /** The reason without the nodes or groups that differ from run to run. Default: `why`. */
+  readonly commonWhy?: string
   readonly fromUs?: number
   readonly fix?: Fix
 }

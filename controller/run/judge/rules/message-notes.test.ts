@@ -24,3 +24,18 @@ test('a change of the members has a note with its period, and leaves the rules c
     blindSpots: [`for some time, ${note}`],
   })
 })
+
+test('runs that lack messages between different nodes have the same limit, and different notes', () => {
+  const results = ['n2', 'n3'].map((to) => {
+    const { audit } = new Script().begin()
+    audit.gap({ from: 'n1', to, timeUs: 1_000_000, why: 'encrypted' })
+    return audit.result()
+  })
+  const [first, second] = results.map((result) => coverageOf(result).limits)
+  expect(first).toEqual([{ note: expect.stringContaining('because messages between two nodes are missing') }])
+  expect(second).toEqual(first)
+  expect(results.flatMap(auditNotes)).toEqual([
+    expect.stringContaining('n1 and n2'),
+    expect.stringContaining('n1 and n3'),
+  ])
+})

@@ -5,7 +5,7 @@ import { messageRules } from '../../../../cluster/interfaces/audit-settings.ts'
 import type { BlindSpot } from '../../../../cluster/messages/audit/advice/blind-spots.ts'
 import type { MessageAuditResult } from '../../../../cluster/messages/audit/audit.ts'
 import { moment } from '../../../../results/format/figures.ts'
-import type { AuditCoverage } from '../../../../results/store/outcome.ts'
+import type { AuditCoverage, AuditLimit } from '../../../../results/store/outcome.ts'
 
 export function coverageOf(result: MessageAuditResult): AuditCoverage {
   const { mapping, messages, reached, skipped, understood } = result
@@ -16,13 +16,7 @@ export function coverageOf(result: MessageAuditResult): AuditCoverage {
     weakened: [],
   }
   const switchedOff: readonly BlindSpot[] = [...result.switchedOff, ...(ofSkipped ? [ofSkipped] : [])]
-  const limits = switchedOff
-    .filter(({ fromUs = 0 }) => fromUs <= 0)
-    .map((spot) => ({
-      note: textOf(spot, ''),
-      why: masked(spot.why),
-      ...(spot.advice && { advice: masked(spot.advice) }),
-    }))
+  const limits = switchedOff.map(limitOf)
   return {
     messages,
     understood,
@@ -30,7 +24,7 @@ export function coverageOf(result: MessageAuditResult): AuditCoverage {
     ...(reached && { reached }),
     uncheckedRules: switchedOff.flatMap(({ fromUs = 0, rules }) => (fromUs > 0 ? [] : rules)),
     weakenedRules: [...new Set(switchedOff.flatMap(({ toUs, weakened }) => (toUs === undefined ? weakened : [])))],
-    blindSpots: switchedOff.map((spot) => textOf(spot, roughPeriodOf(spot))),
+    blindSpots: limits.map(({ note }) => note),
     ...(limits.length > 0 && { limits }),
   }
 }
@@ -57,10 +51,12 @@ function periodOf({ fromUs = 0, toUs }: BlindSpot): string {
   return toUs === undefined ? `from ${moment(fromUs)} on, ` : `between ${moment(fromUs)} and ${moment(toUs)}, `
 }
 
-/** The summary of a campaign counts the runs with the same note. */
-function roughPeriodOf({ fromUs = 0, toUs }: BlindSpot): string {
-  if (fromUs <= 0) return ''
-  return toUs === undefined ? 'from some moment on, ' : 'for some time, '
+/** The summary of a campaign counts the runs with the same note, so it has no times and no nodes. */
+function limitOf(spot: BlindSpot): AuditLimit {
+  const { advice, commonWhy: why = spot.why, fromUs = 0, toUs } = spot
+  const common = { ...spot, why }
+  if (fromUs > 0) return { note: textOf(common, toUs === undefined ? 'from some moment on, ' : 'for some time, ') }
+  return { note: textOf(common, ''), why: masked(why), ...(advice && { advice: masked(advice) }) }
 }
 
 /** The reason and the remedy come before the names of the rules, as a terminal may cut off that long list. */
