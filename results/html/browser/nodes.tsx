@@ -15,7 +15,7 @@ export function Nodes(props: PanelProps) {
       </p>
       {data.rules.map((each, at) => (
         <p key={each.sentence} class={each === rule ? 'rule is-chosen' : 'rule'}>
-          <a href={`#rule=${at + 1}`}>At {timestamp(each.timeUs)}</a>, {each.sentence}.
+          A rule broke <a href={`#rule=${at + 1}`}>at {timestamp(each.timeUs)}</a>: {each.sentence}.
         </p>
       ))}
       {data.raft && data.diagram && <RaftLogs {...props} raft={data.raft} diagram={data.diagram} />}
