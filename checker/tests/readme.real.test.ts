@@ -11,6 +11,7 @@ import * as models from '../models/index.ts'
 /** The examples import the package by name. These are the source modules behind its names. */
 const modules: Readonly<Record<string, object>> = {
   'fast-check': fc,
+  'faultline/checker': { ...root, ...formats, ...models },
   'porcupine-ts': root,
   'porcupine-ts/formats': formats,
   'porcupine-ts/models': models,
