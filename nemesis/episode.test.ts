@@ -43,7 +43,7 @@ interface Result {
   readonly crashes: readonly string[]
 }
 
-function play(episode: Episode): Result {
+function runEpisode(episode: Episode): Result {
   const { program, nodes, links = 'peers', options = {}, workload: name, seed, durationMs = 10_000 } = episode
   const { faultNames = Object.keys(faults) } = episode
   const random = seededRandom(seed)
@@ -124,7 +124,7 @@ const effects = (evidence: readonly FaultEvidence[]) => evidence.filter(({ effec
 describe.each(names)('%s', (workload) => {
   test('a correct cluster passes under all faults, and recovers', { tags: ['slow'] }, () => {
     for (const seed of seeds) {
-      const { verdict, evidence, recovery, events, crashes } = play({
+      const { verdict, evidence, recovery, events, crashes } = runEpisode({
         program: programs['raft-kv'],
         nodes: 5,
         workload,
@@ -142,19 +142,19 @@ describe.each(names)('%s', (workload) => {
     const faultNames = Object.keys(faults).map((name) => (name === 'crash-point' ? 'crash-point:after-sync' : name))
     const copy = { program: programs['single-copy'], nodes: 1, links: 'clients', faultNames, workload } as const
     for (const seed of seeds) {
-      const { verdict, evidence, crashes } = play({ ...copy, seed, durationMs: 20_000 })
+      const { verdict, evidence, crashes } = runEpisode({ ...copy, seed, durationMs: 20_000 })
       expect([verdict, crashes]).toEqual(['valid', []])
       expect(effective(evidence)).toEqual(new Set(Object.keys(faults)))
     }
   })
 
   test('a replica that answers stale reads gives an illegal history', () => {
-    expect(play({ program: programs['stale-replica'], nodes: 3, workload, seed: '1' }).verdict).toBe('illegal')
+    expect(runEpisode({ program: programs['stale-replica'], nodes: 3, workload, seed: '1' }).verdict).toBe('illegal')
   })
 
   test('the same seed gives the same history and evidence, byte by byte', { tags: ['slow'] }, () => {
     const bytes = (seed: string) =>
-      JSON.stringify(play({ program: programs['raft-kv'], nodes: 3, workload, seed, durationMs: 6000 }))
+      JSON.stringify(runEpisode({ program: programs['raft-kv'], nodes: 3, workload, seed, durationMs: 6000 }))
     expect(bytes('a')).toBe(bytes('a'))
     expect(bytes('a')).not.toBe(bytes('b'))
   })
@@ -170,7 +170,7 @@ test.each(Object.keys(faults))(
     ] as const) {
       const options = { snapshotEvery: 40, keepEntries: 10, maxEntriesPerAppend: 4 }
       const episode = { program: programs['raft-kv'], nodes, options, workload: 'append', faultNames: [fault], seed }
-      const { verdict, evidence, recovery, crashes } = play(episode)
+      const { verdict, evidence, recovery, crashes } = runEpisode(episode)
       expect([verdict, crashes]).toEqual(['valid', []])
       expect(effective(evidence)).toEqual(new Set([fault]))
       expect(recovery?.caughtUpMs).toBeLessThan(10_000)

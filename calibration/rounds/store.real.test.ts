@@ -30,7 +30,7 @@ function projectWith(files: Readonly<Record<string, string>>): string {
 }
 
 /** Plays one test of the suite. Returns the outcome, and whether a valid run has reached its aim. */
-async function played(project: string, name: string, bug: string): Promise<string> {
+async function resultOfTest(project: string, name: string, bug: string): Promise<string> {
   const suite = suiteOf({ system: join(project, 'kv.yaml'), seed: '1', isSimulated: true, systemOptions: { bug } })
   const tests = suite.tests.filter((each) => each.name === name)
   const { plan } = runsFor(suite, tests, '1')[0]!
@@ -51,7 +51,10 @@ test.for([
   ['unstored-term', 'leads-on', 'invariant'],
 ] as const)('%s finds the bug %s, and passes the correct store', async ([name, bug, outcome]) => {
   const project = projectWith(examples)
-  expect([await played(project, name, bug), await played(project, name, 'none')]).toEqual([outcome, 'valid'])
+  expect([await resultOfTest(project, name, bug), await resultOfTest(project, name, 'none')]).toEqual([
+    outcome,
+    'valid',
+  ])
 })
 
 test('a failure names the scenario of the user, shows the late request, and is rerun without its file', async () => {

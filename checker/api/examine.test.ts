@@ -7,7 +7,7 @@ import { checkHistory } from '../cli/check-history.ts'
 import { opsPerBatch } from '../formats/events/batches.ts'
 import { readHistory } from '../formats/index.ts'
 import { traitsOf } from '../models/index.ts'
-import type { Examination } from './examine.ts'
+import type { ExamineResult } from './examine.ts'
 import { examine } from './examine.ts'
 import { lostAppends } from './final-reads.ts'
 
@@ -127,7 +127,7 @@ test('only a limit on long keys leaves out their further anomalies and the weake
       .map((each) => `[0 :invoke :${each.replace(/read \d/, 'read nil')}] [0 :ok :${each}]`)
       .join('\n'),
   )
-  const summaryOf = ({ anomalies, unexamined }: Examination) => [
+  const summaryOf = ({ anomalies, unexamined }: ExamineResult) => [
     anomalies.length,
     anomalies[0]?.weaker !== undefined,
     unexamined.partlyExaminedKeys,

@@ -16,9 +16,9 @@ import { type Refusals, withSuspects } from './blame-suspects.ts'
 import { check } from './check.ts'
 import { type CustomModel, customCheckInput, kvCheckInput, objectCheckInput, withMisses } from './check-input.ts'
 import type { Explaining } from './diagnose.ts'
+import { type EasyKeys, settleEasyKeys } from './easy-keys.ts'
 import { rankedAnomalies } from './ranking.ts'
 import { type Survey, survey, type Unexamined } from './survey.ts'
-import { type Swept, sweepKeys } from './sweep-keys.ts'
 
 export interface ExamineOptions extends Pick<Explaining, 'longestExaminedKey'> {
   /** The user's own model. It replaces the named one. */
@@ -48,10 +48,10 @@ export interface ExamineOptions extends Pick<Explaining, 'longestExaminedKey'> {
   /** Facts about the refused operations. They change explanations, and never the verdict. */
   readonly refusals?: Refusals | undefined
   /** Called as soon as the history is known to be illegal, before its anomalies are searched. Not called with `isBrief`. */
-  readonly onIllegal?: (examined: Examination) => void
+  readonly onIllegal?: (examined: ExamineResult) => void
 }
 
-export interface Examination {
+export interface ExamineResult {
   readonly verdict: Verdict
   /**
    * The anomaly that names the history comes first. One of each further kind follows. Empty unless
@@ -83,22 +83,22 @@ type Subject = Pick<History, 'events' | 'model'> & Partial<Pick<History, 'initia
 const maxConfigurations = 20_000_000
 const maxUndecided = 3
 const allExamined: Unexamined = { keys: 0, partlyExaminedKeys: 0 }
-/** A shorter history takes too little time for a sweep to save any. */
-const minSweptEvents = 10_000
+/** With fewer events, settling the easy keys first saves no time. */
+const minEventsToSettle = 10_000
 
 /**
  * Checks a history against its model, and explains it if it is illegal. Throws a `HistoryError` if events do not fit
  * together or do not fit the model, an `UnknownModel`, or a `ModelError` if the user's own model fails.
  */
-export function examine(history: Subject, options: ExamineOptions = {}): Examination {
+export function examine(history: Subject, options: ExamineOptions = {}): ExamineResult {
   const limits = { maxConfigurations, ...options.limits }
   const inputOf = (events: readonly HistoryEvent[]) => inputFor({ ...history, events }, options)
-  const sweepStartMs = performance.now()
-  const swept = sweptOf(history, options)
-  const sweepMs = performance.now() - sweepStartMs
-  const batches = inputsOf({ ...history, events: swept?.rest ?? history.events }, options, inputOf)
-  const ofBatches = checkBatches(batches, limits, options, swept)
-  const { illegal, validKeys, ...checked } = { ...ofBatches, checkMs: sweepMs + ofBatches.checkMs }
+  const easyStartMs = performance.now()
+  const easy = easyKeysOf(history, options)
+  const easyMs = performance.now() - easyStartMs
+  const batches = inputsOf({ ...history, events: easy?.rest ?? history.events }, options, inputOf)
+  const ofBatches = checkBatches(batches, limits, options, easy)
+  const { illegal, validKeys, ...checked } = { ...ofBatches, checkMs: easyMs + ofBatches.checkMs }
   const brief = { ...checked, anomalies: [], unexamined: allExamined, explainMs: 0 }
   if (illegal === undefined || options.isBrief) return brief
   options.onIllegal?.(brief)
@@ -127,12 +127,12 @@ function rankedIn(events: readonly HistoryEvent[]): readonly Matched[] {
   return events.some(({ f, node }) => f === 'append' || node !== undefined) ? matched(events) : []
 }
 
-/** A sweep keeps no order, and counts neither its steps nor its time against a limit. */
-function sweptOf({ events, model, initial }: Subject, options: ExamineOptions): Swept | undefined {
+/** Easy keys get no linearization, and neither their steps nor their time count against a limit. */
+function easyKeysOf({ events, model, initial }: Subject, options: ExamineOptions): EasyKeys | undefined {
   const { dropsValidOperations, customModel, limits = {} } = options
   const isAllowed = dropsValidOperations && customModel === undefined && Object.keys(limits).length === 0
-  if (!isAllowed || !isModelName(model) || events.length < minSweptEvents) return undefined
-  return sweepKeys(withInitial(models[model], options.initial ?? initial ?? null), events)
+  if (!isAllowed || !isModelName(model) || events.length < minEventsToSettle) return undefined
+  return settleEasyKeys(withInitial(models[model], options.initial ?? initial ?? null), events)
 }
 
 /** The operations of a history, with the model that these options choose. */
@@ -169,21 +169,21 @@ function checkBatches(
   [first, ...rest]: readonly [Batch, ...Batch[]],
   limits: CheckOptions,
   { keepsPartitions = false, dropsValidOperations = false }: ExamineOptions,
-  swept: Swept | undefined,
-): Omit<Examination, keyof Survey | 'explainMs'> & {
+  easy: EasyKeys | undefined,
+): Omit<ExamineResult, keyof Survey | 'explainMs'> & {
   readonly illegal?: Illegal
   readonly validKeys: ReadonlySet<string | undefined>
 } {
-  const settled = swept?.partitions ?? []
+  const settled = easy?.partitions ?? []
   const kept: (readonly PartitionResult<AnyOperation>[])[] = keepsPartitions ? [settled] : []
-  const allKept = () => (swept ? kept.flat().sort((a, b) => swept.placeOf(a.key) - swept.placeOf(b.key)) : kept.flat())
+  const allKept = () => (easy ? kept.flat().sort((a, b) => easy.placeOf(a.key) - easy.placeOf(b.key)) : kept.flat())
   const undecided: PartitionResult<AnyOperation>[] = []
   const spent = {
     explored: 0,
     partitionCount: settled.length,
     checkMs: 0,
     validKeys: new Set(settled.map(({ key }) => key)),
-    notes: swept?.notes ?? [],
+    notes: easy?.notes ?? [],
   }
   const unchecked = new Unchecked()
   for (let batch = first; ;) {

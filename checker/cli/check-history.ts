@@ -3,7 +3,7 @@
 import type { Anomaly, AnyOperation } from '../api/anomaly.ts'
 import { type CustomModel, customModelName } from '../api/check-input.ts'
 import { type DescribedOperation, type Diagnosis, describeCore } from '../api/diagnose.ts'
-import { type Examination, type ExamineOptions, examine } from '../api/examine.ts'
+import { type ExamineOptions, type ExamineResult, examine } from '../api/examine.ts'
 import { refuseInitial, refuseIsolation, refuseLogRules, refuseOtherKeys } from '../api/option-error.ts'
 import { unexaminedNote } from '../api/survey.ts'
 import { visualize } from '../api/visualize/index.ts'
@@ -163,7 +163,7 @@ function decided(
     ...(timeLimitMs === undefined ? {} : { timeLimitMs }),
   }
   const asWhole = Object.keys(limits).length > 0 && { batchSize: Number.POSITIVE_INFINITY }
-  const onIllegal = ({ input, partitions, ...facts }: Examination) => {
+  const onIllegal = ({ input, partitions, ...facts }: ExamineResult) => {
     const operations = partitions.reduce((sum, { size }) => sum + size, 0)
     options.onIllegal?.({ ...facts, model: input.name, operations, partitions })
   }
@@ -254,7 +254,7 @@ function aboutPhantom({ kind, focus }: Anomaly): readonly string[] {
 }
 
 /** An anomaly can be on a key that the check had not reached. That key is illegal, too. */
-function partitionsOf({ partitions, anomalies }: Examination): readonly PartitionResult<AnyOperation>[] {
+function partitionsOf({ partitions, anomalies }: ExamineResult): readonly PartitionResult<AnyOperation>[] {
   const proven = new Map(
     anomalies.flatMap(({ partition }) => (partition.key === undefined ? [] : [[partition.key, partition]])),
   )

@@ -205,12 +205,12 @@ class PartRuns {
     return { atFailure: ends ? 'end' : 'announce', ...planned, ending: { stallCpuMs } }
   }
 
-  async #take(played: FinishedRun): Promise<void> {
+  async #take(arrived: FinishedRun): Promise<void> {
     const { failedRuns, files, options, results, validExamples } = this.#campaign
     const { emit, queue, waits } = this.#shared
     const { planned } = this.#part
-    if (this.#isOutdated(played)) return emit({ type: 'run outdated', run: played.run })
-    const proven = waits.proven(played)
+    if (this.#isOutdated(arrived)) return emit({ type: 'run outdated', run: arrived.run })
+    const proven = waits.proven(arrived)
     const finished = queue.postpones(proven) ? proven : await failedRuns.explained(proven, { signal: this.#signal })
     const { run } = finished
     if (!(await this.#counts(finished))) return emit({ type: 'run dropped', run })

@@ -27,7 +27,7 @@ function seedsWith(system: string, lies: boolean) {
   return simulatedRuns({ ...load, system, seed: 'v6-plain-1', faults: [], systemOptions: { lies } }, 1)
 }
 
-/** The first play always fails. The task before the storing finds nothing. */
+/** The first simulation always fails. The task before the storing finds nothing. */
 async function campaignWith({ failsAgain }: { failsAgain: boolean }) {
   const system = join(projectWith({ 'forgetful.mjs': code, 'kv.yaml': definition }), 'kv.yaml')
   const [dir, root] = [projectWith({}), projectWith({})]

@@ -175,10 +175,12 @@ export class WorkQueue {
   async #explainPostponed(): Promise<void> {
     const { failedRuns, options, results } = this.#campaign
     const { signal } = options
-    for (const played of this.#postponed.splice(0)) {
-      if (this.#replaced.size > 0 || !results.runs().some(({ id }) => id === played.run.id)) continue
-      const explained = await failedRuns.explained(played, { signal }).catch((error: unknown) => this.#tolerate(error))
-      this.#campaign.revise(played.run, explained)
+    for (const postponed of this.#postponed.splice(0)) {
+      if (this.#replaced.size > 0 || !results.runs().some(({ id }) => id === postponed.run.id)) continue
+      const explained = await failedRuns
+        .explained(postponed, { signal })
+        .catch((error: unknown) => this.#tolerate(error))
+      this.#campaign.revise(postponed.run, explained)
     }
   }
 

@@ -14,7 +14,7 @@ import { claimLabel, withLabel } from '../planning/inputs/labels.ts'
 import type { PlanOptions } from '../planning/inputs/options.ts'
 import { partsOf } from '../planning/inputs/parts.ts'
 import { checkedPlan, readPlan } from '../planning/inputs/read-plan.ts'
-import { repeatPlan } from '../planning/inputs/repeat.ts'
+import { planFileCommand } from '../planning/inputs/repeat.ts'
 import { randomSeed } from '../planning/inputs/seed.ts'
 import type { PlanUse } from '../planning/inputs/validate.ts'
 import { repeatablePlan } from '../planning/planner/planner.ts'
@@ -145,5 +145,5 @@ function read(stored: string | Plan, names: Named, given: Settings): Planned {
       })
   }
   const isChanged = without.length > 0 || Object.keys(set).length > 0
-  return { plan, repeat: typeof stored === 'string' && !isChanged ? repeatPlan('real', stored) : undefined }
+  return { plan, repeat: typeof stored === 'string' && !isChanged ? planFileCommand('real', stored) : undefined }
 }

@@ -7,7 +7,7 @@ import type { LineFile } from '../../results/store/disk.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { createRun, type RunSetup, runName } from '../../results/store/store.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
-import { repeatInline, repeatPlan } from '../planning/inputs/repeat.ts'
+import { inlinePlanCall, planFileCommand } from '../planning/inputs/repeat.ts'
 import { setOptionsOf } from '../planning/inputs/usual-options.ts'
 import { version } from './environment.ts'
 import { historyHeader } from './judge/history-header.ts'
@@ -34,8 +34,10 @@ export function createDirectory(
     keepsLatest,
     repeat(dir) {
       if (repeat !== undefined) return repeat
-      if (plan.inline) return repeatInline(plan, dir)
-      return needsReplay ? commandOn('replay', basename(dir), root) : repeatPlan(environment.mode, `${dir}/plan.json`)
+      if (plan.inline) return inlinePlanCall(plan, dir)
+      return needsReplay
+        ? commandOn('replay', basename(dir), root)
+        : planFileCommand(environment.mode, `${dir}/plan.json`)
     },
   })
 }

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { quoted } from '../../results/format/shell.ts'
 import type { PlanOptions } from '../planning/inputs/options.ts'
-import { repeatCommand, repeatPlan } from '../planning/inputs/repeat.ts'
+import { planFileCommand, repeatCommand } from '../planning/inputs/repeat.ts'
 import { typedCommand } from './environment.ts'
 
 const simulate = 'npx faultline simulate'
@@ -61,5 +61,5 @@ test.each<[string, Omit<PlanOptions, 'seed'>, string]>([
 })
 
 test('a path with spaces is quoted in the command that runs its plan', () => {
-  expect(repeatPlan('sim', 'my run/plan.json')).toBe(`${simulate} --plan 'my run/plan.json'`)
+  expect(planFileCommand('sim', 'my run/plan.json')).toBe(`${simulate} --plan 'my run/plan.json'`)
 })

@@ -1,5 +1,5 @@
 /**
- * Plays random sequences of campaigns, edits, moves and commands on a scripted store with several bugs.
+ * Runs random sequences of campaigns, edits, moves and commands on a scripted store with several bugs.
  *
  * @module-tag slow
  */
@@ -25,8 +25,8 @@ const rateOf = ({ example: { rate } }: Finding) => (rate?.tries ? `${rate.hits} 
 const usualSeeds = [1, 2, 4, 8, 38]
 const otherSeeds = Array.from({ length: 40 }, (_none, at) => at + 1).filter((seed) => !usualSeeds.includes(seed))
 
-test.for(usualSeeds)('all commands agree, and their advice leads to an end, with the seed %i', play)
-test.for(otherSeeds)('the same with the seed %i', { tags: ['long'] }, play)
+test.for(usualSeeds)('all commands agree, and their advice leads to an end, with the seed %i', runSequence)
+test.for(otherSeeds)('the same with the seed %i', { tags: ['long'] }, runSequence)
 
 test('findings agrees with a verify that fails after a call has missed the finding', async () => {
   const project = new ScriptedProject(seededRandom('missed'))
@@ -59,7 +59,7 @@ test('verify shows another failure in its tries, and does not say that it is sti
   expect(text).not.toContain(`still failing: ${other}`)
 })
 
-async function play(seed: number): Promise<void> {
+async function runSequence(seed: number): Promise<void> {
   const random = seededRandom(`findings ${seed}`)
   const project = new ScriptedProject(random.fork('tries'))
   onTestFinished(assumeMachine({}))

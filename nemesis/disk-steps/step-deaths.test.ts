@@ -5,7 +5,7 @@ import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
 import { SharedControls } from '../faults/shared-controls.ts'
 import { StepDeaths } from './step-deaths.ts'
 
-/** The node n1, whose disk work the test plays. `actions` has the uses of its controls. */
+/** The node n1, whose disk work the test imitates. `actions` has the uses of its controls. */
 function watchedNode({ leader }: { leader?: string } = {}) {
   const clock = new Scheduler()
   const observers = new Map<string, StepObserver | undefined>()

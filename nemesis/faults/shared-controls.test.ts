@@ -18,7 +18,7 @@ const link: Link = { from: 'n1', to: 'n2' }
 type Step = ['a' | 'b', Action | 'ends'] | ['n1 dies', string]
 
 /** Lets two faults of n1 and of its link to n2 share one scripted system. Returns the actions of each step. */
-function play(...steps: Step[]): string[] {
+function actionsOf(...steps: Step[]): string[] {
   const system = new ScriptedSystem({ nodes: ['n1', 'n2'], scheduler: new Scheduler(), controls: all })
   const shared = new SharedControls(system.controls)
   system.subscribe((event) => shared.observe(event))
@@ -90,7 +90,7 @@ describe('a node that is killed by one fault', () => {
       ],
       ['kill n1', 'disk n1 flip', 'disk n1 heal', 'restart n1'],
     ],
-  ])('%s', (_title, steps, actions) => expect(play(...steps)).toEqual(actions))
+  ])('%s', (_title, steps, actions) => expect(actionsOf(...steps)).toEqual(actions))
 })
 
 describe('an armed node', () => {
@@ -146,7 +146,7 @@ describe('an armed node', () => {
       ],
       ['arm n1 before-send', '', '', 'restart n1'],
     ],
-  ])('%s', (_title, steps, actions) => expect(play(...steps)).toEqual(actions))
+  ])('%s', (_title, steps, actions) => expect(actionsOf(...steps)).toEqual(actions))
 })
 
 describe('a disk', () => {
@@ -183,7 +183,7 @@ describe('a disk', () => {
       [['a', flip]],
       ['kill n1, disk n1 flip, restart n1'],
     ],
-  ])('%s', (_title, steps, actions) => expect(play(...steps)).toEqual(actions))
+  ])('%s', (_title, steps, actions) => expect(actionsOf(...steps)).toEqual(actions))
 })
 
 test('if two faults disturb a link, the worst of each condition applies until one of them ends', () => {
@@ -191,12 +191,9 @@ test('if two faults disturb a link, the worst of each condition applies until on
     control: 'weather',
     weather: { lossPercent: loss, duplicatePercent: duplicate, reorderPercent: 0, delayMs },
   })
-  expect(play(['a', weather(9, 3, [0, 20])], ['b', weather(1, 0, [10, 15])], ['a', 'ends'], ['b', 'ends'])).toEqual([
-    'weather n1>n2 9 3 0 0-20',
-    'weather n1>n2 9 3 0 10-20',
-    'weather n1>n2 1 0 0 10-15',
-    'clear n1>n2',
-  ])
+  expect(
+    actionsOf(['a', weather(9, 3, [0, 20])], ['b', weather(1, 0, [10, 15])], ['a', 'ends'], ['b', 'ends']),
+  ).toEqual(['weather n1>n2 9 3 0 0-20', 'weather n1>n2 9 3 0 10-20', 'weather n1>n2 1 0 0 10-15', 'clear n1>n2'])
 })
 
 describe('if two faults change a clock, the newest applies', () => {
@@ -204,7 +201,7 @@ describe('if two faults change a clock, the newest applies', () => {
   const back: Action = { control: 'clock', error: { offsetUs: -7, ratePpm: 0 } }
 
   test('and after its end the other one', () => {
-    expect(play(['a', fast], ['b', back], ['b', 'ends'], ['a', 'ends'])).toEqual([
+    expect(actionsOf(['a', fast], ['b', back], ['b', 'ends'], ['a', 'ends'])).toEqual([
       'clock n1 0 5',
       'clock n1 -7 0',
       'clock n1 0 5',
@@ -213,7 +210,7 @@ describe('if two faults change a clock, the newest applies', () => {
   })
 
   test('and the end of the other one changes nothing', () => {
-    expect(play(['a', fast], ['b', back], ['a', 'ends'], ['b', 'ends'])).toEqual([
+    expect(actionsOf(['a', fast], ['b', back], ['a', 'ends'], ['b', 'ends'])).toEqual([
       'clock n1 0 5',
       'clock n1 -7 0',
       '',

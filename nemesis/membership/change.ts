@@ -50,7 +50,7 @@ export class Change {
   constructor(options: ChangeOptions) {
     this.#options = options
     this.#allowPromotions = options.change === 'add-learner' ? options.roster.deferPromotions() : () => {}
-    this.#script = this.#play()
+    this.#script = this.#steps()
     this.#resume()
   }
 
@@ -79,7 +79,7 @@ export class Change {
     if (value !== undefined) this.#cancel = this.#options.clock.after(value * 1000, () => this.#resume())
   }
 
-  *#play(): Pausing {
+  *#steps(): Pausing {
     const { change, roster } = this.#options
     while (!roster.hasListed) yield stepMs
     const hasSpare = (): boolean => roster.in('removed', 'wiped', 'joining').length > 0

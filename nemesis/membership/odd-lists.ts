@@ -24,7 +24,7 @@ interface Known {
 }
 
 /** A contradiction that lasts is reported again after this time. */
-const repeatUs = 1_000_000
+const reportIntervalUs = 1_000_000
 
 export class OddLists {
   readonly #clock: Clock
@@ -104,7 +104,7 @@ export class OddLists {
   }
 
   #emit(known: Known, finding: OddList['finding'], { timeUs, ...list }: Known['last']): void {
-    if (finding !== 'corrected' && timeUs - (known.reportedUs ?? -Infinity) < repeatUs) return
+    if (finding !== 'corrected' && timeUs - (known.reportedUs ?? -Infinity) < reportIntervalUs) return
     known.reportedUs = timeUs
     const { timeUs: earlierUs, ...earlier } = known.last
     this.#report({ ...list, member: known.member, finding, earlier: { ...earlier, agoUs: timeUs - earlierUs } })

@@ -63,7 +63,7 @@ export interface Environment {
   readonly repeat: string
   /** Whether `repeat` needs the file of a plan. Only simulated runs record it. */
   readonly repeatsPlanFile?: boolean
-  /** Present if a campaign has ended this simulation soon after its failure. This command plays its seed to the end. */
+  /** Present if a campaign has ended this simulation soon after its failure. This command runs its seed to the end. */
   readonly wholeRepeat?: string
   /** A simulated run has ended at a moment that its plan does not determine, so an exact replay needs this too. */
   readonly cutoff?: Cutoff

@@ -51,11 +51,11 @@ function history(model: KvModel, most: number, span: number): fc.Arbitrary<KvOpe
   })
   return fc
     .tuple(fc.array(draft, { maxLength: most }), fc.boolean(), fc.boolean())
-    .map(([drafts, hasVersions, isDamaged]) => play(model, drafts, hasVersions, isDamaged))
+    .map(([drafts, hasVersions, isDamaged]) => execute(model, drafts, hasVersions, isDamaged))
 }
 
 /** Applies the operations to the model in the order of their moments, and records the outputs that clients see. */
-function play(model: KvModel, drafts: readonly Draft[], hasVersions: boolean, isDamaged: boolean): KvOperation[] {
+function execute(model: KvModel, drafts: readonly Draft[], hasVersions: boolean, isDamaged: boolean): KvOperation[] {
   let state = model.init()
   const order = drafts.map((draft, id) => ({ ...draft, id, moment: draft.call + draft.at * draft.length }))
   order.sort((a, b) => a.moment - b.moment || a.id - b.id)

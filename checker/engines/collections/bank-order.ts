@@ -61,7 +61,7 @@ interface Branch {
   /** Yields `undefined` from time to time, so that other branches get a turn. */
   readonly moves: Generator<Move | undefined, undefined>
   /** The sets of transfers that were tried here, and the moves that were found. */
-  tries: number
+  steps: number
   children: number
   priority: number
 }
@@ -70,11 +70,11 @@ interface Search {
   /** The most transfers of a move that timed out long before. Each one multiplies the work by their number. */
   readonly maxLate: number
   /** How many more sets of transfers may be tried. */
-  tries: number
+  steps: number
 }
 
-/** The search gives up after this many tries without getting further. */
-const maxTries = 1_000_000
+/** The search gives up after this many steps without getting further. */
+const maxSteps = 1_000_000
 
 /** Returns the indexes in a legal order, or `undefined`. Reads must have returned. */
 export function guessOrder(steps: readonly Step[], isOver: () => boolean): readonly number[] | undefined {
@@ -92,23 +92,23 @@ export function guessOrder(steps: readonly Step[], isOver: () => boolean): reado
 function orderOf(byCall: readonly Step[], maxLate: number, isOver: () => boolean): readonly Step[] | undefined {
   const empty = { move: undefined, begun: 0, latestCall: Number.NEGATIVE_INFINITY, reads: [], transfers: [] }
   const start = withBegun({ ...empty, early: new Set() }, byCall)
-  const search = { maxLate, tries: maxTries }
+  const search = { maxLate, steps: maxSteps }
   const agenda = new Agenda<Branch>(Number.POSITIVE_INFINITY)
   const postpone = (branch: Branch) => agenda.add(Object.assign(branch, { priority: priorityOf(branch) }), 0)
   const reach = (position: Position, parent?: Branch) => {
     const depth = parent === undefined ? 0 : parent.depth + 1
-    postpone({ position, parent, depth, moves: movesFrom(position, search), tries: 0, children: 0, priority: 0 })
+    postpone({ position, parent, depth, moves: movesFrom(position, search), steps: 0, children: 0, priority: 0 })
   }
   reach({ ...start, early: new Set(start.transfers.filter(isAcknowledged)) })
   const visited = new Set<string>()
   let deepest = 0
-  for (let branch = agenda.take(); branch !== undefined && search.tries > 0 && !isOver(); branch = agenda.take()) {
+  for (let branch = agenda.take(); branch !== undefined && search.steps > 0 && !isOver(); branch = agenda.take()) {
     if (branch.position.reads.length === 0) return stepsTo(branch)
-    if (branch.depth > deepest) [deepest, search.tries] = [branch.depth, maxTries]
-    const before = search.tries
+    if (branch.depth > deepest) [deepest, search.steps] = [branch.depth, maxSteps]
+    const before = search.steps
     const { done, value: move } = branch.moves.next()
     if (done) continue
-    branch.tries += before - search.tries
+    branch.steps += before - search.steps
     if (move !== undefined) branch.children++
     postpone(branch)
     if (move === undefined) continue
@@ -123,11 +123,11 @@ function orderOf(byCall: readonly Step[], maxLate: number, isOver: () => boolean
 }
 
 /**
- * A branch gets twice the tries of one that is 8 reads behind it. The first move of a position is usually right, so each
+ * A branch gets twice the steps of one that is 8 reads behind it. The first move of a position is usually right, so each
  * move that was found leaves it an eighth of its share. Only the first reads are all equally likely.
  */
-function priorityOf({ depth, tries, children }: Branch): number {
-  return depth / 8 - Math.log2(100 + tries) - (depth === 0 ? 0 : 3 * children)
+function priorityOf({ depth, steps, children }: Branch): number {
+  return depth / 8 - Math.log2(100 + steps) - (depth === 0 ? 0 : 3 * children)
 }
 
 /** The whole order, from a branch that has placed all reads. */
@@ -198,7 +198,7 @@ function* movesFrom({ move, latestCall, reads, transfers, early }: Position, sea
     candidates: readonly BankTransfer[],
     [count, lateCount]: readonly [number, number],
   ): Generator<Move, undefined> {
-    if (search.tries-- <= 0 || lateCount > count) return
+    if (search.steps-- <= 0 || lateCount > count) return
     const missing = difference(read, previous, chosen)
     const needed = Math.max(missing.filter((each) => each > 0).length, missing.filter((each) => each < 0).length)
     if (needed === 0 && count === 0) yield { transfers: chosen, read }

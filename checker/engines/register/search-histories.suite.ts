@@ -20,7 +20,7 @@ export interface Draft extends Effect {
 }
 
 /** Simulates a register that serves random operations. Without `isHonest`, half of the histories have wrong outputs. */
-export function played(seed: number, most: number, isHonest = false): RegisterHistory {
+export function executed(seed: number, most: number, isHonest = false): RegisterHistory {
   const below = chances(seed)
   const count = 2 + below(most - 1)
   const values = 2 + below(4)

@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest'
 import { infinity, none, type RegisterHistory } from './operations.ts'
-import { historyFrom, isLegal, played, scattered } from './search-histories.suite.ts'
+import { executed, historyFrom, isLegal, scattered } from './search-histories.suite.ts'
 import {
   afterMove,
   type Configuration,
@@ -51,7 +51,7 @@ function reachable(history: SearchHistory, most: number): readonly Configuration
 }
 
 const histories = (count: number, most: number) =>
-  Array.from({ length: count }, (_, seed) => historyOf(seed % 2 === 0 ? played(seed, most) : scattered(seed, most)))
+  Array.from({ length: count }, (_, seed) => historyOf(seed % 2 === 0 ? executed(seed, most) : scattered(seed, most)))
 
 test('a configuration can be completed if and only if it can be completed after one of its moves', {
   tags: ['slow'],

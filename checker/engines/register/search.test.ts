@@ -8,12 +8,12 @@ import { nothing, type RegisterHistory } from './operations.ts'
 import { plain, randomHistory } from './register-histories.fixture.ts'
 import { decideRegister, registerSearch, searchRegister } from './search.ts'
 import {
+  executed,
   historyFrom,
   isLegal,
   isLegalByPermutations,
   objection,
   operationsFrom,
-  played,
   scattered,
 } from './search-histories.suite.ts'
 
@@ -49,7 +49,7 @@ describe('the register search', () => {
   })
 
   test('a search without a verdict reports which return it did not pass', () => {
-    const history = played(0, 400, true)
+    const history = executed(0, 400, true)
     const { verdict, order, obstacle, progress } = searchRegister(history, { budget: 1, attempt: 0, isOver })
     expect(verdict).toBe('unknown')
     expect(order.length).toBeGreaterThan(0)
@@ -61,7 +61,7 @@ describe('the register search', () => {
     const few = { budget: 3000, attempt: 0, isOver }
     const verdicts = Array.from(
       { length: caseCount(150) },
-      (_, seed) => searchRegister(played(seed, 400, true), few).verdict,
+      (_, seed) => searchRegister(executed(seed, 400, true), few).verdict,
     )
     expect(verdicts.filter((verdict) => verdict === 'illegal')).toEqual([])
     expect(verdicts.filter((verdict) => verdict === 'valid').length).toBeGreaterThan(caseCount(140))
@@ -70,7 +70,7 @@ describe('the register search', () => {
   test('agrees with the general search on up to 24 operations', () => {
     const seen = { valid: 0, illegal: 0, unknown: 0 }
     for (let seed = 1; seed <= caseCount(1500); seed++) {
-      const history = seed % 2 === 0 ? played(seed, 24) : scattered(seed, 14)
+      const history = seed % 2 === 0 ? executed(seed, 24) : scattered(seed, 14)
       const model = withInitial(casRegister, history.initial)
       const operations = operationsFrom(history)
       const { verdict } = search(model, operations, { budget: 20_000, isOver })
@@ -90,7 +90,7 @@ describe('the register search', () => {
   test('agrees with brute force on up to 24 operations, and finds the first return that no order passes', () => {
     const seen = { valid: 0, illegal: 0 }
     for (let seed = 1; seed <= caseCount(12_000); seed++) {
-      const history = seed % 2 === 0 ? played(seed, 24) : scattered(seed, 12)
+      const history = seed % 2 === 0 ? executed(seed, 24) : scattered(seed, 12)
       const expected = verdictOf(isLegal(history))
       seen[expected]++
       const { verdict, order, stuck } = searchRegister(history, limits)
@@ -170,13 +170,13 @@ describe('limits of the register search:', () => {
   test('equal limits give equal answers, even if other histories were decided in between', () => {
     const limits = { budget: 500, attempt: 3, isOver }
     const first = searchRegister(hard, limits)
-    for (let seed = 1; seed <= 20; seed++) searchRegister(played(seed, 200), limits)
+    for (let seed = 1; seed <= 20; seed++) searchRegister(executed(seed, 200), limits)
     expect(searchRegister(hard, limits)).toEqual(first)
   })
 
   test('with almost no memory the verdict is the same', () => {
     for (let seed = 1; seed <= caseCount(300); seed++) {
-      const history = played(seed, 20)
+      const history = executed(seed, 20)
       const { verdict } = searchRegister(history, { ...limits, maxBytes: 400 })
       expect({ seed, verdict }).toEqual({ seed, verdict: verdictOf(isLegal(history)) })
     }

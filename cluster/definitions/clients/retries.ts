@@ -13,7 +13,7 @@ import { operationNames } from './signatures.ts'
 import { proxiedHosts } from './tls.ts'
 
 /** Time in which a client would repeat a request. */
-const repeatMs = 1500
+const resendMs = 1500
 const retryKey = 'faultline-retry'
 
 /**
@@ -46,7 +46,7 @@ export async function refuseRetries(
     onMistake: () => undefined, // The trial of the operations reports mistakes.
   })
   const call = (request: Parameters<ClientConnection['call']>[0]): Promise<Reply> =>
-    new Promise((resolve) => connection.call(request, responseMs + repeatMs, resolve))
+    new Promise((resolve) => connection.call(request, responseMs + resendMs, resolve))
   try {
     // Many clients connect only with their first request. This one makes them connect now, so that their greeting is not
     // taken for the change.

@@ -17,7 +17,7 @@ export function exchangeOf({ node, reply, request, response }: Call): string {
 
 /**
  * The order in which an experiment sends its two kinds of requests. A store that refuses requests at random matches it at most once in
- * 65,536 tries, and one that ends its election in between never does.
+ * 65,536 attempts, and one that ends its election in between never does.
  */
 const probes = [...'ssnnsnsnnssnsnns'].map((each) => each === 's')
 

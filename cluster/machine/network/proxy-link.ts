@@ -16,7 +16,7 @@ import type { RecordedConnection } from './traffic.ts'
  */
 const maxWaitingBytes = 64 * 1024
 /** How much later the bytes of a lost packet arrive, by the number of its losses: TCP waits twice as long each time. */
-const repeatMs = [0, 200, 600]
+const retransmitMs = [0, 200, 600]
 
 export const random = seededRandom(Math.random())
 
@@ -200,7 +200,7 @@ export function carry(link: ProxyLink, source: Socket, sink: Socket | undefined,
  */
 function delayIn({ delayMs: [min, max], lossPercent }: LinkWeather): number | 'reset' {
   let losses = 0
-  while (losses < repeatMs.length && Math.random() * 100 < lossPercent) losses++
-  const lateMs = repeatMs[losses]
+  while (losses < retransmitMs.length && Math.random() * 100 < lossPercent) losses++
+  const lateMs = retransmitMs[losses]
   return lateMs === undefined ? 'reset' : min + Math.random() * (max - min) + lateMs
 }

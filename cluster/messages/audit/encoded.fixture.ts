@@ -1,4 +1,4 @@
-/** Plays a script as the bytes of a format, so that the audit gets its messages from the decoders. */
+/** Sends a script as the bytes of a format, so that the audit gets its messages from the decoders. */
 
 import type { TappedConnection, WireMessage } from '../../interfaces/wire.ts'
 import {

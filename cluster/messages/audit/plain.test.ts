@@ -23,7 +23,7 @@ describe.each<[string | undefined, (term: number, id: string) => object, (term: 
   ],
   [undefined, (term, candidateId) => ({ term, candidateId }), (term, voteGranted) => ({ term, voteGranted })],
 ])('a plain vote at %s, case %#', (path, ask, answer) => {
-  function played(votesTwice: boolean): Script {
+  function scripted(votesTwice: boolean): Script {
     const s = new Script()
     const vote = (from: string, to: string, term: number, yes: boolean): void => {
       const request = s.deliver(s.send(from, to, ask(term, from), path ? { path } : {}))
@@ -37,13 +37,13 @@ describe.each<[string | undefined, (term: number, id: string) => object, (term: 
   }
 
   test('is read, and the rules about logs are reported as not checked', () => {
-    const s = played(false)
+    const s = scripted(false)
     expect(s.audit.result()).toMatchObject({ broken: [], messages: 8, understood: 8 })
     expect(offIn(s)).toEqual(expect.arrayContaining(ofLogs))
     expect(offIn(s)).not.toContain('two-votes')
   })
 
-  test('shows a node that votes twice', () => expect(rulesOf(played(true))).toEqual(['two-votes']))
+  test('shows a node that votes twice', () => expect(rulesOf(scripted(true))).toEqual(['two-votes']))
 })
 
 test.each([
@@ -171,9 +171,9 @@ describe('two majorities', () => {
       3,
       (s) => [s.answer(ask(s, 'n1', 1), false), s.answer(ask(s, 'n1', 2)), s.answer(ask(s, 'n1', 3))],
     ],
-  ])('are no sign of pre-votes if %s', (_, term, play) => {
+  ])('are no sign of pre-votes if %s', (_, term, write) => {
     const s = new Script()
-    play(s)
+    write(s)
     expect(hasFailedAssumption(s, term)).toBe(false)
     s.answer(ask(s, 'n3', term))
     expect(rulesOf(s)).toEqual(['two-votes'])

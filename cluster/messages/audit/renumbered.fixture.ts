@@ -1,4 +1,4 @@
-/** Plays a script as a store whose terms or indexes do not begin at 1. The script itself keeps the usual numbers. */
+/** Sends a script as a store whose terms or indexes do not begin at 1. The script itself keeps the usual numbers. */
 import type { WireMessage } from '../../interfaces/wire.ts'
 import { Script } from './script.fixture.ts'
 

@@ -42,10 +42,10 @@ test.each<[string, (s: Script, step: number) => void, string[]]>([
     },
     [],
   ],
-])('whether a follower is catching up if it %s', (_name, play, expected) => {
+])('whether a follower is catching up if it %s', (_name, act, expected) => {
   const s = new Script().begin(['n2'])
-  for (const step of [0, 1, 2]) play(s, step)
+  for (const step of [0, 1, 2]) act(s, step)
   const sinceUs = s.nowUs
-  for (const step of [3, 4, 5]) play(s, step)
+  for (const step of [3, 4, 5]) act(s, step)
   expect(s.audit.catchingUp(sinceUs)).toEqual(expected)
 })

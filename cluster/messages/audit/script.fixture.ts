@@ -1,4 +1,4 @@
-/** Plays messages and events to an audit, one after the other. Positions are written `index/term`. */
+/** Feeds messages and events to an audit, one after the other. Positions are written `index/term`. */
 
 import type { AuditSettings } from '../../interfaces/audit-settings.ts'
 import type { MemberState } from '../../interfaces/members.ts'
@@ -39,7 +39,7 @@ export class Script {
     this.event({ type: 'node-started', node })
   }
 
-  /** Plays the events of these states of a node. It is killed before a wipe, and started once it is listed. */
+  /** Emits the events of these states of a node. It is killed before a wipe, and started once it is listed. */
   member(node: string, ...states: readonly MemberState[]): void {
     for (const [at, state] of states.entries()) {
       if (state === 'wiped') this.event({ type: 'node-dead', node, wanted: true, how: 'killed' })

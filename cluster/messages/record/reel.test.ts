@@ -80,9 +80,9 @@ test.for<[string, boolean, (run: ReturnType<typeof recording>) => unknown]>([
   ['before a sign of life', true, ({ send, down }) => [send(10), send(15, back), down(20, 90, 'kill')]],
   ['on an open socket before a crash', true, ({ send, down }) => [send(10), down(20, 90, 'itself')]],
   ['on a closed socket before a crash', false, ({ send, down }) => [send(10, {}, true), down(20, 90, 'itself')]],
-])('a real delivery %s is certain: %s', ([_when, isCertain, play]) => {
+])('a real delivery %s is certain: %s', ([_when, isCertain, act]) => {
   const run = recording()
-  play(run)
+  act(run)
   const { isComplete, messages } = run.recorder.tape(0)!
   expect([messages[0]?.received !== undefined, isComplete(0, 100, { to: 'n2' })]).toEqual([isCertain, isCertain])
 })

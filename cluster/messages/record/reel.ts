@@ -21,7 +21,7 @@ interface Frame<Entry> {
   readonly logEntries: readonly unknown[] | undefined
 }
 
-interface Playing<Entry> {
+interface TapeOptions<Entry> {
   /** Becomes time 0. */
   readonly startUs: number
   readonly gaps: readonly Gap[]
@@ -65,7 +65,7 @@ export class Reel<Entry extends Heading> {
     frame.isHalfClosed = isHalfClosed
   }
 
-  tape({ startUs, gaps, blindSpots, keep }: Playing<Entry>): MessageTape {
+  tape({ startUs, gaps, blindSpots, keep }: TapeOptions<Entry>): MessageTape {
     const frames = [...this.#frames.values()]
     const uncertain = new Set(blindSpots && uncertainIn(frames, blindSpots))
     const isComplete = (fromUs: number, toUs: number, { from, to }: Ends = {}): boolean => {

@@ -43,7 +43,7 @@ operations: { read: { request: 'GET /{key}' } }`,
     rmSync(root, { recursive: true })
   })
   /** As in a run, each step begins when the commands of the one before have finished. */
-  async function play(...steps: readonly (() => void)[]): Promise<void> {
+  async function perform(...steps: readonly (() => void)[]): Promise<void> {
     for (const step of steps) {
       step()
       await new Promise<void>((resolve) => faults.whenFinished(resolve))
@@ -51,7 +51,7 @@ operations: { read: { request: 'GET /{key}' } }`,
   }
   const { crash, links } = faults.controls
   return {
-    ...{ broken, directory, events, faults, play, port, stop },
+    ...{ broken, directory, events, faults, perform, port, stop },
     ...{ kill: () => crash?.kill('a'), restart: () => crash?.restart('a') },
     ...{ cut: () => links?.cut([link]), heal: () => links?.heal([link]) },
   }
@@ -65,25 +65,25 @@ test.for([
   ['heal fails on a dead node', { heal: needsNode }],
   ['heal does nothing on a dead node', { heal: "sh -c 'test -e dead-{id} || rm -f cut'" }],
 ] as const)('all faults are repaired in any order if %s', async ([, commands]) => {
-  const { broken, cut, events, faults, heal, kill, play, restart } = cluster(commands)
+  const { broken, cut, events, faults, heal, kill, perform, restart } = cluster(commands)
   for (const repairs of [[restart, heal], [heal, restart], [() => [restart(), heal()]]]) {
     events.length = 0
-    await play(cut, kill, ...repairs)
+    await perform(cut, kill, ...repairs)
     expect([broken(), faults.hasOpenFaults()]).toEqual([[], false])
     expect(events.sort()).toEqual(['link-cut', 'link-healed', 'node-dead', 'node-started'])
   }
 })
 
 test('a link of a dead node is healed when it is due', async () => {
-  const { broken, cut, heal, kill, play } = cluster({})
-  await play(cut, kill, heal)
+  const { broken, cut, heal, kill, perform } = cluster({})
+  await perform(cut, kill, heal)
   expect(broken()).toEqual(['dead-a'])
 })
 
 test('the end of a run heals links while a restart waits for them', async () => {
   const blocks = "sh -c 'while test -e cut; do sleep 0.05; done; rm -f dead-{id}'"
-  const { broken, cut, events, faults, kill, play, restart, stop } = cluster({ restart: blocks })
-  await play(cut, kill)
+  const { broken, cut, events, faults, kill, perform, restart, stop } = cluster({ restart: blocks })
+  await perform(cut, kill)
   restart()
   stop.abort()
   await faults.endAll()
@@ -93,35 +93,35 @@ test('the end of a run heals links while a restart waits for them', async () => 
 })
 
 test('a restart that fails during an own fault is tried again after it', async () => {
-  const { broken, directory, events, faults, kill, play, restart } = cluster({
+  const { broken, directory, events, faults, kill, perform, restart } = cluster({
     restart: "sh -c 'test ! -e own && rm -f dead-{id}'",
   })
   writeFileSync(join(directory, 'own'), '')
-  await play(kill, restart)
+  await perform(kill, restart)
   rmSync(join(directory, 'own'))
-  await play(() => faults.retryPostponed())
+  await perform(() => faults.retryPostponed())
   expect([broken(), events]).toEqual([[], ['node-dead', 'node-started']])
 })
 
 test('a postponed repair does not end a fault that has begun again', async () => {
-  const { broken, cut, heal, kill, play, restart } = cluster({ heal: needsNode })
-  await play(cut, kill, heal, cut, restart)
+  const { broken, cut, heal, kill, perform, restart } = cluster({ heal: needsNode })
+  await perform(cut, kill, heal, cut, restart)
   expect(broken()).toEqual(['cut'])
 })
 
 test('a node that runs although its restart has failed is killed again', async () => {
-  const { broken, cut, events, kill, play, port, restart } = cluster({ restart: "sh -c 'rm dead-{id}; exit 1'" })
-  await play(cut, kill, restart)
+  const { broken, cut, events, kill, perform, port, restart } = cluster({ restart: "sh -c 'rm dead-{id}; exit 1'" })
+  await perform(cut, kill, restart)
   const node = createServer().listen(port, '127.0.0.1')
   onTestFinished(() => void node.close())
   await once(node, 'listening')
-  await play(kill)
+  await perform(kill)
   expect(broken()).toEqual(['cut', 'dead-a'])
   expect(events).toEqual(['link-cut', 'node-dead', 'node-started', 'node-dead'])
 })
 
 test('repairs that never succeed are reported once each, and stay open', { tags: ['slow'] }, async () => {
-  const { cut, events, faults, heal, kill, play, restart } = cluster({ restart: 'false', heal: 'false' })
-  await play(cut, kill, restart, heal)
+  const { cut, events, faults, heal, kill, perform, restart } = cluster({ restart: 'false', heal: 'false' })
+  await perform(cut, kill, restart, heal)
   expect([events, faults.hasOpenFaults()]).toEqual([['link-cut', 'node-dead', 'harness', 'harness'], true])
 })

@@ -15,7 +15,7 @@ function targetOf(seed: string, status: 'new' | 'not seen'): RerunTarget {
 }
 
 /** Lets each run pass, and returns the stored seeds or `new`, and the state of each finding. */
-function play(targets: readonly RerunTarget[], reachesAim: (turn: number) => boolean = () => true) {
+function rerunAll(targets: readonly RerunTarget[], reachesAim: (turn: number) => boolean = () => true) {
   const reruns = new RerunRuns(targets, { hasKnownIssues: false, mode: 'sim' })
   const runs: PlannedRun[] = []
   for (let run = reruns.next(); run; run = reruns.next()) {
@@ -27,14 +27,14 @@ function play(targets: readonly RerunTarget[], reachesAim: (turn: number) => boo
 }
 
 test('all stored plans come first, and only a finding that has not passed yet gets new seeds', () => {
-  expect(play([targetOf('a', 'new'), targetOf('b', 'not seen')])).toEqual(['a b new new new', 'passed', 'passed'])
+  expect(rerunAll([targetOf('a', 'new'), targetOf('b', 'not seen')])).toEqual(['a b new new new', 'passed', 'passed'])
 })
 
 test('findings with the same plan share its run', () => {
-  expect(play([targetOf('a', 'not seen'), targetOf('a', 'not seen')])).toEqual(['a', 'passed', 'passed'])
+  expect(rerunAll([targetOf('a', 'not seen'), targetOf('a', 'not seen')])).toEqual(['a', 'passed', 'passed'])
 })
 
 test('a rerun that misses its aim does not count, and gets two further seeds', () => {
-  expect(play([targetOf('a', 'not seen')], (turn) => turn === 2)).toEqual(['a new', 'passed'])
-  expect(play([targetOf('a', 'not seen')], () => false)).toEqual(['a new new', 'not reached'])
+  expect(rerunAll([targetOf('a', 'not seen')], (turn) => turn === 2)).toEqual(['a new', 'passed'])
+  expect(rerunAll([targetOf('a', 'not seen')], () => false)).toEqual(['a new new', 'not reached'])
 })

@@ -75,8 +75,8 @@ export class RerunRuns implements TestRuns {
   learn(finished: RunResult, outcome: OutcomeName): void {
     const rerun = this.#given.get(finished.run.id)
     if (rerun === undefined) return
-    const played = finished.outcome && { plan: rerun.plan, outcome: finished.outcome, run: finished.run }
-    const unreached = rerun.owners.flatMap(({ reproducer }) => (played && whyUnreached(reproducer, played)) ?? [])
+    const judged = finished.outcome && { plan: rerun.plan, outcome: finished.outcome, run: finished.run }
+    const unreached = rerun.owners.flatMap(({ reproducer }) => (judged && whyUnreached(reproducer, judged)) ?? [])
     const isFailed = outcomes[outcome].exitCode === 1
     const missed = outcome === 'valid' ? unreached[0] : isFailed ? undefined : finished.run.cause
     this.done.push({ ...rerun, finished, outcome, missed })

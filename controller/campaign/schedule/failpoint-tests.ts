@@ -38,7 +38,7 @@ interface Point {
   /** Absent until the first way has struck. */
   hasSurvived?: boolean
   /** The node has exited here, and at the same line with other callers or in another role. That failpoint gets the further ways. */
-  isRepetition?: boolean
+  isDuplicate?: boolean
 }
 
 export const notRun: End = { state: 'not run', why: notRunReasons.waiting }
@@ -91,11 +91,11 @@ export class FailpointTests {
     if (test !== point.tests[0]) return
     point.hasSurvived = !hasExited
     if (!hasExited) return
-    point.isRepetition = this.#fatalLines.has(point.line)
+    point.isDuplicate = this.#fatalLines.has(point.line)
     this.#fatalLines.add(point.line)
   }
 
-  /** A short route may have met a snapshot by chance. A long one meets several, so the next try takes that. */
+  /** A short route may have met a snapshot by chance. A long one meets several, so the next attempt takes that. */
   missed({ route, test: { point } }: OpenStrike): void {
     const [next, ...others] = point.otherRoutes.toSorted((a, b) => promiseOf(b) - promiseOf(a))
     if (next && route === point.route) Object.assign(point, { route: next, otherRoutes: others })
@@ -142,9 +142,9 @@ export function nameOf({ point: { failpoint, route }, way }: StrikeTest): string
 }
 
 function applies(test: StrikeTest): boolean {
-  const { hasSurvived, isRepetition, tests } = test.point
+  const { hasSurvived, isDuplicate, tests } = test.point
   if (test === tests[0]) return true
-  return hasSurvived !== undefined && !isRepetition && (hasSurvived || !test.way.needsSurvivor)
+  return hasSurvived !== undefined && !isDuplicate && (hasSurvived || !test.way.needsSurvivor)
 }
 
 /**

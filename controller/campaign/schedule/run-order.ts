@@ -32,7 +32,7 @@ export class RunOrder {
   /** How many runs of this part `next` has looked at, and how many have a result. */
   #given = 0
   #ended = 0
-  /** The ids of the runs that have a result, and of those that get a second try. */
+  /** The ids of the runs that have a result, and of those that get a second attempt. */
   readonly #done = new Set<string>()
   readonly #repeated = new Set<string>()
   /** Gives each real run again that `next` has looked at. */

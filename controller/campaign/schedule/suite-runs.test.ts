@@ -32,7 +32,7 @@ function roundOf(suite: SuiteRuns): PlannedRun[] {
 }
 
 /** Returns the rounds. The runs of each end in the order that `ordered` gives them. */
-function play(
+function runAll(
   suite: SuiteRuns,
   resultOf: (planned: PlannedRun) => CampaignRun,
   ordered = (runs: readonly PlannedRun[]) => runs,
@@ -52,7 +52,7 @@ test('a test that reaches its aim has passed after one run', () => {
   const suite = suiteWith({ faults: ['kill'] })
   const titles = ['reboot', 'single', 'kill', 'register', 'long-run', 'stable-leader']
   expect(statesOf(suite, ...titles, 'pause')).toEqual([...titles.map(() => 'not run'), 'does not apply'])
-  expect(play(suite, passedRun)).toHaveLength(1)
+  expect(runAll(suite, passedRun)).toHaveLength(1)
   expect(inState(suite.rows(), 'passed').map(({ name }) => name)).toEqual(titles)
 })
 
@@ -64,7 +64,7 @@ test.each([
   let attempts = 0
   const whyMissed = (name: string) =>
     name === 'tie' && ++attempts <= misses ? `no election in attempt ${attempts}` : undefined
-  const runs = play(suite, (run) => passedRun(run, whyMissed)).flat()
+  const runs = runAll(suite, (run) => passedRun(run, whyMissed)).flat()
   expect(runs.map(({ plan }) => plan.scenarios?.list.map(({ name }) => name))).toEqual([
     ['handover', 'tie'],
     ['tie'],
@@ -80,7 +80,7 @@ test.each<[Partial<CampaignRun>, string]>([
   [{ tally: emptyTally }, 'the run ended before this test'],
 ])('a run with %j passes no test', (fields, why) => {
   const suite = suiteWith({ scenarios: ['tie'] })
-  expect(play(suite, (run) => ({ ...passedRun(run), ...fields }))).toHaveLength(3)
+  expect(runAll(suite, (run) => ({ ...passedRun(run), ...fields }))).toHaveLength(3)
   expect(rowOf(suite, 'tie')).toMatchObject({ state: 'not reached', why })
 })
 
@@ -103,7 +103,7 @@ test('a failed run fails only the test that has exposed the failure, and the oth
   suite.learn({ run: failedIn(first, { kind: 'scenario', name: 'handover' }) }, 'illegal')
   expect(statesOf(suite, 'handover', 'tie')).toEqual(['failed', 'not run'])
   expect(rowOf(suite, 'tie')?.why).toMatch(/^another test of its run failed/)
-  expect(play(suite, passedRun)).toMatchObject([[{ tests: [testTitle({ kind: 'scenario', name: 'tie' })] }]])
+  expect(runAll(suite, passedRun)).toMatchObject([[{ tests: [testTitle({ kind: 'scenario', name: 'tie' })] }]])
   expect([rowOf(suite, 'handover')?.run, rowOf(suite, 'tie')?.state]).toEqual([first.id, 'passed'])
 })
 
@@ -126,7 +126,7 @@ test.each<[ExposingTest, string]>([
   [{ kind: 'fault', name: 'kill:leader' }, 'fault kill'],
 ])('if each run fails in %j, only that test fails, and no other one counts as not reached', (failed, title) => {
   const suite = suiteWith({ faults: ['kill'] })
-  play(suite, (run) => failedIn(run, failed))
+  runAll(suite, (run) => failedIn(run, failed))
   const others = suite.rows().filter(({ state }) => state !== 'not run' && state !== 'does not apply')
   expect(others.map((row) => [testTitle(row), row.state])).toEqual([[title, 'failed']])
 })
@@ -138,7 +138,7 @@ test('the runs and the states do not depend on the order in which runs end', { t
     return { ...passed, ...(place === 2 && { outcome: 'illegal' }), ...(place > 1 && { situations: {} }) }
   }
   const [one, other] = [suiteWith({}), suiteWith({})]
-  expect(play(other, resultOf, (runs) => runs.toReversed())).toEqual(play(one, resultOf))
+  expect(runAll(other, resultOf, (runs) => runs.toReversed())).toEqual(runAll(one, resultOf))
   expect(other.rows()).toEqual(one.rows())
   expect(new Set(one.rows().map(({ state }) => state))).toEqual(
     new Set(['passed', 'failed', 'not reached', 'does not apply']),
@@ -150,7 +150,7 @@ test.each([
   [9, { state: 'passed' }],
 ])('if the audit has read %i messages, a test that holds one ends as %j', (understood, row) => {
   const suite = suiteWith({ scenarios: ['tie', 'late-append'] })
-  play(suite, (planned) => {
+  runAll(suite, (planned) => {
     const run = passedRun(planned)
     return { ...run, tally: { ...run.tally!, understood } }
   })
@@ -159,7 +159,7 @@ test.each([
 
 test('the tests of snapshots do not apply to a store that has sent none', { tags: ['slow'] }, () => {
   const suite = suiteWith({ system: definitionWith('protocol: raft') })
-  play(suite, (run) => ({ ...passedRun(run), situations: {} }))
+  runAll(suite, (run) => ({ ...passedRun(run), situations: {} }))
   expect(statesOf(suite, 'late-snapshot', 'late-append')).toEqual(['does not apply', 'passed'])
 })
 
@@ -175,7 +175,7 @@ function withoutSnapshots(planned: PlannedRun): CampaignRun {
 
 test('a store that sends no snapshot still gets the test of its own', { tags: ['slow'] }, () => {
   const suite = suiteWith({ system: definitionWith('protocol: raft') })
-  play(suite, (run) => ({ ...passedRun(run), situations: {} }))
+  runAll(suite, (run) => ({ ...passedRun(run), situations: {} }))
   expect(statesOf(suite, 'after-overload', 'failed-compaction')).toEqual(['does not apply', 'passed'])
 })
 
@@ -184,7 +184,7 @@ test.for([
   [declared, 'not reached', 1, /Lower its threshold/],
 ] as const)('with %j and no snapshot, their tests end as %s', { tags: ['slow'] }, ([lines, state, tries, advice]) => {
   const suite = suiteWith({ system: definitionWith(lines) })
-  const titles = play(suite, withoutSnapshots).flatMap((round) => round.flatMap(({ tests = [] }) => tests))
+  const titles = runAll(suite, withoutSnapshots).flatMap((round) => round.flatMap(({ tests = [] }) => tests))
   expect(statesOf(suite, 'after-snapshot', 'after-overload', 'failed-compaction')).toEqual([state, state, state])
   expect(rowOf(suite, 'failed-compaction')?.why).toMatch(advice)
   expect([titles.filter(isSending).length, titles.filter((each) => each === 'failed-compaction').length]).toEqual([
@@ -196,7 +196,7 @@ test.for([
 test('the tests of snapshots reach a store that sends one only after thousands of writes', { tags: ['slow'] }, () => {
   const suite = suiteWith({ system: definitionWith(declared) })
   const isLong = ({ steps }: PlannedScenario) => steps.some((step) => step.step === 'fill' && step.count === 2100)
-  play(suite, (run) => {
+  runAll(suite, (run) => {
     const hasSent = run.tests?.some(isSending) && run.plan.scenarios?.list.some(isLong)
     return { ...passedRun(run), situations: hasSent ? { 'snapshot-installed': 1 } : {} }
   })
@@ -208,14 +208,14 @@ test.each([
   ['it stalled', 1],
 ])('if long-log misses its aim because %s, the long run needs %i runs of its own', { tags: ['slow'] }, (why, count) => {
   const suite = suiteWith({ faults: ['partition'] })
-  const runs = play(suite, (run) => passedRun(run, (name) => (name === 'long-log' ? why : undefined))).flat()
+  const runs = runAll(suite, (run) => passedRun(run, (name) => (name === 'long-log' ? why : undefined))).flat()
   expect(runs.filter(({ tests }) => tests?.includes('long-run'))).toHaveLength(count)
   expect(rowOf(suite, 'long-run')).toMatchObject({ state: 'passed', operations: 2500 })
 })
 
 test('a run without a verdict does not show that a store takes no snapshots', { tags: ['slow'] }, () => {
   const suite = suiteWith({ system: join(import.meta.dirname, '../../../calibration/pipelined/kv.yaml') })
-  play(suite, (run) => ({
+  runAll(suite, (run) => ({
     ...passedRun(run),
     situations: {},
     ...(run.tests?.some((title) => title.includes('failed-compaction')) && { outcome: 'vacuous' }),
@@ -243,7 +243,7 @@ test('once a store has sent no snapshot, no drawn scenario waits for one', { tag
   const whyMissed = (name: string) => (['rounds', 'long-reign'].includes(name) ? 'no message' : undefined)
   const laterHolds = (fields: Partial<CampaignRun>) =>
     ['1', '2', '3']
-      .flatMap((seed) => play(suiteWith({ seed }), (run) => ({ ...passedRun(run, whyMissed), ...fields })).slice(1))
+      .flatMap((seed) => runAll(suiteWith({ seed }), (run) => ({ ...passedRun(run, whyMissed), ...fields })).slice(1))
       .flat()
       .flatMap(({ plan }) => plan.scenarios?.list.filter(({ name }) => whyMissed(name)) ?? [])
       .flatMap(({ steps }) => steps.flatMap((step) => (step.step === 'begin' ? step.target.pick : [])))
@@ -298,7 +298,7 @@ test('a test whose response comes after its call has timed out does not apply, u
   const stallsOfPlays = (name: string, isRemedied: boolean) => {
     const suite = suiteWith({ scenarios: [name], nodes: 5 })
     const stalls = ({ plan }: PlannedRun) => JSON.stringify(plan.scenarios).includes('"stall"')
-    const rounds = play(suite, (planned) => {
+    const rounds = runAll(suite, (planned) => {
       const run = passedRun(planned)
       const scenarios = { [name]: { tries: 1, effects: 0, why, isTooLate: true as const } }
       return isRemedied && stalls(planned) ? run : { ...run, tally: { ...run.tally!, scenarios } }

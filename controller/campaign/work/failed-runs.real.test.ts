@@ -13,7 +13,7 @@ import { simulate } from '../../run/parallel/finished-run.ts'
 import { simulatedRuns } from '../schedule/planned-runs.ts'
 import { FailedRuns } from './failed-runs.ts'
 
-test('a finding keeps its first play, or else its plan, if the simulation that stores its run is stopped', async () => {
+test('a finding keeps its first run, or else its plan, if the simulation that stores its run is stopped', async () => {
   const read = (name: string) => readFileSync(join(import.meta.dirname, '../../tests/fixtures/stores', name), 'utf8')
   const code = read('forgetful.mjs').replace(
     '  response.end',
@@ -46,10 +46,10 @@ test('a finding keeps its first play, or else its plan, if the simulation that s
   const once = await local.storedAsItIs(finding, { root, signal: stop.signal })
   expect(readWithoutHistory(join(root, once!.run!)).outcome).toMatchObject({
     outcome: 'illegal',
-    notes: expect.arrayContaining([expect.stringContaining('played only once')]),
+    notes: expect.arrayContaining([expect.stringContaining('simulated only once')]),
   })
 
-  // The time of a search ends before its best plan is played again.
+  // The time of a search ends before its best plan is repeated.
   const limit = new AbortController()
   const search = { trials, forMs: 10_000, signal: limit.signal, onProgress: () => limit.abort() }
   const shrunk = await simulatedExample(

@@ -124,7 +124,7 @@ function signaturesOf({ run }: FinishedRun): string[] {
   return kindsOf(run.failures).map(({ signature }) => signature)
 }
 
-/** The run of a worker cannot be stored without a play on this machine. */
+/** The run of a worker cannot be stored until this machine has repeated it. */
 async function unlessInterrupted<Result>(work: Promise<Result>): Promise<Result | undefined> {
   try {
     return await work

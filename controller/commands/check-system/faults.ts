@@ -79,8 +79,8 @@ export async function tryFaults(checklist: Checklist, plan: Plan, given: Given, 
       { ...plan, faults, durationMs: atMs, isAudited: false },
       { root, signal, mayTouch: true },
     )
-    for (const [fault, tries] of Map.groupBy(evidence, ({ planned }) => planned.fault)) {
-      const telling = tries.find(({ refuted }) => refuted) ?? tries.find(({ effect }) => effect) ?? tries[0]
+    for (const [fault, attempts] of Map.groupBy(evidence, ({ planned }) => planned.fault)) {
+      const telling = attempts.find(({ refuted }) => refuted) ?? attempts.find(({ effect }) => effect) ?? attempts[0]
       if (telling) tellEffect(checklist, telling, isRunning && basicFaults.includes(fault))
     }
     if (outcome.outcome === 'harness' && !evidence.some(({ mistake }) => mistake)) checklist.fail(outcome.cause)

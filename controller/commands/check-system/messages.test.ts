@@ -43,9 +43,9 @@ test('gRPC without its schema gets the line that names it', () => {
   ])
 })
 
-function adviceAfter(audit: AuditSettings, play: (s: Script) => void): string {
+function adviceAfter(audit: AuditSettings, act: (s: Script) => void): string {
   const s = new Script(true, audit).begin()
-  play(s)
+  act(s)
   const verdicts = judgeMessages(s.audit, { protocol: 'raft', audit })
   return verdicts.flatMap(({ text, works }) => (works ? [] : text)).join('\n')
 }

@@ -43,13 +43,13 @@ import { focusedTries } from '../../investigate/shrink/focus.ts'
 import { soughtIn } from '../../investigate/shrink/sought.ts'
 import { endingAtViolation, showing, type Trials, type TryOptions, tryPlans } from '../../investigate/try-plans.ts'
 import { type Assignments, changesOf, runnablePlan } from '../../investigate/verify/options.ts'
+import { plannedTriesOf } from '../../investigate/verify/planned-tries.ts'
 import { reproducerOfRun } from '../../investigate/verify/reproducer.ts'
-import { rerunsOf } from '../../investigate/verify/reruns.ts'
 import { setFlags } from '../../investigate/verify/text.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
 import { withChanges } from '../../planning/inputs/read-plan.ts'
 import { relocated, requireDefinition } from '../../planning/inputs/relocate.ts'
-import { repeatPlan } from '../../planning/inputs/repeat.ts'
+import { planFileCommand } from '../../planning/inputs/repeat.ts'
 import { version } from '../../run/environment.ts'
 import { doRuns } from '../../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
@@ -78,10 +78,10 @@ interface ReplayOptions extends InspectOptions {
 export function replayCommand(): Command {
   return new Command('replay')
     .description(
-      'Repeat a stored run. A simulated run replays exactly. A real run is repeated several times to measure how often it fails. If no repetition fails, shorter plans repeat the faults around the damage.',
+      'Repeat a stored run. A simulated run replays exactly. A real run is repeated several times to measure how often it fails. If no try fails, shorter plans repeat the faults around the damage.',
     )
     .argument('[run]', runOrFinding, 'latest')
-    .option('--times <n>', 'number of repetitions of a real run', whole(1), 5)
+    .option('--times <n>', 'number of tries of a real run', whole(1), 5)
     .option(
       '--simulate',
       'simulate the plan of a real run with different timings, until it fails in the same way',
@@ -184,7 +184,7 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
     const release = releaseChange(run)
     if (release) {
       console.log(`${release} The outcome this time: ${outcomeWord(again.outcome.outcome)}.`)
-      console.log(`To store and show the new run: ${repeatPlan('sim', join(run.dir, files.plan))}`)
+      console.log(`To store and show the new run: ${planFileCommand('sim', join(run.dir, files.plan))}`)
     } else if (fingerprint) {
       if (node !== process.version)
         console.log(`It ran on Node.js ${node}, and this is ${process.version}. For an exact replay, use ${node}.`)
@@ -249,7 +249,7 @@ function simulatedAgain({ environment, plan }: LoadedRun, more: SimulateOptions 
 /** Returns `undefined` if this release has recorded the run. */
 function releaseChange({ environment }: LoadedRun): string | undefined {
   if (environment.faultline === version) return undefined
-  return `The release has changed from faultline ${environment.faultline} to ${version}, which may play the same plan with other timings.`
+  return `The release has changed from faultline ${environment.faultline} to ${version}, which may run the same plan with other timings.`
 }
 
 /** Other options move the whole schedule, so the run cannot be compared with the stored one. */
@@ -282,8 +282,8 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
     others?.isKept(finished)
   }
   const plan = runnablePlan(run.plan, 'real', changes, join(run.dir, files.plan))
-  const reruns = reproducer && [...rerunsOf({ ...reproducer, plan }, { seeds: times })]
-  const plans = reruns?.map((each) => (reproducer?.isSearched ? each.plan : endingAtViolation(each.plan)))
+  const planned = reproducer && [...plannedTriesOf({ ...reproducer, plan }, { seeds: times })]
+  const plans = planned?.map((each) => (reproducer?.isSearched ? each.plan : endingAtViolation(each.plan)))
   const replays: FinishedRun[] = []
   const { hits, tries } = await tryPlans(plans ?? Array<Plan>(times).fill(plan), trials, {
     isHit: isSame,
@@ -315,7 +315,7 @@ async function tryFocused(plans: readonly Plan[], trials: Trials, options: TryOp
   console.log('The plan missed. These tries repeat only the faults around the moment of the damage:')
   const [hit] = (await tryPlans(plans, trials, { ...options, isOver: ({ hits }) => hits.length > 0 })).hits
   if (hit !== undefined)
-    console.log(`reproduced by a focused plan: ${repeatPlan('real', `${hit.run.dir}/${files.plan}`)}`)
+    console.log(`reproduced by a focused plan: ${planFileCommand('real', `${hit.run.dir}/${files.plan}`)}`)
 }
 
 function printVerifyHint({ name }: RunWithoutHistory, changes: Options, root: string): void {

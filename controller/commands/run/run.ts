@@ -88,14 +88,15 @@ async function runInTerminal(options: RunCommandOptions): Promise<number> {
   const interrupt = interruptSignal({ isAfterPlanning: true })
   const given = plan === undefined ? planOptionsFrom(options) : undefined
   const settings = given ?? { plan, without: options.without, systemOptions: options.set }
-  const onEnded = async (ended: EndedRun, played: Plan): Promise<void> => {
+  const onEnded = async (ended: EndedRun, planAsRun: Plan): Promise<void> => {
     if (json) return printResult(safeJson(`${JSON.stringify(ended.summary, undefined, 2)}\n`))
     console.log(`\n${endOfRunText(ended.paragraphs, ended.outcome.outcome)}`)
     annotateRun(ended.outcome)
-    if (outcomes[ended.outcome.outcome].exitCode === 1) printStep(stepAfterRun(played, { given, mode: 'real', root }))
+    if (outcomes[ended.outcome.outcome].exitCode === 1)
+      printStep(stepAfterRun(planAsRun, { given, mode: 'real', root }))
     const addresses = Object.entries(ended.addresses)
     if (addresses.length === 0) return
-    const { statusPath } = systemNamed(played.system.name).runtimes.real ?? {}
+    const { statusPath } = systemNamed(planAsRun.system.name).runtimes.real ?? {}
     console.log(`\nThe cluster is still running. Press Ctrl-C to stop it.${statusPath ? ' Try:' : ''}`)
     for (const [node, address] of addresses)
       console.log(statusPath ? `  curl ${address}${statusPath}   # ${node}` : `  ${node}: ${address}`)

@@ -16,7 +16,7 @@ import { simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
 import { claimLabel, withLabel } from '../../planning/inputs/labels.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { readPlan } from '../../planning/inputs/read-plan.ts'
-import { repeatCommand, repeatPlan } from '../../planning/inputs/repeat.ts'
+import { planFileCommand, repeatCommand } from '../../planning/inputs/repeat.ts'
 import { parseSeed, plainSeed, seedAfter, seedText } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { type RunProgress, waitText } from '../../run/progress.ts'
@@ -204,7 +204,7 @@ async function simulateOne(options: SimulateOptions): Promise<Ended> {
   if (run === undefined) return { exitCode: outcomes.vacuous.exitCode }
   // A changed plan is repeated from the directory of its run.
   const isChanged = Object.keys(set).length > 0
-  const repeat = file === undefined ? repeatCommand(planOptions) : isChanged ? undefined : repeatPlan('sim', file)
+  const repeat = file === undefined ? repeatCommand(planOptions) : isChanged ? undefined : planFileCommand('sim', file)
   const labelled = withLabel(plan, claimLabel(root, plan.system.name))
   const { dir, paragraphs } = storeSimulated(labelled, run, { root, repeat, repeatsPlanFile: file !== undefined })
   const tests = new ResponseTests(signal)

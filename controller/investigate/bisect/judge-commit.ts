@@ -13,8 +13,8 @@ import { passesNeeded, savedPassesNeeded } from '../ledger/chance.ts'
 import { runningToEnd, type Trials, tryPlans } from '../try-plans.ts'
 import { judged } from '../verify/judged.ts'
 import { runnablePlan } from '../verify/options.ts'
+import { plannedTriesOf } from '../verify/planned-tries.ts'
 import type { Reproducer } from '../verify/reproducer.ts'
-import { rerunsOf } from '../verify/reruns.ts'
 
 export interface JudgedCommit {
   readonly mark: 'good' | 'bad' | 'skip'
@@ -40,7 +40,7 @@ export async function judgeCommit(saved: Reproducer, trials: Omit<Trials, 'mode'
   const useless: string[] = []
   let passes = 0
   function* plans(): Generator<Plan> {
-    for (const { plan } of rerunsOf(saved, { seeds: Number.POSITIVE_INFINITY }))
+    for (const { plan } of plannedTriesOf(saved, { seeds: Number.POSITIVE_INFINITY }))
       yield runningToEnd(runnablePlan(plan, mode, {}))
   }
   const { hits, tries } = await tryPlans(

@@ -17,7 +17,7 @@ import { readWithoutHistory } from '../../../results/store/load.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import type { RunWithoutHistory } from '../../../results/store/run.ts'
 import { linkLatest, writeAtomically } from '../../../results/store/store.ts'
-import { repeatPlan } from '../../planning/inputs/repeat.ts'
+import { planFileCommand } from '../../planning/inputs/repeat.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { explain } from '../../run/simulate/explain.ts'
 import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
@@ -72,17 +72,17 @@ export async function simulatedExample(
   const first = cut?.run ?? simulated ?? (await runSimulated(plan, { signal }))
   if (!hasFailure(plan, first.outcome, sought)) return undefined
   const spentMs = nowOf(trials) - startMs
-  // Explaining the result takes about as long as the first play.
+  // Explaining the result takes about as long as the first run.
   const forMs = search.forMs - spentMs - Math.max(spentMs, 1000 * (first.cpuSeconds ?? 0))
   const shrunk: Shrunk =
     forMs > 0 ? await shrinkAgain({ ...(cut ? records : first), plan }, sought, { ...search, forMs }) : unshrunk
   // Hits that cannot be the reproducer may have needed the whole plan.
   const fallback = shrunk.hit || hasRecurred(shrunk) ? undefined : cut
   const smallest = shrunk.hit?.plan ?? fallback?.plan ?? plan
-  const played = shrunk.hit
+  const failing = shrunk.hit
     ? (shrunk.hit.simulated ?? shrunk.hit)
     : (fallback?.run ?? (cut ? await runSimulated(plan, { signal }) : first))
-  const run = await explain(smallest, played, { signal: trials.signal })
+  const run = await explain(smallest, failing, { signal: trials.signal })
   if (!hasFailure(smallest, run.outcome, sought)) return undefined
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
   const measured = { finding: sought.finding, mode: 'sim', plan: smallest, keepsSeed: false } as const
@@ -175,7 +175,7 @@ interface Failed {
 /** A stored run as the reproducer of a finding. */
 export function exampleOf(failed: Failed, sought: Sought, facts: Facts = { experiments: [] }): Example {
   const { experiments, hit, rate, secondsPerFailure } = facts
-  const { mode, plan, outcome, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) } = failed
+  const { mode, plan, outcome, dir, repeat = planFileCommand(mode, `${dir}/plan.json`) } = failed
   // A search that aims at a broken rule may end with a milder outcome.
   const isSought = (failure: RunFailure): boolean =>
     reproduces(failure, sought) || (failure.layer === 'rule' && isSame(failure, sought.finding))

@@ -36,10 +36,10 @@ import { hidingFields } from './changes.ts'
 import { judged, judgedElsewhere, knownIssuesIn, tolerating } from './judged.ts'
 import { enough, next, type State, type Step } from './next.ts'
 import { type Assignments, changesOf, currentSystem, runnablePlan } from './options.ts'
+import { type PlannedTry, plannedTriesOf, type WantedTries } from './planned-tries.ts'
 import { failedCodesOf, needsOf, type Reproducer, runOf } from './reproducer.ts'
-import { type Rerun, type RerunOptions, rerunsOf } from './reruns.ts'
 
-export interface VerifierOptions extends Pick<RerunOptions, 'nextSeed'> {
+export interface VerifierOptions extends Pick<WantedTries, 'nextSeed'> {
   readonly trials: Omit<Trials, 'mode'>
   /** The options of the system that contain the fix. Default: those of the reproducer. */
   readonly set?: Assignments | undefined
@@ -114,7 +114,8 @@ export class Verifier {
     const { codeFingerprint, set } = current
     const counted = countsOf(this.#reproducer, tries, { current, isTolerated: this.#isTolerated })
     const own = made.filter(({ step }) => step === 'stored plan' || step === 'new seeds')
-    const countOf = (kind: Rerun['kind']): number => counted.count.filter(({ seed }) => seed.startsWith(kind)).length
+    const countOf = (kind: PlannedTry['kind']): number =>
+      counted.count.filter(({ seed }) => seed.startsWith(kind)).length
     // A try that could not have shown the failure is no part of a rate, but it has taken its time.
     const measured = tries.filter(({ isExact, purpose }) => !isExact && purpose !== 'test')
     return {
@@ -147,7 +148,7 @@ export class Verifier {
     const isOld = step === 'old rate'
     if (isOld && this.#old === 'kept code') return this.#openKeptCode(forMs)
     try {
-      return await this.#repeat(step, forMs)
+      return await this.#runTries(step, forMs)
     } catch (error) {
       // The old code may need a file or a program that today's project no longer has.
       if (!isOld || !(error instanceof UsageError)) throw error
@@ -162,11 +163,11 @@ export class Verifier {
     this.#store({ ...this.#current, ...line, [mark]: true })
   }
 
-  async #repeat(step: Step, forMs: number): Promise<boolean> {
+  async #runTries(step: Step, forMs: number): Promise<boolean> {
     const reproducer = this.#reproducer
     const { finding, mode, plan } = reproducer
     const isRate = step === 'old rate' || step === 'current rate'
-    const reruns: Rerun[] = []
+    const plannedTries: PlannedTry[] = []
     const isOver = (): boolean => {
       const decision = next(this.progress)
       return !('step' in decision) || decision.step !== step
@@ -174,7 +175,7 @@ export class Verifier {
     const isCited = (finished: FinishedRun): boolean =>
       finished === this.failure || [...this.#others.values()].some((each) => each.finished === finished)
     const { interrupted, tries } = await tryPlans(
-      this.#plans(step, reruns),
+      this.#plans(step, plannedTries),
       { ...this.#options.trials, mode, isKept: isCited },
       {
         forMs,
@@ -188,7 +189,7 @@ export class Verifier {
             : undefined,
         isHit: () => false,
         isOver,
-        onTry: (finished) => this.#add(finished, step, reruns[Number(finished.run.id) - 1]),
+        onTry: (finished) => this.#add(finished, step, plannedTries[Number(finished.run.id) - 1]),
       },
     )
     const mayHaveFailed = (each: FinishedRun): boolean =>
@@ -198,11 +199,11 @@ export class Verifier {
     return tries > 0
   }
 
-  /** Adds the rerun of each plan to `reruns`. */
-  *#plans(step: Step, reruns: Rerun[]): Generator<Plan> {
+  /** Appends the try of each plan that it yields to `plannedTries`. */
+  *#plans(step: Step, plannedTries: PlannedTry[]): Generator<Plan> {
     const { nearby, nextSeed } = this.#options
     const { count, mode, needed, passes } = this.progress
-    const wanted: Record<Step, RerunOptions> = {
+    const wanted: Record<Step, WantedTries> = {
       'stored plan': { stored: 1 },
       'old rate': { seeds: enough[mode].tries },
       'current rate': { seeds: enough[mode].tries },
@@ -210,15 +211,15 @@ export class Verifier {
       'other plans': { stored: Number.POSITIVE_INFINITY },
       'nearby plans': { nearby },
     }
-    for (const rerun of rerunsOf(this.#reproducer, { ...wanted[step], nextSeed })) {
-      const isOwn = step === 'other plans' && rerun.turn === 0
-      if (isOwn || (step !== 'stored plan' && this.#hasRun(rerun.kind, rerun.turn, count))) continue
-      reruns.push(rerun)
-      yield this.#planOf(rerun, step)
+    for (const planned of plannedTriesOf(this.#reproducer, { ...wanted[step], nextSeed })) {
+      const isOwn = step === 'other plans' && planned.turn === 0
+      if (isOwn || (step !== 'stored plan' && this.#hasRun(planned.kind, planned.turn, count))) continue
+      plannedTries.push(planned)
+      yield this.#planOf(planned, step)
     }
   }
 
-  #planOf({ kind, plan }: Rerun, step: Step): Plan {
+  #planOf({ kind, plan }: PlannedTry, step: Step): Plan {
     const { aimsAtRule, finding, isFromFile, isSearched, mode, planFile } = this.#reproducer
     const isRate = step === 'old rate' || step === 'current rate'
     // A search has chosen the end of its plan. A known issue must not end a try before the named failure.
@@ -230,16 +231,16 @@ export class Verifier {
     return typeof this.#old === 'object' ? this.#old.planOf(ended) : runnablePlan(ended, mode, {}, planFile)
   }
 
-  #add(finished: FinishedRun, step: Step, rerun: Rerun | undefined): void {
+  #add(finished: FinishedRun, step: Step, planned: PlannedTry | undefined): void {
     const { effects, plan, run } = finished
     const isOwn = step !== 'other plans' && step !== 'nearby plans'
-    const isDrawn = rerun?.kind === 'new seed' || (isOwn && run.mode === 'real')
+    const isDrawn = planned?.kind === 'new seed' || (isOwn && run.mode === 'real')
     const isEdited = isOfTwoVersions(run.codeFingerprint)
     if (step !== 'old rate' && !isEdited) this.#current = { ...this.#current, codeFingerprint: this.#codeIn(finished) }
     const tried: Try = {
       ...(isEdited ? edited : this.#judged(finished, isOwn)),
       ...(step === 'old rate' ? this.#oldVersion(finished) : this.#current),
-      seed: rerun?.kind === 'new seed' ? lastSeedOf(plan) : `${rerun?.kind} ${rerun?.turn}: ${plan.seed}`,
+      seed: planned?.kind === 'new seed' ? lastSeedOf(plan) : `${planned?.kind} ${planned?.turn}: ${plan.seed}`,
       purpose: step === 'old rate' ? 'measure' : this.failure ? 'rate' : 'test',
       ...(!isDrawn && { isExact: true }),
       ...(effects && { effects }),
@@ -276,7 +277,7 @@ export class Verifier {
     storeTries(root, reproducer, [line])
   }
 
-  #hasRun(kind: Rerun['kind'], turn: number, count: readonly Try[]): boolean {
+  #hasRun(kind: PlannedTry['kind'], turn: number, count: readonly Try[]): boolean {
     return count.some(({ seed }) => seed.startsWith(`${kind} ${turn}:`))
   }
 

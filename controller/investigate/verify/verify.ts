@@ -9,8 +9,8 @@ import { keepingOnlyMisses, nowOf, showing, type Tried, tryPlans, withTimeLimit 
 import { judged, knownIssuesIn, tolerating } from './judged.ts'
 import { next, type Step, type Verdict } from './next.ts'
 import { runnablePlan } from './options.ts'
+import { plannedTriesOf } from './planned-tries.ts'
 import type { Reproducer } from './reproducer.ts'
-import { rerunsOf } from './reruns.ts'
 import { type Progress, Verifier, type VerifierOptions } from './verifier.ts'
 
 export const usualVerifyMs = 300_000
@@ -68,8 +68,8 @@ export async function passesAgain(
 ): Promise<boolean> {
   const { finding, mode } = reproducer
   const { needed } = new Verifier(reproducer, { trials, set, nearby: 0 }).progress
-  const reruns = [...rerunsOf(reproducer, { stored: 1, seeds: needed + 1 })]
-  const plans = reruns.map(({ plan }) => runnablePlan(plan, mode, set))
+  const plannedTries = [...plannedTriesOf(reproducer, { stored: 1, seeds: needed + 1 })]
+  const plans = plannedTries.map(({ plan }) => runnablePlan(plan, mode, set))
   const isTolerated = tolerating(knownIssuesIn(trials.root))
   const isHit = (finished: FinishedRun): boolean => judged(reproducer, finished, isTolerated).result !== 'passed'
   const options = { forMs, isHit, isOver: ({ hits }: Tried) => hits.length > 0, hurry: hurryFor(finding, reproducer) }
@@ -82,7 +82,7 @@ export function confirmedIn({ changes, codeFingerprint }: Verification): { prove
   return codeFingerprint === undefined || Object.keys(changes).length > 0 ? {} : { provedCode: codeFingerprint }
 }
 
-/** A simulated try has no files yet. The signal ends the second play that gives its trail. */
+/** A simulated try has no files yet. The signal ends the second simulation that gives its trail. */
 async function stored(
   finished: FinishedRun | undefined,
   root: string,

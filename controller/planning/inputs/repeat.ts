@@ -29,12 +29,12 @@ export function loopCommand(options: Partial<PlanOptions>, root?: string): strin
 }
 
 /** The command that runs the plan in a file. Its path is relative if possible, so that it works on other machines. */
-export function repeatPlan(mode: 'real' | 'sim', file: string): string {
+export function planFileCommand(mode: 'real' | 'sim', file: string): string {
   return `${mode === 'sim' ? simulatedRun : realRun} --plan ${quoted(portable(file))}`
 }
 
 /** The function call that repeats the run in `dir`, whose plan was made from objects. */
-export function repeatInline({ inline = [] }: Plan, dir: string): string {
+export function inlinePlanCall({ inline = [] }: Plan, dir: string): string {
   return `await run({ plan: ${JSON.stringify(portable(`${dir}/plan.json`))}, ${inline.join(', ')} })`
 }
 

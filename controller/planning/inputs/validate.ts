@@ -11,7 +11,7 @@ import { promisedIsolation } from './expected-isolation.ts'
 import { withoutKind } from './fewer-faults.ts'
 import { defaults, type PlanOptions } from './options.ts'
 import { asWorkloadUsage, type Inline, systemNamed, usualWorkloads, workloadFor } from './parts.ts'
-import { repeatPlan } from './repeat.ts'
+import { planFileCommand } from './repeat.ts'
 import {
   checkWithout,
   inRuntime,
@@ -98,7 +98,7 @@ function checkSupport(subject: Subject, plan: Plan, { file, without = [] }: Plan
   const needsSimulation = !isLack && refused.every((fault) => worksIn('sim', fault))
   const kinds = [...new Set([...without, ...refused.map(nameIn)])].join(',')
   const commandFor = (path: string): string =>
-    needsSimulation ? repeatPlan('sim', path) : `${repeatPlan('real', path)} --without ${kinds}`
+    needsSimulation ? planFileCommand('sim', path) : `${planFileCommand('real', path)} --without ${kinds}`
   throw new UnsupportedPlan({
     given: `a plan with ${unsupportedText(first, whyNot)}`,
     expected: `${isLack ? 'a machine that supports it, or ' : needsSimulation ? 'a simulation, or ' : ''}a plan without it`,

@@ -1,6 +1,6 @@
 /** Checks the history of a key-value store, and converts the result for the outcome of a run. */
 
-import { adviseUnknown, type CheckOptions, type Examination, examine, focusIn, unexaminedNote } from 'porcupine-ts'
+import { adviseUnknown, type CheckOptions, type ExamineResult, examine, focusIn, unexaminedNote } from 'porcupine-ts'
 import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
 import { focusedProof } from 'porcupine-ts/visualize'
 import { countsOf } from '../../../results/store/counts.ts'
@@ -68,7 +68,7 @@ export function decideKeyValue(
   }
 }
 
-type Found = Examination['anomalies'][number]
+type Found = ExamineResult['anomalies'][number]
 
 function occurrencesIn(found: Found | undefined, recorded: readonly Matched[]): Occurrence[] {
   const byId = Map.groupBy(recorded, ({ invocation }) => invocation.index)

@@ -31,8 +31,8 @@ const fewestFaultSeconds = 10
 /** A healthy system may need longer than a timeout below this one. */
 export const shortTimeoutMs = 1000
 
-/** Scenarios use a kind of fault by chance, perhaps once. Its lack of effect counts only after this many tries. */
-const tellingTries = 3
+/** Scenarios use a kind of fault by chance, perhaps once. Its lack of effect counts only after this many attempts. */
+const minAttempts = 3
 /** If the seed has chosen the faults, a run with this many effective ones counts although a kind had no effect. */
 const enoughEffects = 3
 
@@ -280,7 +280,7 @@ export function vacuousReasons(
     const ofKind = required.filter(({ planned }) => planned.fault === kind)
     if (ofKind.some(isEnough)) return []
     if (effects > 0 && ofKind.some(({ isUnsimulated }) => isUnsimulated)) return []
-    if (effects > 0 && ofKind.length < tellingTries && plan.scenarios && kind !== 'membership') return []
+    if (effects > 0 && ofKind.length < minAttempts && plan.scenarios && kind !== 'membership') return []
     const unconfirmed = ofKind.find((each) => each.unconfirmed !== undefined)?.unconfirmed
     if (unconfirmed !== undefined)
       return [

@@ -54,7 +54,7 @@ export interface FinishedRun {
   readonly simulated?: SimulatedRun
 }
 
-/** Plays a run once. Rejects with `Interrupted` if the signal ends it, unless `keepsInterrupted` is set. */
+/** Simulates a run once. Rejects with `Interrupted` if the signal ends it, unless `keepsInterrupted` is set. */
 export async function simulate(
   planned: PlannedRun,
   options: Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'onProgress' | 'onFailure'> = {},

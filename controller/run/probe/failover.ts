@@ -27,7 +27,7 @@ export interface FailoverOptions {
 }
 
 /** Election timeouts are random, so one measurement says little. */
-const tries = 3
+const measurements = 3
 const retryMs = 100
 
 /**
@@ -42,7 +42,7 @@ export async function measureFailover(
   const serving = servingNodesOf(system)
   let failover = { ms: 0, hasOneWriter: false }
   let awaited = serving
-  for (let round = 0, rounds = tries; round < rounds; round++) {
+  for (let round = 0, rounds = measurements; round < rounds; round++) {
     if (await errorsAt(system, awaited, options)) return undefined
     // The nodes get the change in turn, because concurrent transactions may abort each other.
     const writers: NodeId[] = []
@@ -64,7 +64,7 @@ export async function measureFailover(
       ms: Math.max(failover.ms, performance.now() - startMs),
       hasOneWriter: failover.hasOneWriter || writers.length === 1,
     }
-    // A node may need time to rejoin. Until then, the next try would leave no majority.
+    // A node may need time to rejoin. Until then, the next measurement would leave no majority.
     awaited = writers.length > 1 && writers.includes(paused) ? [paused] : serving
   }
   return failover

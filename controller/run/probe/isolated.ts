@@ -8,7 +8,7 @@ import type { Subject } from './healthy.ts'
 
 /** Client programs need a while to start. */
 const clientStartMs = 10_000
-const repeatMs = 100
+const intervalMs = 100
 
 /** Cuts all links for a while, and repeats a change and two reads at each node. */
 export async function callIsolated(
@@ -38,7 +38,7 @@ export async function callIsolated(
   // Closing the connections ends the calls that still wait.
   void Promise.all(
     clients.map(async ({ ask }) => {
-      for (; isCut; await sleep(repeatMs)) isolated.push(await ask(cutMs))
+      for (; isCut; await sleep(intervalMs)) isolated.push(await ask(cutMs))
     }),
   )
   await sleep(cutMs)

@@ -48,7 +48,7 @@ function execute(data: Map<string, Json>, { f, key, value = null }: Request): Ou
   return f === 'cas' ? { swapped: old === from } : {}
 }
 
-function play(workload: Workload, answer: (call: Call) => Answer, given: Record<string, number> = {}) {
+function runWorkload(workload: Workload, answer: (call: Call) => Answer, given: Record<string, number> = {}) {
   const clock = new Scheduler()
   const system = new ScriptedSystem({ nodes: ['n1'], scheduler: clock, answer })
   const options = workloadOptions(workload, { rate: 10, ...given })
@@ -71,7 +71,7 @@ function play(workload: Workload, answer: (call: Call) => Answer, given: Record<
 }
 
 test.each([register, append, counter])('a correct store passes $name, and its retries complete its writes', (each) => {
-  const { counts, recorded, verdict } = play(each, store())
+  const { counts, recorded, verdict } = runWorkload(each, store())
   const retried = recorded.filter(({ completion, invocation }) => completion!.timeUs - invocation.timeUs > 100_000)
   expect(verdict).toBe('valid')
   expect(retried.filter(({ completion }) => completion?.type === 'ok').length).toBeGreaterThan(10)
@@ -86,22 +86,22 @@ test.each([
 ])('%s fails a store that acknowledges attempt %i of a write that it has lost', (_name, attempt, workload) => {
   // Only writes and appends have a result that the store can invent.
   const given = workload === register ? { cas: 0, deletes: 0 } : {}
-  expect(play(workload, store(attempt), given).verdict).toBe('illegal')
+  expect(runWorkload(workload, store(attempt), given).verdict).toBe('illegal')
 })
 
 test('a loss is found although no ordinary client reads, and a further repetition would hide it', () => {
-  expect(play(append, store(2), { reads: 0 }).verdict).toBe('illegal')
-  expect(play(append, store(), { reads: 0 }).verdict).toBe('valid')
+  expect(runWorkload(append, store(2), { reads: 0 }).verdict).toBe('illegal')
+  expect(runWorkload(append, store(), { reads: 0 }).verdict).toBe('valid')
 })
 
 test.each([append, counter])('with $name, a write whose repetitions all fail stays indeterminate', (workload) => {
-  const { calls, counts } = play(workload, ({ delivery }) => (delivery?.ids ? refusal : 'silent'), { reads: 0 })
+  const { calls, counts } = runWorkload(workload, ({ delivery }) => (delivery?.ids ? refusal : 'silent'), { reads: 0 })
   expect(calls.filter(({ delivery }) => delivery?.ids).length).toBeGreaterThan(counts.invoke)
   expect(counts).toMatchObject({ ok: 0, fail: 0, info: counts.invoke })
 })
 
 test('the ops of a client never overlap if the workload may rely on their order', () => {
-  const { recorded } = play(counter, store())
+  const { recorded } = runWorkload(counter, store())
   for (const own of Map.groupBy(recorded, ({ invocation }) => invocation.client).values())
     expect(own.filter(({ invocation }, at) => invocation.index < (own[at - 1]?.completion?.index ?? 0))).toEqual([])
 })

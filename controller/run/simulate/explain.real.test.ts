@@ -23,12 +23,12 @@ operations:
   read: { request: POST /read, body: { key: '{key}' }, value: value }
   write: { request: POST /write, body: { key: '{key}', value: '{value}' } }`
 
-/** Notes the outcome of each play that a simulating process sends to the tester. */
+/** Notes the outcome of each run that a simulating process sends to the tester. */
 const counter = `const v8 = require('node:v8')
 const { deserialize } = v8
 v8.deserialize = (bytes) => {
   const message = deserialize(bytes)
-  if (message.run) require('node:fs').appendFileSync(__dirname + '/plays', message.run.outcome.outcome + '\\n')
+  if (message.run) require('node:fs').appendFileSync(__dirname + '/outcomes', message.run.outcome.outcome + '\\n')
   return message
 }
 if (!process.execArgv.includes('--expose-internals')) require('node:module').syncBuiltinESMExports()
@@ -45,7 +45,7 @@ require('node:http').createServer(async (request, response) => {
   if (Date.now() > firstMs + 5000) { ${bug} }
   response.end(JSON.stringify({ value: data.get(key) }))
 }).listen(Number(process.argv[2]))`
-  return projectWith({ 'store.yaml': definition, 'store.cjs': store, 'counter.cjs': counter, plays: '' })
+  return projectWith({ 'store.yaml': definition, 'store.cjs': store, 'counter.cjs': counter, outcomes: '' })
 }
 
 const stall = 'return response.writeHead(503).end()'
@@ -60,14 +60,14 @@ test.for([
   ['stuck', suite, stall],
   ['illegal', `${simulate} --jobs 1`, lie],
   ['illegal', suite, lie],
-] as const)('a run that is %s is played twice before the screen of `%s`', async ([outcome, command, bug]) => {
+] as const)('a run that is %s is simulated twice before the screen of `%s`', async ([outcome, command, bug]) => {
   const cwd = projectWithBug(bug)
   vi.stubEnv('NODE_OPTIONS', `--require ${join(cwd, 'counter.cjs')}`)
   const { exitCode, stderr, stdout } = await launch(command.split(' '), { cwd })
-  const plays = readFileSync(join(cwd, 'plays'), 'utf8').trim().split('\n')
-  expect([exitCode, plays.slice(plays.indexOf(outcome))], stdout + stderr).toEqual([1, [outcome, outcome]])
+  const outcomes = readFileSync(join(cwd, 'outcomes'), 'utf8').trim().split('\n')
+  expect([exitCode, outcomes.slice(outcomes.indexOf(outcome))], stdout + stderr).toEqual([1, [outcome, outcome]])
   const { clues, notes } = outcomeJson(readWithoutHistory(join(cwd, 'results/runs/latest')).outcome!)
-  expect(notes.join()).not.toContain('played only once')
+  expect(notes.join()).not.toContain('simulated only once')
   if (outcome === 'illegal') expect(clues?.trail).toBeDefined()
 })
 
@@ -89,10 +89,10 @@ test('a failure is stored unexplained after a signal, and only `replay` explains
   const { dir } = storeSimulated(plan, await stopped, { root: join(cwd, 'runs') })
   const stored = () => readWithoutHistory(dir).outcome!
 
-  expect((await launch(['report', dir], { cwd })).stdout).toContain('played only once')
+  expect((await launch(['report', dir], { cwd })).stdout).toContain('simulated only once')
   expect([stored().outcome, cluesIn(stored())?.trail]).toEqual(['illegal', undefined])
 
   expect((await launch(['replay', dir], { cwd })).stdout).toMatch(/^identical.*store.cjs:\d+/ms)
   expect(cluesIn(stored())?.trail).toBeDefined()
-  expect(stored().notes.join()).not.toContain('played only once')
+  expect(stored().notes.join()).not.toContain('simulated only once')
 })

@@ -1,6 +1,6 @@
 /**
- * Plays a failed plan once more, in a new process, and records the messages, the stacks and the tape for its report. That
- * play also shows whether the failure repeats. A program can leave state behind in a used process, or read something that
+ * Repeats a failed simulation in a new process, and records the messages, the stacks and the tape for its report. The
+ * second run also shows whether the failure repeats. A program can leave state behind in a used process, or read something that
  * the simulation does not control.
  */
 
@@ -24,8 +24,8 @@ import {
   type SimulateOptions,
 } from './simulate.ts'
 
-/** The play in which the failure was seen. Of a play on another thread or machine, only the outcome is at hand. */
-export type FirstPlay = SimulatedRun | Pick<SimulatedRun, 'outcome'>
+/** The run in which the failure was seen. Of a run on another thread or machine, only the outcome is at hand. */
+export type FirstRun = SimulatedRun | Pick<SimulatedRun, 'outcome'>
 
 export type ExplainOptions = Pick<SimulateOptions, 'onProgress' | 'signal'>
 
@@ -34,21 +34,21 @@ type Trace = Parameters<NonNullable<SimulateOptions['onTrace']>>
 const storms = ['message loop', 'message flood', 'callback storm']
 
 /**
- * Returns the run to store. If new processes agree with each other but not with the first play, their run counts, because a
+ * Returns the run to store. If new processes agree with each other but not with the first run, their run counts, because a
  * replay starts a new process too. Rejects with `NotSimulated` if each process gives another run.
  *
- * After the signal, or after an edit of the store, the first play is returned unexplained, so its failure is not lost.
- * Without a whole first play, the signal rejects with `Interrupted`.
+ * After the signal, or after an edit of the store, the first run is returned unexplained, so its failure is not lost.
+ * Without a whole first run, the signal rejects with `Interrupted`.
  */
-export async function explain(plan: Plan, first: FirstPlay, options: ExplainOptions = {}): Promise<SimulatedRun> {
+export async function explain(plan: Plan, first: FirstRun, options: ExplainOptions = {}): Promise<SimulatedRun> {
   const whole = isWhole(first) ? first : undefined
   if (whole?.isExplained) return whole
   const unrepeatedFailure = failureText(plan, first.outcome)
   try {
-    const again = await playAgain(whole ? planAsRun(plan, whole) : plan, first, options)
+    const again = await simulateAgain(whole ? planAsRun(plan, whole) : plan, first, options)
     if (again === first) return again
     const outcome = await withNeedTests(planAsRun(plan, again), again.outcome, options)
-    // Leaks and endless loops are measured, and the second play is there to refute a wrong measurement.
+    // Leaks and endless loops are measured, and the second run is there to refute a wrong measurement.
     const isLost = !isFailure(outcome.outcome) && first.outcome.outcome !== 'runaway'
     return {
       ...again,
@@ -78,7 +78,7 @@ export function needsStacks({ outcome, failures, setupError }: Outcome): boolean
   return outcomes[outcome].exitCode === 1 || setupError?.kind === 'trial'
 }
 
-async function playAgain(plan: Plan, first: FirstPlay, watching: ExplainOptions): Promise<SimulatedRun> {
+async function simulateAgain(plan: Plan, first: FirstRun, watching: ExplainOptions): Promise<SimulatedRun> {
   const whole = isWhole(first) ? first : undefined
   const options: SimulateOptions = {
     ...watching,
@@ -93,13 +93,13 @@ async function playAgain(plan: Plan, first: FirstPlay, watching: ExplainOptions)
   const again = await runSimulated(plan, { ...options, takesStacks: needsStacks(first.outcome) })
   if (!isIsolated(plan.system.name) || areSame(first, again)) return again
   if (whole && whole.codeFingerprint !== again.codeFingerprint) return whole
-  // A replay takes no stacks, so only plays without them may decide.
-  const plain = await agreedPlay(plan, options)
+  // A replay takes no stacks, so only runs without them may decide.
+  const plain = await agreedRun(plan, options)
   return areSame(plain, again) ? again : plain
 }
 
-/** Plays a plan in two new processes. Rejects with `NotSimulated` if they differ. */
-async function agreedPlay(plan: Plan, options: SimulateOptions): Promise<SimulatedRun> {
+/** Simulates a plan in two new processes. Rejects with `NotSimulated` if they differ. */
+async function agreedRun(plan: Plan, options: SimulateOptions): Promise<SimulatedRun> {
   const traces: [Trace[], Trace[]] = [[], []]
   const one = await runSimulated(plan, { ...options, onTrace: (...trace) => traces[0].push(trace) })
   // A new process may find a leak at another step, at which its repetition must end too.
@@ -111,11 +111,11 @@ async function agreedPlay(plan: Plan, options: SimulateOptions): Promise<Simulat
   throw new NotSimulated(plan.system.name, why)
 }
 
-function isWhole(play: FirstPlay): play is SimulatedRun {
-  return 'history' in play
+function isWhole(run: FirstRun): run is SimulatedRun {
+  return 'history' in run
 }
 
-function areSame(first: FirstPlay, again: SimulatedRun): boolean {
+function areSame(first: FirstRun, again: SimulatedRun): boolean {
   const [was, is] = [first.outcome, again.outcome]
   if (was.outcome !== is.outcome) return false
   if (!isWhole(first)) return isDeepStrictEqual(was.counts, is.counts)

@@ -13,7 +13,7 @@ import { WaitInterrupted } from '../project-turn.ts'
 import { Interrupted, isIsolated, runSimulated, type SimulateOptions } from './simulate.ts'
 
 /** Simulates another plan, as the failed one was. */
-type Try = (plan: Plan) => Promise<Outcome>
+type Simulate = (plan: Plan) => Promise<Outcome>
 
 /** The fields that the tests have decided. `undefined` removes one. */
 type Needs = { [Field in 'payloadNeed' | 'diskNeed']?: Failure[Field] | undefined }
@@ -23,9 +23,9 @@ export async function withNeedTests(plan: Plan, outcome: Outcome, options: Simul
   const worst = failureIn(outcome)
   const isStall = worst?.type === 'recovery' || worst?.name === 'no progress'
   if (worst === undefined || isStall || !isIsolated(plan.system.name)) return outcome
-  const tried: Try = async (other) => (await runSimulated(other, options)).outcome
+  const simulate: Simulate = async (other) => (await runSimulated(other, options)).outcome
   try {
-    const needs = { ...(await payloadTests(worst, plan, tried)), ...(await diskTest(worst, plan, tried)) }
+    const needs = { ...(await payloadTests(worst, plan, simulate)), ...(await diskTest(worst, plan, simulate)) }
     const { payloadNeed, diskNeed, ...others } = { ...worst, ...needs }
     const tested = { ...others, ...(payloadNeed && { payloadNeed }), ...(diskNeed && { diskNeed }) }
     const failure = diskNeed?.passesWithout === false ? withoutStrikes(tested) : tested
@@ -38,15 +38,15 @@ export async function withNeedTests(plan: Plan, outcome: Outcome, options: Simul
   }
 }
 
-async function payloadTests(failure: Failure, plan: Plan, tried: Try): Promise<Needs> {
+async function payloadTests(failure: Failure, plan: Plan, simulate: Simulate): Promise<Needs> {
   const { payloadNeed } = failure
   if (payloadNeed === undefined) return {}
-  const withNumbers = await tried(withPayloads(plan, 'none'))
+  const withNumbers = await simulate(withPayloads(plan, 'none'))
   if (failsAlike(withNumbers, failure)) return { payloadNeed: undefined }
   if (withNumbers.outcome !== 'valid') return {}
   const failsWith: PayloadKind[] = []
   for (const kind of payloadNeed.written.kinds) {
-    if (outcomes[(await tried(withPayloads(plan, kind))).outcome].exitCode === 1) failsWith.push(kind)
+    if (outcomes[(await simulate(withPayloads(plan, kind))).outcome].exitCode === 1) failsWith.push(kind)
     // Each other kind includes the letters.
     if (failsWith.includes('letters')) break
   }
@@ -54,14 +54,14 @@ async function payloadTests(failure: Failure, plan: Plan, tried: Try): Promise<N
 }
 
 /** All of them are left out, because a later one could bring out the same bug. A slow disk damages nothing, and stays. */
-async function diskTest(failure: Failure, plan: Plan, tried: Try): Promise<Needs> {
+async function diskTest(failure: Failure, plan: Plan, simulate: Simulate): Promise<Needs> {
   const { strikes = [] } = failure.origin?.clues ?? {}
   if (strikes.length === 0) return {}
   const hasDeath = strikes.some(({ type }) => type === 'death')
   const kills = (fault: string): boolean => usesControl(fault, 'diskSteps') || usesControl(fault, 'crashPoint')
   const harmful = faultsOf(plan).filter((each) => diskHarmOf(each) === 'errors' || (hasDeath && kills(each.fault)))
   const faults = [...new Set(harmful.map(({ fault, target }) => `${fault}:${target.pick}`))]
-  const without = await tried(faults.reduce(withoutKind, plan))
+  const without = await simulate(faults.reduce(withoutKind, plan))
   const passesWithout = without.outcome === 'valid'
   return passesWithout || failsAlike(without, failure) ? { diskNeed: { faults, passesWithout } } : {}
 }

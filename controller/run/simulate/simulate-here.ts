@@ -69,7 +69,7 @@ export interface SimulatedRun extends SessionResult {
   readonly located?: Callback
   /** The run has stopped for a debugger. */
   readonly wasInspected?: boolean
-  /** Describes a failure of the first play that new processes did not show. This run is theirs. */
+  /** Describes a failure of the first run that new processes did not show. This run is theirs. */
   readonly unrepeatedFailure?: string
 }
 

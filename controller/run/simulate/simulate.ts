@@ -1,6 +1,6 @@
 /**
- * Plays a plan once: in this thread, or in a child process if its runtime changes Node.js itself. Only `explain.ts` repeats a
- * play.
+ * Simulates a plan once: in this thread, or in a child process if its runtime changes Node.js itself. Only `explain.ts` repeats a
+ * run.
  */
 import { type Refusal, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'

@@ -27,7 +27,7 @@ interface StoreOptions extends DirectoryOptions, Pick<Environment, 'repeatsPlanF
   readonly finding?: FindingName
 }
 
-const unexplainedNote = 'this run was played only once. `replay` repeats it, and adds its trail'
+const unexplainedNote = 'this run was simulated only once. `replay` repeats it, and adds its trail'
 
 /** Throws a `StoreError`. */
 export function storeSimulated(plan: Plan, run: SimulatedRun, options: StoreOptions): TextReport & { dir: string } {

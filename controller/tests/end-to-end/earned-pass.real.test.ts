@@ -33,7 +33,7 @@ function project(moreFields: string): string {
   return cwd
 }
 
-async function play(command: string, flags: string, moreFields = '') {
+async function runCommand(command: string, flags: string, moreFields = '') {
   const cwd = project(moreFields)
   const words = `${command} --system ./store.yaml --seed plain-1 --time 10 --calm 2 --fault-length 1 --root runs ${flags}`
   const { exitCode, stdout } = await launch(words.split(' '), { cwd })
@@ -45,30 +45,34 @@ describe.each(['simulate', 'run'])('%s', (command) => {
   const withPower = test.skipIf(command === 'run' && whyNoPower() !== undefined)
 
   test('a log that takes no entry after a restart is stuck, and its correct twin is valid', async () => {
-    const broken = await play(command, '--faults kill:all --recovery 8s --set bug=read-only')
+    const broken = await runCommand(command, '--faults kill:all --recovery 8s --set bug=read-only')
     expect(broken).toMatchObject({
       exitCode: 1,
       outcome: 'stuck',
       cause: expect.stringContaining('no write succeeded'),
     })
-    expect(await play(command, '--faults kill:all')).toMatchObject({ exitCode: 0, outcome: 'valid' })
+    expect(await runCommand(command, '--faults kill:all')).toMatchObject({ exitCode: 0, outcome: 'valid' })
   })
 
   withPower('power cuts count if the data is in the directory of the node (needs strace)', async () => {
-    const correct = await play(command, '--faults power:all')
+    const correct = await runCommand(command, '--faults power:all')
     expect([correct.outcome, correct.evidence.some(({ hasNoData }) => hasNoData)]).toEqual(['valid', false])
-    expect(await play(command, '--faults power:all --set bug=no-sync')).toMatchObject({ outcome: 'illegal' })
+    expect(await runCommand(command, '--faults power:all --set bug=no-sync')).toMatchObject({ outcome: 'illegal' })
   })
 
   withPower('power cuts have no effect on a node that writes a file only at its start (needs strace)', async () => {
-    const { evidence, ...run } = await play(command, '--faults power:all --workload echo')
+    const { evidence, ...run } = await runCommand(command, '--faults power:all --workload echo')
     expect(run).toMatchObject({ exitCode: 2, outcome: 'vacuous', faults: { tookEffect: 0 } })
     expect([evidence.length > 1, evidence.every(({ hasNoData }) => hasNoData)]).toEqual([true, true])
     expect(run.stdout).toContain(noDataText)
   })
 
   withPower('a store that says that it is not durable needs no data (needs strace)', async () => {
-    const run = await play(command, '--faults power:all --workload echo', 'protocol: raft\naudit: { durable: false }\n')
+    const run = await runCommand(
+      command,
+      '--faults power:all --workload echo',
+      'protocol: raft\naudit: { durable: false }\n',
+    )
     expect([run.outcome, run.stdout.includes(noDataText)]).toEqual(['valid', false])
   })
 })
@@ -83,7 +87,7 @@ test('a campaign that draws power cuts for a store without data passes, and says
 test.skipIf(whyNoPower() !== undefined)(
   'a store that never syncs does not pass by keeping its data outside its directory (needs strace)',
   async () => {
-    const run = await play('run', `--faults power:all --set bug=no-sync --set data=${newFolder()}`)
+    const run = await runCommand('run', `--faults power:all --set bug=no-sync --set data=${newFolder()}`)
     expect(run).toMatchObject({ exitCode: 2, cause: `the fault power had no effect: ${noDataText}` })
   },
 )

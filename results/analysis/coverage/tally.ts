@@ -52,10 +52,11 @@ export interface Tally {
 type Counts = Readonly<Record<string, Count>>
 
 export interface Count {
+  /** The attempts. Stored campaigns fix the name of this field. */
   readonly tries: number
-  /** The tries that took effect. */
+  /** The attempts that took effect. */
   readonly effects: number
-  /** Why one of the other tries did not. */
+  /** Why one of the other attempts did not. */
   readonly why?: string
   /** A fault of links met nodes that sent no messages. The run shows that they work without links. */
   readonly isNeedless?: true

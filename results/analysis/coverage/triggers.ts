@@ -4,7 +4,7 @@ import { nameIn } from '../../../nemesis/registry.ts'
 import type { Tally } from './tally.ts'
 
 /** A hold may miss a message that the store does send, for example if no snapshot is due. So a few misses prove nothing. */
-const mostIdleTries = 10
+const mostIdleAttempts = 10
 
 /** Whether the nodes have served clients, and the audit has read no message as one of Raft. TLS does that. */
 export function isUnreadable({ operations, understood }: Tally): boolean {
@@ -14,7 +14,7 @@ export function isUnreadable({ operations, understood }: Tally): boolean {
 /** Each `hold:TARGET` that never caught a message. */
 export function deadTriggers(tally: Tally): string[] {
   return Object.entries(tally.faults)
-    .filter(([name, { effects, tries }]) => nameIn(name) === hold.name && effects === 0 && tries >= mostIdleTries)
+    .filter(([name, { effects, tries }]) => nameIn(name) === hold.name && effects === 0 && tries >= mostIdleAttempts)
     .map(([name]) => name)
     .sort()
 }

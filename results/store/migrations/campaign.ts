@@ -10,14 +10,14 @@ interface StoredSummary {
   readonly finished: number
   readonly runs: readonly StoredRun[]
   readonly findings?: readonly StoredRow[]
-  readonly hints?: readonly Repeated[]
-  readonly openWaits?: readonly Repeated[]
+  readonly hints?: readonly WithCommands[]
+  readonly openWaits?: readonly WithCommands[]
   readonly blindSpots?: readonly { readonly note: string; readonly runs: number; readonly why?: string }[]
   readonly coverage?: { readonly rows: readonly Advised[]; readonly checkedRules?: readonly string[] }
   readonly situations?: readonly Advised[]
 }
 
-interface StoredRun extends Headed, Repeated {
+interface StoredRun extends Headed, WithCommands {
   readonly id: string
   readonly group: string
   readonly traits?: unknown
@@ -26,8 +26,8 @@ interface StoredRun extends Headed, Repeated {
   })[]
 }
 
-type StoredRow = StoredSighting & Headed & Repeated & { readonly rate?: unknown }
-type Repeated = Partial<Record<'dir' | 'repeat' | 'wholeRepeat', string>> & {
+type StoredRow = StoredSighting & Headed & WithCommands & { readonly rate?: unknown }
+type WithCommands = Partial<Record<'dir' | 'repeat' | 'wholeRepeat', string>> & {
   readonly otherRepeats?: readonly string[]
 }
 type Advised = { readonly advice?: string }
@@ -45,7 +45,7 @@ export function migratedSummary<Summary extends StoredSummary>(summary: Summary,
     const stored = dirs.get(command)
     return currentCommand(command, stored && resolve(dir, stored))
   }
-  const repeated = <Row extends Repeated>(row: Row): Row => ({
+  const repeated = <Row extends WithCommands>(row: Row): Row => ({
     ...row,
     ...(row.repeat && { repeat: current(row.repeat) }),
     ...(row.wholeRepeat && { wholeRepeat: current(row.wholeRepeat) }),

@@ -34,7 +34,7 @@ export interface StoredOutcome {
   readonly clues?: StoredClues
   readonly recovery?: Recovery
   readonly examinations?: readonly LivenessResult[]
-  /** 0.10.0 marked a simulation that was played only once. Its note says so too. */
+  /** 0.10.0 marked a simulation that was not repeated. Its note says so too. */
   readonly lacksTrail?: true
   /** 0.1.0 repeated a simulation up to each of these moments, and then went on with other random numbers. */
   readonly rewinds?: readonly { readonly atUs: number; readonly hits: number; readonly tries: number }[]

@@ -60,7 +60,7 @@ export class Retries {
   }
 }
 
-/** A store that saves its whole state encodes it again for each try, so a large write counts as up to 50 failures. */
+/** A store that saves its whole state encodes it again for each attempt, so a large write counts as up to 50 failures. */
 function weightOf({ bytes }: FailedCall): number {
   return Math.min(50, 1 + Math.floor(bytes / 8192))
 }

@@ -14,7 +14,7 @@ import { goFile } from '../go/build/edits.ts'
 import { guestFlags } from '../guest/flags.ts'
 import type { Program } from '../guest/process.ts'
 
-interface Play {
+interface Output {
   readonly lines: readonly string[]
   readonly error?: string
 }
@@ -50,12 +50,12 @@ export async function whyGoIsUnsupported(build: GoBuild, signal?: AbortSignal): 
 async function selfTest(program: Partial<Program>, signal: AbortSignal | undefined): Promise<string | undefined> {
   const key = JSON.stringify([program, process.env.NODE_OPTIONS])
   if (problems.has(key) || signal?.aborted) return problems.get(key)
-  const [first, second] = await Promise.all([play(program, signal), play(program, signal)])
+  const [first, second] = await Promise.all([simulateOnce(program, signal), simulateOnce(program, signal)])
   if (first && second) problems.set(key, problemOf(first, second))
   return problems.get(key)
 }
 
-function problemOf(first: Play, second: Play): string | undefined {
+function problemOf(first: Output, second: Output): string | undefined {
   const error = first.error ?? second.error
   if (error !== undefined) return `fails in the simulation (${error})`
   const line = first.lines.find((each, at) => each !== second.lines[at])
@@ -63,7 +63,7 @@ function problemOf(first: Play, second: Play): string | undefined {
 }
 
 /** Returns `undefined` if the process did not start, or was stopped from outside. */
-function play(program: Partial<Program>, signal: AbortSignal | undefined): Promise<Play | undefined> {
+function simulateOnce(program: Partial<Program>, signal: AbortSignal | undefined): Promise<Output | undefined> {
   const script = fileURLToPath(new URL('./simulate-program.ts', import.meta.url))
   const words = [...guestFlags, '--no-warnings', script, JSON.stringify(program)]
   const cache = module.getCompileCacheDir?.()

@@ -7,10 +7,10 @@ import { OddLists } from '../../../../nemesis/membership/odd-lists.ts'
 import { checkRules } from './rules.ts'
 
 /**
- * Plays steps that take a second each, such as `n1 lists n1 n2.0` (the id of a member begins with its node),
+ * Takes steps that take a second each, such as `n1 lists n1 n2.0` (the id of a member begins with its node),
  * `remove n3 info` or `cut`. `*5` repeats a step.
  */
-function played(script: string): SystemEvent[] {
+function eventsOf(script: string): SystemEvent[] {
   let [nowUs, term] = [0, 0]
   const clock = { ...realClock(), monotonicUs: () => nowUs }
   const [system, events] = [new SystemEvents(clock), [] as SystemEvent[]]
@@ -52,7 +52,7 @@ test.each([
     `${all}, remove n3 info, n2 lists n1 n2, ${all} *9`,
   ],
 ])('%s adds no event', (_title, script) => {
-  expect(played(script)).toEqual([])
+  expect(eventsOf(script)).toEqual([])
 })
 
 test.each([
@@ -74,7 +74,7 @@ test.each([
     'removed-member-returned',
   ],
 ])('%s is a violation', (_title, script, name) => {
-  expect(checkRules(played(script), undefined)).toMatchObject({ broken: [{ name }], notes: [] })
+  expect(checkRules(eventsOf(script), undefined)).toMatchObject({ broken: [{ name }], notes: [] })
 })
 
 test.each([
@@ -88,14 +88,14 @@ test.each([
   ['a member that is missing during a partition', `${all}, cut, ${two} *9, heal, ${two}`],
   ['a member that is missing while another is down', `${all}, kill n2, ${two} *9`],
 ])('%s may be stale, and is a note', (_title, script) => {
-  expect(checkRules(played(script), undefined)).toEqual({
+  expect(checkRules(eventsOf(script), undefined)).toEqual({
     broken: [],
     notes: [expect.stringContaining('linearizable')],
   })
 })
 
 test('a violation quotes the lists that show it', () => {
-  expect(checkRules(played(`${all} *2, n2 lists n1 n2 *5`), undefined).broken).toEqual([
+  expect(checkRules(eventsOf(`${all} *2, n2 lists n1 n2 *5`), undefined).broken).toEqual([
     {
       ...{ name: 'member-vanished', node: 'n2', timeUs: 2e6, term: 0 },
       sentence:

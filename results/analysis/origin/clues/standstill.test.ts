@@ -31,10 +31,10 @@ class Traffic {
     if (reply !== undefined) this.send(to, from, reply, { request, status: 200 })
   }
 
-  rounds(fromS: number, toS: number, play: (round: number) => void): void {
+  rounds(fromS: number, toS: number, send: (round: number) => void): void {
     for (let round = fromS * 10; round < toS * 10; round++) {
       this.nowUs = round * 100_000
-      play(round)
+      send(round)
     }
   }
 }
@@ -51,17 +51,17 @@ const snapshot = { type: 'InstallSnapshot', term: 1, lastIncludedIndex: 150, las
 const [yes, no] = [true, false].map((success) => ({ term: 1, success }))
 const granted = (term: number, voteGranted = true) => ({ term, voteGranted })
 
-type Play = (traffic: Traffic, round: number) => void
+type Round = (traffic: Traffic, round: number) => void
 
-const healthyRaft: Play = (t, round) => {
+const healthyRaft: Round = (t, round) => {
   for (const to of ['n2', 'n3']) t.call('n1', to, append(round, 1, round), yes)
 }
-const onlyToN2: Play = (t, round) => t.call('n1', 'n2', append(round, 1, round), yes)
+const onlyToN2: Round = (t, round) => t.call('n1', 'n2', append(round, 1, round), yes)
 
-function explained(lagging: string | undefined, play: Play, healthy = healthyRaft, more: SystemEvent[] = []) {
+function explained(lagging: string | undefined, send: Round, healthy = healthyRaft, more: SystemEvent[] = []) {
   const traffic = new Traffic()
   traffic.rounds(0, 10, (round) => healthy(traffic, round))
-  traffic.rounds(10, 30, (round) => play(traffic, round))
+  traffic.rounds(10, 30, (round) => send(traffic, round))
   // The cluster recovers after the stall.
   traffic.rounds(30.5, 31, (round) => healthy(traffic, round))
   const events = [...nodes, 'n1'].map(
@@ -84,7 +84,7 @@ function explained(lagging: string | undefined, play: Play, healthy = healthyRaf
   return { ...explain({ origin }), clues: origin.clues, stored: traffic.recorder.messages(0) }
 }
 
-test.each<[string, Play]>([
+test.each<[string, Round]>([
   [
     'From 10.000 s to 29.900 s, n1 sent n3 200 snapshots up to entry 150, and n3 kept refusing them.',
     (t) => t.call('n1', 'n3', snapshot, no),
@@ -134,15 +134,15 @@ test.each<[string, Play]>([
     'n3 accepted the entries of n1 up to 300, and was told the commit index 299.',
     (t, round) => t.call('n1', 'n3', append(round, 1, round), yes),
   ],
-])('a node lags: %s', (why, play) => {
-  const both: Play = (t, round) => {
+])('a node lags: %s', (why, send) => {
+  const both: Round = (t, round) => {
     onlyToN2(t, round)
-    play(t, round)
+    send(t, round)
   }
   expect(explained('n3', both).why).toBe(why)
 })
 
-test.each<[string, Play]>([
+test.each<[string, Round]>([
   [
     'From 10.000 s to 29.900 s, n2 sent n3 200 pre-vote requests, which were granted, but no election followed.',
     (t) => t.call('n2', 'n3', ballot(2, { preVote: true }), granted(2)),
@@ -185,8 +185,8 @@ test.each<[string, Play]>([
       for (const to of ['n2', 'n3']) t.call('n1', to, append(100, 0, 100), yes)
     },
   ],
-])('the cluster does not serve: %s', (why, play) => {
-  expect(explained(undefined, play).why).toBe(why)
+])('the cluster does not serve: %s', (why, send) => {
+  expect(explained(undefined, send).why).toBe(why)
 })
 
 test('a candidate that reports its victories is not said to lose its elections', () => {
@@ -196,7 +196,7 @@ test('a candidate that reports its victories is not said to lose its elections',
     timeUs: 25e6,
     event: { type: 'role', role: 'leader', term: 250 },
   }
-  const campaigns: Play = (t, round) => t.call('n2', 'n3', ballot(round), granted(round))
+  const campaigns: Round = (t, round) => t.call('n2', 'n3', ballot(round), granted(round))
   expect(explained(undefined, campaigns, healthyRaft, [won]).why).toMatch(
     /^From 10.000 s to 29.900 s, n2 sent n3 200 vote requests, and n2 won elections, but then sent no recognized append\./,
   )
@@ -234,18 +234,18 @@ test.each([
   expect(standstillOf(traffic.recorder.traffic(0).flows(), stall, { fromUs: 0, toUs: faultS * 1e6 })).toBeUndefined()
 })
 
-const healthyBackups: Play = (t, round) => {
+const healthyBackups: Round = (t, round) => {
   for (const to of ['n2', 'n3']) t.call('n1', to, { round }, { ok: true }, '/copy')
 }
 
-test.each<[string, Play]>([
+test.each<[string, Round]>([
   [
     'From 10.000 s to 29.900 s, n1 sent n3 200 `/copy` messages, and n3 kept responding with errors.',
     (t) => t.call('n1', 'n3', { round: 100 }, { error: 'gap' }, '/copy'),
   ],
   ['After 9.900 s, n3 got no `/copy` message, which had been frequent before.', () => undefined],
-])('a store without Raft is compared with its healthy traffic: %s', (why, play) => {
-  expect(explained('n3', play, healthyBackups).why).toBe(why)
+])('a store without Raft is compared with its healthy traffic: %s', (why, send) => {
+  expect(explained('n3', send, healthyBackups).why).toBe(why)
 })
 
 test('a silence is not claimed if some traffic was not decoded', () => {

@@ -13,11 +13,11 @@ import {
 } from '../base/history/pairs.ts'
 import type { PartitionResult } from '../base/result.ts'
 import { aboutInstants } from '../engines/check/ties.ts'
-import { Sweep } from '../engines/register/sweep.ts'
+import { JustInTime } from '../engines/register/just-in-time.ts'
 import { withPipelinedClients } from '../formats/events/batches.ts'
 import { hasUsualOutput } from './unchecked-outputs.ts'
 
-export interface Swept {
+export interface EasyKeys {
   /** The valid keys, without their operations. */
   readonly partitions: readonly PartitionResult<never>[]
   readonly notes: readonly string[]
@@ -28,7 +28,7 @@ export interface Swept {
 }
 
 interface Key {
-  readonly sweep: Sweep
+  readonly engine: JustInTime
   size: number
   first: number
   hasResponse: boolean
@@ -37,21 +37,21 @@ interface Key {
 }
 
 /** Returns `undefined` if it settles no key. That includes a damaged history, whose error the full check words. */
-export function sweepKeys(model: KvModel, events: readonly HistoryEvent[]): Swept | undefined {
+export function settleEasyKeys(model: KvModel, events: readonly HistoryEvent[]): EasyKeys | undefined {
   const keyAt = new Array<Key | undefined>(events.length)
   let keys: ReadonlyMap<string | undefined, Key> | undefined
   try {
-    keys = sweepAll(model, inRealTime(events), keyAt)
+    keys = feedEngines(model, inRealTime(events), keyAt)
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error
   }
-  const isValid = (key: Key | undefined) => key?.hasResponse && key.sweep.isProven
+  const isValid = (key: Key | undefined) => key?.hasResponse && key.engine.isProven
   const all = [...(keys ?? [])]
   const valid = all.filter(([, key]) => isValid(key))
   if (valid.length === 0) return undefined
   const proven = {
     verdict: 'valid',
-    engine: 'sweep',
+    engine: 'just in time',
     explored: 0,
     operations: [],
     linearization: [],
@@ -69,8 +69,8 @@ export function sweepKeys(model: KvModel, events: readonly HistoryEvent[]): Swep
   }
 }
 
-/** Passes each event to the sweep of its key, and notes that key in `keyAt`. */
-function sweepAll(model: KvModel, events: readonly HistoryEvent[], keyAt: (Key | undefined)[]) {
+/** Passes each event to the engine of its key, and notes that key in `keyAt`. */
+function feedEngines(model: KvModel, events: readonly HistoryEvent[], keyAt: (Key | undefined)[]) {
   const functions: readonly string[] = model.functions
   const ends = completionPlaces(events)
   const keys = new Map<string | undefined, Key>()
@@ -82,14 +82,14 @@ function sweepAll(model: KvModel, events: readonly HistoryEvent[], keyAt: (Key |
     latestUs = event.timeUs
     const end = ends[place] ?? 0
     if (end === 0) {
-      const { sweep } = keyAt[place] as Key
-      if (event.type === 'ok' && sweep.isProven) sweep.return(event.process)
+      const { engine } = keyAt[place] as Key
+      if (event.type === 'ok' && engine.isProven) engine.return(event.process)
       continue
     }
     if (!functions.includes(event.f)) return undefined
     let key = keys.get(event.key)
     if (key === undefined) {
-      key = { sweep: new Sweep(model), size: 0, first: 0, hasResponse: false, instants: [] }
+      key = { engine: new JustInTime(model), size: 0, first: 0, hasResponse: false, instants: [] }
       keys.set(event.key, key)
     }
     keyAt[place] = key
@@ -97,7 +97,7 @@ function sweepAll(model: KvModel, events: readonly HistoryEvent[], keyAt: (Key |
     if (key.size === 0) key.first = place
     const completion = end > 0 ? events[end] : undefined
     if (completion?.type === 'ok' && completion.timeUs === latestUs) key.instants.push(toOperation(event, completion))
-    if (key.sweep.isProven) call(key, event, completion)
+    if (key.engine.isProven) call(key, event, completion)
   }
   return keys
 }
@@ -107,8 +107,8 @@ function call(key: Key, invocation: HistoryEvent, completion: HistoryEvent | und
   if (completion?.type === 'ok') {
     key.hasResponse = true
     // Versions have their own engine, and other fields need a note.
-    if (!hasUsualOutput(completion)) key.sweep.giveUp()
+    if (!hasUsualOutput(completion)) key.engine.giveUp()
   } else if (completion?.type === 'fail' || invocation.f === 'read') return
   key.size++
-  key.sweep.call(operation)
+  key.engine.call(operation)
 }

@@ -10,8 +10,8 @@ import { readHistory } from '../formats/guess.ts'
 import { writeJsonl } from '../formats/write.ts'
 import { casRegister } from '../models/kv.ts'
 import { check } from './check.ts'
+import { settleEasyKeys } from './easy-keys.ts'
 import { examine } from './examine.ts'
-import { sweepKeys } from './sweep-keys.ts'
 
 const operation = fc.record({
   process: fc.nat(3),
@@ -49,11 +49,11 @@ function hasOrder(state: KvState, left: readonly RecordedOperation[]): boolean {
   return left.every(isPending) || left.some(mayBeFirst)
 }
 
-test('a swept key is valid by brute force and in the order of its clients, and the others keep their events', {
+test('a settled key is valid by brute force and in the order of its clients, and the others keep their events', {
   tags: ['slow'],
 }, async () => {
   const property = fc.property(histories, (events) => {
-    const { partitions = [], rest = events } = sweepKeys(casRegister, events) ?? {}
+    const { partitions = [], rest = events } = settleEasyKeys(casRegister, events) ?? {}
     expect(rest).toEqual(events.filter((event) => partitions.every(({ key }) => key !== event.key)))
     for (const { key, size } of partitions) {
       const { operations } = pairs(events.filter((event) => event.key === key))
@@ -77,7 +77,7 @@ test.each([
   ['another client misses a write that it touches', '0,put,x,1,1,2 1,get,x,,2,3', true],
   ['the same client misses it', '0,put,x,1,1,2 0,get,x,,2,3', false],
 ])('%s', (_, rows, isSettled) => {
-  expect(sweepKeys(casRegister, historyOf(rows).events) !== undefined).toBe(isSettled)
+  expect(settleEasyKeys(casRegister, historyOf(rows).events) !== undefined).toBe(isSettled)
 })
 
 test.each([
@@ -87,15 +87,15 @@ test.each([
 ])('a client that misses its own write in a tie is %s beside %s, also if the keys are split', (verdict, row) => {
   // This format does not say which clients wait for their responses.
   const history = readHistory(writeJsonl(historyOf(`0,put,x,1,1,2 0,get,x,,2,3 ${row}`)))
-  const { rest = [] } = sweepKeys(casRegister, history.events) ?? {}
+  const { rest = [] } = settleEasyKeys(casRegister, history.events) ?? {}
   expect(examine(history).verdict).toBe(verdict)
   expect(examine({ ...history, events: rest }).verdict).toBe(verdict)
   expect(examine(history, { batchSize: 2 }).verdict).toBe(verdict)
 })
 
-test('a coarse clock has its note if the tie is between a swept key and another one', () => {
+test('a coarse clock has its note if the tie is between a settled key and another one', () => {
   const burst = Array.from({ length: 40 }, (_, id) => `${id},put,y,${id},1,2`).join(' ')
-  expect(sweepKeys(casRegister, historyOf(`${burst} 0,put,x,1,5,5 0,put,y,1,5,5`).events)).toMatchObject({
+  expect(settleEasyKeys(casRegister, historyOf(`${burst} 0,put,x,1,5,5 0,put,y,1,5,5`).events)).toMatchObject({
     partitions: [{ key: 'x' }],
     notes: [expect.stringContaining('the clock is too coarse')],
   })
@@ -104,12 +104,16 @@ test('a coarse clock has its note if the tie is between a swept key and another 
 test.each([
   ['valid', '0,put,a,1,1,1 1,get,a,1,1,1'],
   ['illegal', '0,put,a,1,1,2 0,put,a,2,3,4 1,get,a,1,5,6'],
-])('a long %s history has the same report with and without the sweep', { tags: ['slow'] }, (verdict, start) => {
-  const rows = Array.from({ length: 10_000 }, (_, id) => `2,put,k${id % 50},${id},${10 + 2 * id},${11 + 2 * id}`)
-  const history = historyOf([start, ...rows].join(' '))
-  const [swept, full] = [checkHistory(history, { needsNoPage: true }), checkHistory(history)]
-  const { operations, cause, notes } = full
-  const partitions = full.partitions.map(({ key, operations }) => ({ key, operations }))
-  expect(swept).toMatchObject({ verdict, operations, cause, notes, partitions })
-  expect(swept.partitions.at(-1)?.engine).toBe('sweep')
-})
+])(
+  'a long %s history has the same report with and without settling its easy keys',
+  { tags: ['slow'] },
+  (verdict, start) => {
+    const rows = Array.from({ length: 10_000 }, (_, id) => `2,put,k${id % 50},${id},${10 + 2 * id},${11 + 2 * id}`)
+    const history = historyOf([start, ...rows].join(' '))
+    const [quick, full] = [checkHistory(history, { needsNoPage: true }), checkHistory(history)]
+    const { operations, cause, notes } = full
+    const partitions = full.partitions.map(({ key, operations }) => ({ key, operations }))
+    expect(quick).toMatchObject({ verdict, operations, cause, notes, partitions })
+    expect(quick.partitions.at(-1)?.engine).toBe('just in time')
+  },
+)

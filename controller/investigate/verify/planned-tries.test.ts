@@ -2,21 +2,21 @@ import { expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { seedsOf } from './edited-store.fixture.ts'
+import { plannedTriesOf, type WantedTries } from './planned-tries.ts'
 import type { Reproducer } from './reproducer.ts'
-import { type RerunOptions, rerunsOf } from './reruns.ts'
 
 const drawn = planOf({ seed: 'plain-1', faults: ['kill'], durationMs: 3_000, isSimulated: true })
 const plan: Plan = { ...drawn, rotation: 1, world: { ...drawn.world, branches: [{ atMs: 1_000, seed: 'stored' }] } }
 const finding = { signature: 'raft-kv/stuck', sightings: [] }
 const given: Reproducer = { finding, title: '', mode: 'sim', plan, otherPlans: [drawn], keepsSeed: false, faults: [] }
 
-function plansOf(options: RerunOptions, reproducer = given): Plan[] {
-  return [...rerunsOf(reproducer, { ...options, nextSeed: seedsOf('seed') })].map((rerun) => rerun.plan)
+function plansOf(options: WantedTries, reproducer = given): Plan[] {
+  return [...plannedTriesOf(reproducer, { ...options, nextSeed: seedsOf('seed') })].map((planned) => planned.plan)
 }
 
 test('the stored plans come first, then new seeds, and then nearby plans', () => {
-  const reruns = [...rerunsOf(given, { stored: Number.POSITIVE_INFINITY, seeds: 2, nearby: 1 })]
-  expect(reruns.map(({ kind, turn }) => `${kind} ${turn}`).join(', ')).toBe(
+  const plannedTries = [...plannedTriesOf(given, { stored: Number.POSITIVE_INFINITY, seeds: 2, nearby: 1 })]
+  expect(plannedTries.map(({ kind, turn }) => `${kind} ${turn}`).join(', ')).toBe(
     'stored plan 0, stored plan 1, new seed 0, new seed 1, nearby plan 0',
   )
 })

@@ -1,5 +1,5 @@
 /**
- * The plans with which `faultline test`, `verify` and retests look for an earlier failure, in this order:
+ * The tries with which `verify`, `replay`, retests and bisections look for an earlier failure, in this order:
  *
  * 1. The stored plans: that of the reproducer, and then those of its other failed runs.
  * 2. The reproducer with new seeds, because an edit shifts the schedule of a run.
@@ -13,16 +13,16 @@ import { withSeed } from '../try-plans.ts'
 import { nearbyPlan } from './nearby/nearby.ts'
 import { layerOf, type Reproducer } from './reproducer.ts'
 
-export interface Rerun {
+export interface PlannedTry {
   readonly kind: 'stored plan' | 'new seed' | 'nearby plan'
-  /** Its place among the reruns of its kind, from 0. */
+  /** Its place among the tries of its kind, from 0. */
   readonly turn: number
-  /** It has the options of the failed run. `runnablePlan` changes them. */
+  /** The plan has the options of the failed run. `runnablePlan` changes them. */
   readonly plan: Plan
 }
 
-export interface RerunOptions {
-  /** The most reruns of each kind, which may be `Infinity`. Default: 0. */
+export interface WantedTries {
+  /** The most tries of each kind, which may be `Infinity`. Default: 0. */
   readonly stored?: number
   readonly seeds?: number
   readonly nearby?: number
@@ -31,7 +31,7 @@ export interface RerunOptions {
 }
 
 /** Each plan is drawn when it is needed. */
-export function* rerunsOf(reproducer: Reproducer, options: RerunOptions): Generator<Rerun> {
+export function* plannedTriesOf(reproducer: Reproducer, options: WantedTries): Generator<PlannedTry> {
   const { stored = 0, seeds = 0, nearby = 0, nextSeed = () => `try ${seedSource.ofTry()}` } = options
   const { keepsSeed, otherPlans = [], plan } = reproducer
   for (const [turn, each] of [plan, ...otherPlans].slice(0, stored).entries())

@@ -7,7 +7,7 @@
  *
  * Each configuration is thus the end of an order that the model has accepted step by step, in which every operation took
  * effect between its call and its return. If one is left after the last return, the key is valid. The converse does not
- * hold, because the sweep skips some orders and limits its work. So it never says that a key is illegal.
+ * hold, because this engine skips some orders and limits its work. So it never says that a key is illegal.
  */
 import type { KvModel, KvState, KvValue } from '../../base/history/kv-operations.ts'
 import type { RecordedOperation } from '../../base/history/pairs.ts'
@@ -27,7 +27,7 @@ const stepsEach = 12
 const maxSteps = 2000
 const maxOpen = 16
 
-export class Sweep {
+export class JustInTime {
   readonly #model: KvModel
   readonly #open: RecordedOperation[] = []
   /** The last pending change to each value. It joins the open operations once one of them needs that value. */
