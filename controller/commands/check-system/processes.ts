@@ -16,6 +16,7 @@ import { loopCommand, repeatCommand } from '../../planning/inputs/repeat.ts'
 import { subjectOf } from '../../planning/inputs/subject.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { fieldsToAdd } from '../../planning/planner/ranges/candidates.ts'
+import { expectsFailover } from '../../run/judge/warnings.ts'
 import { cutMs } from '../../run/probe/experiments.ts'
 import type { ProbeFacts } from '../../run/probe/facts.ts'
 import { firstMisread } from '../../run/probe/verdicts.ts'
@@ -136,10 +137,11 @@ function tellServing(checklist: Checklist, probed: Probed): void {
     )
   if (failover === undefined) return
   if ('ms' in failover) return checklist.pass(`a failover took up to ${seconds(failover.ms)}`)
+  if (!expectsFailover(kind)) return
   const errors = Object.entries(failover.errors).map(([node, error]) => `\n  ${node}: ${error}`)
   const longer = advice.defaults(kind, { faultLengthMs: 2000 * Math.ceil(failover.forMs / 1000) })
   checklist.advise(
-    `no failover: while ${failover.paused} was paused for ${seconds(failover.forMs)}, no other node accepted a change:${errors.join('')}${loggedErrors(system)}\n  A failover may take longer. ${longer}`,
+    `no failover: while ${failover.paused} was paused for ${seconds(failover.forMs)}, no other node accepted a change:${errors.join('')}${loggedErrors(system)}\n  With a fixed primary, add \`promises: { progress: false }\`. Otherwise a failover may take longer. ${longer}`,
   )
 }
 

@@ -147,7 +147,7 @@ export function obstacleToSimulation(given: Given): string | undefined {
   const hasProcesses = obstacleToProcesses() === undefined
   if (hasProcesses && (sim === undefined || sim.isImitation)) {
     planOf(given)
-    return 'its nodes are not Node.js programs that faultline starts'
+    return 'its nodes are not Node.js or Go programs that faultline starts'
   }
   try {
     checkSimulable(planOf({ ...given, isSimulated: true }))

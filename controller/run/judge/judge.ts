@@ -26,7 +26,7 @@ import { needlessFaults } from './reasons.ts'
 import { coverageOf } from './rules/message-notes.ts'
 import type { SessionResult } from './session-result.ts'
 import { undoneNameNotes } from './undone-names.ts'
-import { warningsOf } from './warnings.ts'
+import { expectsFailover, warningsOf } from './warnings.ts'
 
 /** Without final reads, two stale reads just before the end of a history look the same as a lost write. */
 const unprovenLossNote =
@@ -60,7 +60,8 @@ function outcomeOf(facts: Facts, reasons: readonly Objection[]): Outcome {
     outcome === 'valid' && failover
       ? warningsOf({ counts: verdict.counts, events, failover, kind: conditions.kind, liveness: liveness.warnings })
       : []
-  const isFailoverTested = failover && (failover.isSeen || failover.missed || failover.outages.length > 0)
+  const hasMissedFailover = failover && (failover.missed || failover.outages.length > 0)
+  const isFailoverTested = failover && (failover.isSeen || (hasMissedFailover && expectsFailover(conditions.kind)))
   const plays = rules?.messages?.situations && shownPlays(plan, evidence, rules.messages.situations)
   const timedOut = plays && rules?.messages?.timeouts && timedOutPlays(evidence, plays, rules.messages.timeouts)
   const missedAims = outcome === 'valid' && rules?.messages ? aimNotes(plan, evidence, plays) : []

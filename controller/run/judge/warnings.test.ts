@@ -6,7 +6,7 @@ import { changedOutcome, validRun } from '../../../results/store/examples.fixtur
 import { type FailoverRun, failoverOf } from './liveness/failover.ts'
 import { type ValidRun, warningsOf as warningsWith } from './warnings.ts'
 
-function warningsOf(run: FailoverRun & Pick<ValidRun, 'counts'>) {
+function warningsOf(run: FailoverRun & Pick<ValidRun, 'counts' | 'kind'>) {
   return warningsWith({ ...run, failover: failoverOf(run) })
 }
 
@@ -74,6 +74,12 @@ test.each([
   expect(warningsOf({ counts: { ok, fail, info: 0 }, changes: [], evidence: [], events: [], nodes: 3 })).toEqual(
     isWarned ? [{ kind: 'few-successes', ok, total: ok + fail }] : [],
   )
+})
+
+test('a system that promises no progress gets no advice about its failover', () => {
+  const run = { counts: many, changes: stalled.flat(), evidence: [fault('n1', 2, 5)], events: [], nodes: 3 }
+  expect(warningsOf(run)).toMatchObject([{ kind: 'no-failover' }])
+  expect(warningsOf({ ...run, kind: { promises: { progress: false } } })).toEqual([])
 })
 
 test('the headline names the warnings', () => {

@@ -29,7 +29,12 @@ export function warningsOf(run: ValidRun): Warning[] {
   const { liveness = [] } = run
   // A partial partition can prevent a failover forever, even in a system that fails over otherwise.
   const hasStalled = liveness.some((each) => each.kind === 'no-progress' && each.isPartial)
-  return [...few, ...(hasStalled ? [] : failoverWarnings(run)), ...liveness]
+  return [...few, ...(hasStalled || !expectsFailover(run.kind) ? [] : failoverWarnings(run)), ...liveness]
+}
+
+/** With `promises: { progress: false }`, a system does not claim to serve without its leader. */
+export function expectsFailover(kind: Promising | undefined): boolean {
+  return kind?.promises?.progress !== false
 }
 
 /** Warns if the system was never seen to fail over, or if its faults were too short for that. */

@@ -47,7 +47,11 @@ const elections = supported(thirdPartySystem({ ...bare, logEvents: { 'leader-ele
 const elected: SystemEvent = { type: 'trace', node: 'n1', timeUs: 0, event: { type: 'role', role: 'leader', term: 1 } }
 
 test.each<[CoveragePointName, RunCoveragePoints, RegExp]>([
-  ['leader-change', quiet(thirdPartySystem(bare)), /^cannot be observed \| Add `leads` to the definition\.$/],
+  [
+    'leader-change',
+    quiet(thirdPartySystem(bare)),
+    /^cannot be observed \| If the store elects a leader, add `leads` to the definition\.$/,
+  ],
   ['leader-change', quiet(thirdPartySystem(bare), { nodes: 1 }), /^cannot be observed.*`leads`.*`--nodes 3`/],
   ['leader-change', quiet(systems.maelstrom), /^cannot be observed.*cannot report their leader/],
   ['leader-change', quiet(full, { nodes: 1 }), /^never.*`--nodes 3`/],

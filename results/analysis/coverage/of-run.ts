@@ -137,17 +137,17 @@ type Advice = Pick<Miss, 'advice' | 'hasNoRemedy'>
 function whyUnobserved(name: GeneralCoveragePoint, { kind, plan }: RecordedRun): Advice | undefined {
   if ((shownBy[name] ?? []).every((report) => kind.reports.includes(report))) return undefined
   const { reportingFields = [] } = kind
-  const add = (field: string): Advice => ({
+  const add = (field: string, condition: string): Advice => ({
     advice: isDefinitionFile(plan.system.name)
-      ? `Add \`${field}\` to the definition.`
+      ? `If the store ${condition}, add \`${field}\` to the definition.`
       : `The built-in definition has no \`${field}\`. Your own definition can have it.`,
   })
   if (abilities[name] === 'failover')
     return reportingFields.includes('leads')
-      ? add('leads')
+      ? add('leads', 'elects a leader')
       : { advice: 'These nodes cannot report their leader.', hasNoRemedy: true }
   return reportingFields.includes('logEvents')
-    ? add(`logEvents.${name}`)
+    ? add(`logEvents.${name}`, 'takes snapshots')
     : { advice: 'Only a definition that starts its nodes, and is not for Maelstrom, can have `logEvents`.' }
 }
 

@@ -190,7 +190,7 @@ export function originText(origin: CampaignOrigin): string {
 }
 
 export const noFailoverText =
-  'No failover was ever seen: without its leader, the system acknowledged no write. If it should fail over, add `promises: { progress: clean-partitions }`.'
+  'No failover was ever seen: without its leader, the system acknowledged no write. Add `promises: { progress: false }` if its leader is fixed, or else `promises: { progress: clean-partitions }`.'
 
 export function notSimulatedText(why: string): string {
   return `The campaign went on with real processes only. The system cannot be simulated: ${why}`
