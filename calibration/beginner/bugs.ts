@@ -1,4 +1,4 @@
-/** The plain mistakes of a first Raft store, as edits of the guide's `docs/example/raft.mjs`. */
+/** The plain mistakes of a first Raft store, as edits of the README's `docs/example/raft.mjs`. */
 import assert from 'node:assert'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

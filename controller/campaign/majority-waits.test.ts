@@ -11,7 +11,7 @@ import type { PlannedRun } from '../run/parallel/planned-run.ts'
 import { MajorityWaits } from './majority-waits.ts'
 
 const raft = 'calibration/progress/kv.yaml'
-const other = 'docs/example/store.yaml'
+const other = 'controller/tests/fixtures/stores/primary.yaml'
 
 function planned(system: string, id: string, mode: PlannedRun['mode'] = 'real'): PlannedRun {
   return { id, mode, group: '', plan: planOf({ system, seed: 'v6-1', faults: ['kill'] }) }

@@ -71,25 +71,26 @@ test.each(Object.entries(commands))('the examples in the help of %s use only its
   }
 })
 
-test.each(['../README.md', 'reproducing.md'])(
-  'the commands in docs/%s exist, and so do their options',
-  async (name) => {
-    const typed = new ManualPage(page(name)).commands().filter(({ command }) => command.startsWith('npx faultline '))
-    expect(typed.length).toBeGreaterThan(5)
-    for (const { command } of typed) {
-      const [, , first = '', ...words] = command.split(' ')
-      expect((await commands[first]!.load()).parseOptions(words).unknown, command).toEqual([])
-    }
-  },
-)
-
-test('the fix in docs/reproducing.md deletes one line of its store', () => {
-  const [, pattern = ''] = /sed -i "\/(.*)\/d"/.exec(page('reproducing.md')) ?? []
-  expect(page('example/raft.mjs').match(new RegExp(pattern, 'g'))).toHaveLength(1)
+test('the commands from the first test to a confirmed fix exist, and so do their options', async () => {
+  const text = ['../README.md', 'your-system.md', 'screens.md', 'findings.md', 'verify.md'].map(page).join('')
+  const typed = new ManualPage(text).commands().filter(({ command }) => command.startsWith('npx faultline '))
+  expect(typed.length).toBeGreaterThan(12)
+  for (const { command } of typed) {
+    const [, , first = '', ...words] = command.split(' ')
+    expect((await commands[first]!.load()).parseOptions(words).unknown, command).toEqual([])
+  }
 })
 
-test('the bug that docs/reproducing.md adds changes one line of its store', () => {
-  const [, pattern = ''] = /sed -i 's\/(.*?)\.\*\//.exec(page('reproducing.md')) ?? []
+test('the fix in the README deletes the line that it names', () => {
+  const [, pattern = ''] = /sed -i "\/(.*)\/d"/.exec(page('../README.md')) ?? []
+  const lines = page('example/raft.mjs').split('\n')
+  const deleted = lines.flatMap((line, at) => (line.includes(pattern) ? at + 1 : []))
+  expect(deleted).toHaveLength(1)
+  expect(page('../README.md')).toContain(`Line ${deleted[0]} `)
+})
+
+test('the bug that docs/screens.md adds changes one line of its store', () => {
+  const [, pattern = ''] = /sed -i 's\/(.*?)\.\*\//.exec(page('screens.md')) ?? []
   expect(page('example/raft.mjs').split(pattern)).toHaveLength(2)
 })
 

@@ -11,3 +11,5 @@ operations:
     request: PUT /{key}
     body: { value: '{value}' }
 surelyFailed: [409]
+promises: { progress: false }
+vary: { faults: [partition, pause] }

@@ -54,7 +54,7 @@ const rows: readonly Row[] = [
     'controller/run/{judge/examples,parallel/do-runs}.real',
   ],
   ['namespaces', 'journeys-alone', `${journeys}/namespaces.real`],
-  ['journeys', 'journeys-alone', `${journeys}/{readme-loop,guide,workflow,real-processes,go}.real`],
+  ['journeys', 'journeys-alone', `${journeys}/{readme-loop,campaign,workflow,real-processes,go}.real`],
   ['journeys', 'journeys', `${journeys}/*`],
   ['clusters', 'clusters', '**/*'],
 ]

@@ -1,4 +1,4 @@
-/** The sections of the README that work in a clone. */
+/** The README's first commands, and those for the built-in store, in a clone. */
 import { expect, test } from 'vitest'
 import { type OutcomeName, outcomes } from '../../../results/store/outcome.ts'
 import { ManualPage } from '../../../scripts/manual-page.ts'
@@ -9,11 +9,11 @@ import { servedPage } from './fixtures/readme-store.ts'
 test('the commands find the planted bug, repeat it, and pass the correct store', async (context) => {
   const user = await inClone(context)
   const readme = new ManualPage(user.read('README.md'))
-  const commandsOf = (heading: string) => Array.from(readme.section(heading).commands(), ({ command }) => command)
-  const [install, first, ...tests] = commandsOf('# faultline')
-  const [campaign, simulate, replay, start, ...others] = commandsOf('## Try the built-in store')
+  const [install, first, ...tests] = Array.from(readme.section('# faultline').commands(), ({ command }) => command)
   // `npm-test.real.test.ts` runs `npm test`.
-  expect([install, ...tests, ...others]).toEqual(['npm ci', 'npm test'])
+  expect([install, ...tests]).toEqual(['npm ci', 'npm test'])
+  const simulate = readme.command('simulate --bug')
+  const campaign = simulate.replace('simulate', 'campaign')
 
   const lines = (await user.type('npx --foreground-scripts faultline --version 2>/dev/null')).split('\n')
   const printed = lines.filter((line) => line !== '' && !line.startsWith('> '))
@@ -32,14 +32,16 @@ test('the commands find the planted bug, repeat it, and pass the correct store',
 
   // Only a simulated finding is certain to repeat.
   await user.type('rm -r results/runs results/campaigns')
-  expect(await user.type(simulate!, 1)).toMatch(/^new +raft-kv\/illegal\/stale-read-from-deposed-leader /m)
+  expect(await user.type(simulate, 1)).toMatch(/^new +raft-kv\/illegal\/stale-read-from-deposed-leader /m)
   expect(await servedPage(user, readme.command('serve'))).toContain('Stale read')
-  expect(await user.type(replay!, 1)).toMatch(/^identical: .*\nillegal: Stale read/m)
+  expect(await user.type('npx faultline replay raft-kv/illegal/stale-read', 1)).toMatch(
+    /^identical: .*\nillegal: Stale read/m,
+  )
 
   // `.ci/run --all` draws a new seed, whose fault may have no effect.
-  const { exitCode, output } = await user.start(start!).exited
+  const { exitCode, output } = await user.start('npm start').exited
   const outcome: OutcomeName = JSON.parse(user.read('results/runs/latest/summary.json')).outcome
   expect(['valid', 'vacuous'], output).toContain(outcome)
   expect(exitCode).toBe(outcomes[outcome].exitCode)
-  await user.type(`${start} -- --seed 1`)
+  await user.type('npm start -- --seed 1')
 })

@@ -9,7 +9,7 @@ import { Terminal } from './fixtures/terminal.ts'
 test('a debugger stops just before the stale read', async (context) => {
   const user = await Terminal.inNewProject(context)
   await describeStore(user)
-  const found = await user.type('npx faultline simulate --system ./my-store.yaml --runs 1', 1)
+  const found = await user.type('npx faultline simulate --system ./raft.yaml --runs 1', 1)
   const [, key, node] = /Stale read on key (\w+)\..*? Afterwards.*? on (n\d) /.exec(found)!
   const inspect = user.page('docs/node-simulation.md').command('--inspect')
   const plainTicks = await cpuTicksUntil(user.type(inspect.replace(' --inspect', ''), 1), user)

@@ -15,8 +15,8 @@ test('the test of the README fails with the report of a wrong store, and passes 
   await fixStore(user)
   expect(await vitestRun(user, 0)).toMatchObject([{ status: 'passed' }])
 
-  // Random partitions may miss the leader of that store. The replicas of the tutorial's store lag in every run.
-  await user.type('cp node_modules/faultline/docs/example/store.* . && mv store.yaml my-store.yaml')
+  // Random partitions may miss the leader of that store. The replicas of the store in Python lag in every run.
+  await user.type('cp node_modules/faultline/docs/example/store.* . && mv store.yaml raft.yaml')
   expect(await vitestRun(user, 1)).toMatchObject([{ failureMessages: [expect.stringContaining('ILLEGAL: ')] }])
 })
 

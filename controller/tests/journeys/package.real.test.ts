@@ -5,9 +5,10 @@ import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { ManualPage } from '../../../scripts/manual-page.ts'
 import { brokenLinks } from '../../../scripts/markdown-links.ts'
+import { inCopy } from './fixtures/clone.ts'
 import { giveToUser } from './fixtures/ordinary-user.ts'
 import { describeStore } from './fixtures/readme-store.ts'
-import { Terminal } from './fixtures/terminal.ts'
+import { installation, Terminal } from './fixtures/terminal.ts'
 
 const root = join(import.meta.dirname, '../../..')
 
@@ -48,17 +49,50 @@ test("the package loads a user's TypeScript, and its types fit", async (context)
   expect([types.stdout, types.exitCode]).toEqual(['', 0])
 })
 
-test('the last commit installs from a git URL, and finds the bug of the README (needs a clone)', {
-  tags: ['long'],
-  skip: !existsSync(join(root, '.git')),
-}, async (context) => {
-  const user = await Terminal.open(context)
-  const clone = join(user.home, 'faultline')
-  await execa('git', ['clone', '--depth', '1', `file://${root}`, clone])
-  await giveToUser(clone)
-  const install = new ManualPage(readFileSync(join(clone, 'docs/installation.md'), 'utf8')).command('git+file')
-  await user.type(`npm init --yes && ${install.replace('/PATH/TO/faultline', clone)}`)
-  await describeStore(user)
-  expect(await user.type('npx faultline test ./my-store.yaml', 1)).toMatch(/^new +my-store\/illegal\/stale-read/m)
-  expect(user.read('results/runs/latest/report.html')).toContain('<script')
-})
+/** The npm of Node.js, and the latest one, which refuses git URLs and install scripts by default. */
+const npms = ['npm', 'npm@12']
+
+test.for(npms)(
+  '%s installs a tarball of the clone, also in a later npm ci',
+  { tags: ['long'] },
+  async (npm, context) => {
+    const [clone, user] = [await inCopy(context), await Terminal.open(context)]
+    const type = await typeWith(npm, user)
+    await clone.type('rm -rf dist')
+    await type(await installation(clone.cwd))
+    expect(await type('npx --no faultline list')).toContain('raft-kv')
+    // Another checkout of the project has its committed files, and no clone of faultline.
+    await clone.type('rm -rf ./*')
+    await type('mkdir ../other && cp package*.json *.tgz ../other && rm -r ./*')
+    expect(await type('cd ../other && npm ci --cache ../empty-cache && npx --no faultline list')).toContain('raft-kv')
+  },
+)
+
+test.for(npms)(
+  '%s installs the last commit from a git URL, which finds the bug of the README (needs a clone)',
+  { tags: ['long'], skip: !existsSync(join(root, '.git')) },
+  async (npm, context) => {
+    const user = await Terminal.open(context)
+    const type = await typeWith(npm, user)
+    const clone = join(user.home, 'faultline')
+    await execa('git', ['clone', '--depth', '1', `file://${root}`, clone])
+    await giveToUser(clone)
+    const page = new ManualPage(readFileSync(join(clone, 'docs/installation.md'), 'utf8'))
+    await type('npm init --yes')
+    for (const { command } of page.section('## From a git URL').commands())
+      await type(command.replace('/PATH/TO/faultline', clone))
+    await type('npm ci')
+    const first = (await describeStore(user)).command('faultline test')
+    expect(await user.type(first, 1)).toMatch(/^new +raft\/illegal\/stale-read/m)
+    expect(user.read('results/runs/latest/report.html')).toContain('<script')
+  },
+)
+
+/** Returns a function that runs a command line with this npm, and asserts that it succeeds. */
+async function typeWith(npm: string, user: Terminal): Promise<(command: string) => Promise<string>> {
+  if (npm === 'npm') return (command) => user.type(command)
+  await user.type(`npm install --prefix ../npm ${npm}`)
+  const type = (command: string) => user.type(`PATH=${user.home}/npm/node_modules/.bin:$PATH; ${command}`)
+  expect(await type('npm --version')).toMatch(/^12\./)
+  return type
+}

@@ -1,19 +1,18 @@
-/** README, "Find a bug in your own store": from `init` to `fixed`. */
+/** README, "From the installation to a confirmed fix". */
 import { expect, test } from 'vitest'
 import { describeStore, fixStore, servedPage, shrink, verified } from './fixtures/readme-store.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
-const finding = 'my-store/illegal/stale-read-from-deposed-leader'
+const finding = 'raft/illegal/stale-read-from-deposed-leader'
 /** A rate of 3 in 5 needs 42 passes. The rest is for 30 nearby plans, the stored runs and the old code. */
 const mostTries = 100
 
 test('the bug is found, shrunk and fixed', async (context) => {
   const user = await Terminal.inNewProject(context)
-  const loop = await describeStore(user)
-  // The journey of the workflow runs `nightly`.
-  const names = loop.commands().map(({ command }) => command.split(' ')[2])
-  expect(names).toEqual(['test', 'serve', 'test', 'verify', 'nightly'])
-  const [first, serve, again, verify] = loop.commands().map(({ command }) => command)
+  const commands = Array.from((await describeStore(user)).commands(), ({ command }) => command)
+  const names = commands.map((command) => command.replace('npx faultline ', '').split(' ')[0])
+  expect(names).toEqual(['npm', 'npm', 'npm', 'cp', 'test', 'serve', 'sed', 'test', 'verify'])
+  const [first, serve, again, verify] = commands.filter((command) => command.startsWith('npx '))
   const stored = (path: string) => JSON.parse(user.read(`results/runs/${path}.json`))
 
   // With two jobs, the machine would decide which of two runs fails first.

@@ -7,7 +7,7 @@ import type { PlanOptions } from '../../inputs/options.ts'
 import { planOf } from '../planner.ts'
 
 const raft = 'calibration/progress/kv.yaml'
-const other = 'docs/example/store.yaml'
+const other = 'controller/tests/fixtures/stores/primary.yaml'
 
 const plansOf = (options: Partial<PlanOptions>, prefix = 'v6-'): Plan[] =>
   Array.from({ length: 12 }, (_none, at) =>
