@@ -43,7 +43,7 @@ export {
   defineScenario,
   type ScenarioDefinition,
   type ScenarioScript,
-} from './controller/planning/planner/scenarios/define-scenario.ts'
+} from './nemesis/scenarios/define-scenario.ts'
 export type { RunOptions, RunResult, TestOptions, TestResult, VerifyOptions, VerifyResult }
 
 /**

@@ -5,9 +5,9 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../cluster/base/random.ts'
 import { type HeldMessage, heldMessages } from '../cluster/interfaces/hold.ts'
 import { checkedPlan } from '../controller/planning/inputs/read-plan.ts'
-import { Script } from '../controller/planning/planner/scenarios/script.ts'
 import { runSimulated } from '../controller/run/simulate/simulate.ts'
 import type { Step } from '../nemesis/plan/scenario.ts'
+import { Script } from '../nemesis/scenarios/script.ts'
 import { summaryText } from '../results/headline/words.ts'
 
 interface Store {

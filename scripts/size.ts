@@ -32,7 +32,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['simulation of Go', 2050, 'cluster/runtimes/nodejs/go'],
   ['simulation of Node.js', 9550, 'cluster/runtimes/{nodejs,sim}', 'controller/run/simulate'],
   ['real processes', 11200, 'cluster/{machine,runtimes}'],
-  ['planner', 6950, 'controller/planning'],
+  ['planner', 6950, 'controller/planning', 'nemesis/scenarios'],
   ['worker', 350, 'controller/{campaign/distributed,commands/run/worker}'],
   ['campaigns, test', 6500, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
   [

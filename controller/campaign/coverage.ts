@@ -1,6 +1,7 @@
 /** Collects what the runs of a campaign have tested, for the table in its summary. */
 import { messageRules } from '../../cluster/interfaces/audit-settings.ts'
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
+import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import {
   type Coverage,
   type CoverageItem,
@@ -17,7 +18,6 @@ import {
 import { emptyTally, livenessCheckCount, type Tally, withTally } from '../../results/analysis/coverage/tally.ts'
 import { totalTime } from '../../results/analysis/coverage/time-spent.ts'
 import { type CampaignRun, isPlanned } from '../../results/findings/finding.ts'
-import { allScenarios } from '../planning/planner/scenarios/scenarios.ts'
 import type { PlannedRuns } from '../run/parallel/planned-run.ts'
 
 export class CampaignCoverage {

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../../cluster/base/random.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { builtInFaults } from '../../nemesis/registry.ts'
+import { allScenarios, scenarioNamed } from '../../nemesis/scenarios/scenarios.ts'
+import { Script } from '../../nemesis/scenarios/script.ts'
 import { type CountedRun, emptyTally, tallyOf, withTally } from '../../results/analysis/coverage/tally.ts'
 import { sizeOf } from '../../results/findings/rows.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
-import { allScenarios, scenarioNamed } from '../planning/planner/scenarios/scenarios.ts'
-import { Script } from '../planning/planner/scenarios/script.ts'
 
 /** One play of a scenario under slow links and an overlapping restart. The faults with the labels `idle` have no effect. */
 function played(name: string, idle: readonly string[]): CountedRun {

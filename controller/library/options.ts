@@ -8,7 +8,7 @@ import type { Fault } from '../../cluster/interfaces/fault.ts'
 import type { ClusterDefinition } from '../../cluster/runtimes/already-running/definition.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { longestMs } from '../../nemesis/plan/plan-schema.ts'
-import { storedScenarioName } from '../../results/analysis/coverage/scenario-texts.ts'
+import { storedScenarioName } from '../../nemesis/scenarios/names.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import type { PlanOptions } from '../planning/inputs/options.ts'
 

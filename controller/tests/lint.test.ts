@@ -132,7 +132,7 @@ test.each(['raft-kv', 'runtimes/sim'])('code in cluster/%s uses time and randomn
   expect(leaks(`cluster/${folder}`)).toEqual([])
 })
 
-test.each(['workloads', 'nemesis', 'controller/planning/planner/scenarios', 'controller/planning/planner/draw'])(
+test.each(['workloads', 'nemesis', 'controller/planning/planner/draw'])(
   'code in %s uses time and randomness only through Env',
   (folder) => {
     expect(leaks(folder)).toEqual([])

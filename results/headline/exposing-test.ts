@@ -1,6 +1,6 @@
 /** The line of a headline that names the test of a failure. */
 import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
-import { scenarioText } from '../analysis/coverage/scenario-texts.ts'
+import { scenarioSummary } from '../../nemesis/scenarios/scenarios.ts'
 import { testTitle } from '../analysis/coverage/suite-rows.ts'
 import { plural } from '../format/figures.ts'
 import type { ExposingTest } from '../store/outcome.ts'
@@ -19,7 +19,7 @@ export function testLines(test: ExposingTest | undefined): string[] {
 
 /** Empty for a fault that the user has written, and for the steps of a handwritten plan. */
 export function aimOf({ aim, kind, name }: ExposingTest): string {
-  if (kind === 'scenario') return aim ?? scenarioText(name)
+  if (kind === 'scenario') return aim ?? scenarioSummary(name)
   if (kind === 'failpoint') return 'that node is then needed for a majority, and restarts'
   if (kind === 'fault') return builtInFaults[nameIn(name)]?.summary ?? ''
   if (kind === 'leader') return 'a cluster without faults keeps its leader, both idle and under load'

@@ -147,7 +147,7 @@ export class SuiteRuns implements TestRuns {
       ...[...this.#tests].map(([test, progress]) => ({
         kind: test.kind,
         name: test.name,
-        ...(test.own?.aim && { aim: test.own.aim }),
+        ...(test.own && { aim: test.own.summary }),
         mode,
         ...this.#stateOf(test, progress),
       })),
@@ -155,7 +155,7 @@ export class SuiteRuns implements TestRuns {
       ...this.#suite.inapplicable.map((test) => ({
         kind: test.kind,
         name: test.name,
-        ...(test.own?.aim && { aim: test.own.aim }),
+        ...(test.own && { aim: test.own.summary }),
         ...(test.isReplaced && { isReplaced: test.isReplaced }),
         mode,
         ...(this.#failureOf(test) ?? { why: test.why, state: 'does not apply' as const }),

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { scenarioNamed } from '../../../nemesis/scenarios/scenarios.ts'
 import { quoted } from '../../../results/format/shell.ts'
 import { Campaign } from '../../campaign/campaign.ts'
 import { inCampaign } from '../../campaign/campaign-directory.ts'
@@ -22,7 +23,6 @@ import { plainSeed, seedAfter } from '../../planning/inputs/seed.ts'
 import { subjectOf, supportOf } from '../../planning/inputs/subject.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { withFaults } from '../../planning/planner/ranges/needs.ts'
-import { scenarioNamed } from '../../planning/planner/scenarios/scenarios.ts'
 import {
   addCampaign,
   addChanges,

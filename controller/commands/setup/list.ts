@@ -11,14 +11,14 @@ import type { Fault } from '../../../cluster/interfaces/fault.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import { builtInFaults } from '../../../nemesis/registry.ts'
-import { scenarioText, shownScenarioName } from '../../../results/analysis/coverage/scenario-texts.ts'
+import { shownScenarioName } from '../../../nemesis/scenarios/names.ts'
+import { allScenarios, scenarioSummary } from '../../../nemesis/scenarios/scenarios.ts'
 import { applicable, inState, type TestRow, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
 import { aimOf } from '../../../results/headline/exposing-test.ts'
 import { workloads } from '../../../workloads/index.ts'
 import { suiteRuns } from '../../campaign/schedule/planned-runs.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { firstSeed } from '../../planning/inputs/seed.ts'
-import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 import { systemGiven } from '../options.ts'
 import { obstacleToSimulation } from '../test/setup.ts'
 
@@ -93,7 +93,7 @@ function summaryOf({ aim, kind, name, state, why = '' }: TestRow): string {
   if (state === 'does not apply') return why
   if (kind === 'load') return 'one run has thousands of operations'
   if (kind === 'leader') return aimOf({ kind, name })
-  return kind === 'scenario' ? (aim ?? scenarioText(name)) : ''
+  return kind === 'scenario' ? (aim ?? scenarioSummary(name)) : ''
 }
 
 /** The sentences are the rows under "Targets" in the manual. Those of `leader` and its like serve several faults. */
@@ -108,10 +108,10 @@ function faultEntries(): Record<string, Listed> {
 }
 
 function scenarioEntries(): Record<string, Listed> {
-  const entries = Object.entries(allScenarios).map(([name, { minNodes = 3 }]) => {
+  const entries = Object.entries(allScenarios).map(([name, { minNodes = 3, summary }]) => {
     const size = minNodes > 3 ? `; needs ${minNodes} nodes` : ''
     const shown = shownScenarioName(name)
-    return [shown, { summary: `${scenarioText(name)}${size}${shown === name ? '' : `; stored as ${name}`}` }]
+    return [shown, { summary: `${summary}${size}${shown === name ? '' : `; stored as ${name}`}` }]
   })
   return Object.fromEntries(entries)
 }

@@ -1,5 +1,5 @@
 /** Says of one run whether the named failure occurred, and otherwise whether the run is a pass. */
-import { shownScenarioName } from '../../../results/analysis/coverage/scenario-texts.ts'
+import { shownScenarioName } from '../../../nemesis/scenarios/names.ts'
 import { longRun } from '../../../results/analysis/coverage/suite-rows.ts'
 import { emptyTally, sumOf } from '../../../results/analysis/coverage/tally.ts'
 import { causeOf } from '../../../results/findings/causes.ts'

@@ -2,6 +2,8 @@
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
 import { builtInFaults, changes, isExtra, nameIn, parseFault, restartFaults } from '../../../nemesis/registry.ts'
+import { allScenarios, scenarioNamed, whyUnplayable } from '../../../nemesis/scenarios/scenarios.ts'
+import { allows, type Scenario } from '../../../nemesis/scenarios/script.ts'
 import type { CoverageItem } from '../../../results/analysis/coverage/coverage.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { workloadFor } from '../inputs/parts.ts'
@@ -13,8 +15,6 @@ import { rangesFor } from './ranges/asked-scenarios.ts'
 import { fieldsToAdd, hasOptions, keepsToDefaults, servedWorkloads } from './ranges/candidates.ts'
 import { addedChanges, changesMembers, fewestNodes, wantedFaults, withFaults } from './ranges/needs.ts'
 import type { Ranges } from './ranges/ranges.ts'
-import { allScenarios, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
-import { allows, type Scenario } from './scenarios/script.ts'
 import { deckBeside, profilesFor } from './with-profile.ts'
 
 /** The ranges of a campaign, with what follows from them. */

@@ -2,6 +2,8 @@
 
 import { type Picker, seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
 import { isMembership } from '../../../nemesis/registry.ts'
+import { minNodesOf, scenarioNamed, whyUnplayable } from '../../../nemesis/scenarios/scenarios.ts'
+import { allows } from '../../../nemesis/scenarios/script.ts'
 import { keyRequestsOf } from '../../../workloads/clients/cues.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import { workloadFor } from '../inputs/parts.ts'
@@ -10,8 +12,6 @@ import { simulatesPrograms } from '../inputs/subject.ts'
 import { type Profile, profiles } from './profiles.ts'
 import { addable, supportAtLargest, withFaults } from './ranges/needs.ts'
 import type { Pacing, Ranges } from './ranges/ranges.ts'
-import { minNodesOf, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
-import { allows } from './scenarios/script.ts'
 
 /** A run with a few scenarios has played them all by then, so a new run finds more. */
 const shortRunMs = 20_000

@@ -4,15 +4,15 @@ import type { Failpoint, FailpointFaultName } from '../../../cluster/interfaces/
 import type { Sighting } from '../../../nemesis/failpoints/failpoints.ts'
 import { type Plan, withPlanning } from '../../../nemesis/plan/plan.ts'
 import type { Step } from '../../../nemesis/plan/scenario.ts'
-import { workloadFor } from '../inputs/parts.ts'
 import {
   type FailpointStrike,
   failpointScenarios,
   routes,
   type Sequel,
   strikeOnRoute,
-} from '../planner/scenarios/failpoint-scenarios.ts'
-import { allows, Script } from '../planner/scenarios/script.ts'
+} from '../../../nemesis/scenarios/failpoint-scenarios.ts'
+import { allows, Script } from '../../../nemesis/scenarios/script.ts'
+import { workloadFor } from '../inputs/parts.ts'
 import { planFor } from './plan.ts'
 import { type Suite, type SuiteTest, whyNoFault } from './suite.ts'
 

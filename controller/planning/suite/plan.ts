@@ -4,6 +4,9 @@ import { controlsOf } from '../../../cluster/interfaces/fault.ts'
 import { nodeNames, type Plan, withEnd } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import { isExtra, nameIn } from '../../../nemesis/registry.ts'
+import { single } from '../../../nemesis/scenarios/basic-scenarios.ts'
+import { allScenarios, scenarioNamed, whyUnplayable } from '../../../nemesis/scenarios/scenarios.ts'
+import { allows, type Scenario, type TestSetup } from '../../../nemesis/scenarios/script.ts'
 import { longRun, stableLeader } from '../../../results/analysis/coverage/suite-rows.ts'
 import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import { workloadFor } from '../inputs/parts.ts'
@@ -15,9 +18,6 @@ import { drawClients, drawSettings } from '../planner/draw/settings.ts'
 import { withAudit } from '../planner/planner.ts'
 import { drawsPayloads, isSet, rangesOfPayloads } from '../planner/profiles.ts'
 import type { Ranges } from '../planner/ranges/ranges.ts'
-import { single } from '../planner/scenarios/basic-scenarios.ts'
-import { allScenarios, scenarioNamed, whyUnplayable } from '../planner/scenarios/scenarios.ts'
-import { allows, type Scenario, type TestSetup } from '../planner/scenarios/script.ts'
 import { stableLeaderScenario, withFlawlessTiming } from './stable-leader.ts'
 import { type Suite, type SuiteTest, whyNoFault } from './suite.ts'
 
@@ -194,7 +194,7 @@ function scenariosOf(tests: readonly SuiteTest[], options: ScenarioOptions): Pla
     }
     // A seed can do with a play that waits in vain, but a test would miss its aim.
     const steps = reachableSteps([name, { ...scenario, write, hasNoOverlap: true }], at, stepOptions, 100)
-    return { id: `s${at + 1}`, name, ...(scenario.aim && { aim: scenario.aim }), steps }
+    return { id: `s${at + 1}`, name, ...(scenario.isOwn && { aim: scenario.summary }), steps }
   })
 }
 

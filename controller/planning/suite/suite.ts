@@ -5,8 +5,15 @@
  */
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { changes, isExtra, nameIn, parseFault, restartFaults } from '../../../nemesis/registry.ts'
-import { shownScenarioName } from '../../../results/analysis/coverage/scenario-texts.ts'
-import { isFaultless, longRun, stableLeader, type TestName } from '../../../results/analysis/coverage/suite-rows.ts'
+import { isFaultless, shownScenarioName } from '../../../nemesis/scenarios/names.ts'
+import {
+  allScenarios,
+  generalScenarios,
+  minNodesOf,
+  scenariosByShownName,
+} from '../../../nemesis/scenarios/scenarios.ts'
+import { allows, type Scenario, type TestSetup } from '../../../nemesis/scenarios/script.ts'
+import { longRun, stableLeader, type TestName } from '../../../results/analysis/coverage/suite-rows.ts'
 import { keyRequestsOf } from '../../../workloads/clients/cues.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import type { PlanOptions } from '../inputs/options.ts'
@@ -17,8 +24,6 @@ import { drawsPayloads } from '../planner/profiles.ts'
 import { keepsToDefaults } from '../planner/ranges/candidates.ts'
 import { addable, highestNamedNode, wantedFaults } from '../planner/ranges/needs.ts'
 import { type Ranges, rangesOf } from '../planner/ranges/ranges.ts'
-import { allScenarios, generalScenarios, minNodesOf, scenariosByShownName } from '../planner/scenarios/scenarios.ts'
-import { allows, type Scenario, type TestSetup } from '../planner/scenarios/script.ts'
 import { whyNoStableLeader } from './stable-leader.ts'
 
 export interface SuiteTest extends TestName {
@@ -55,7 +60,7 @@ export interface Suite {
 
 type Basis = Pick<Suite, 'ranges' | 'workloads'>
 type Candidate = SuiteTest | InapplicableTest
-type Needs = Omit<Scenario, 'write'>
+type Needs = Omit<Scenario, 'summary' | 'write'>
 
 const notNamed = 'not in --scenario'
 
@@ -130,7 +135,7 @@ function scenarioTests(basis: Basis): Candidate[] {
     const why = whyLeftOut(name, basis.ranges)
     const test = { kind: 'scenario', name } as const
     const candidate = why === undefined ? placed({ ...test, scenario: name }, scenario, basis) : { ...test, why }
-    return scenario.aim === undefined ? candidate : { ...candidate, own: scenario }
+    return scenario.isOwn ? { ...candidate, own: scenario } : candidate
   })
 }
 

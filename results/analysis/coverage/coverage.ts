@@ -1,7 +1,7 @@
 /** What a campaign has tested: sets what it could have run against what really ran, and says why something never did. */
 import { nameIn } from '../../../nemesis/registry.ts'
+import { shownScenarioName } from '../../../nemesis/scenarios/names.ts'
 import { plural } from '../../format/figures.ts'
-import { shownScenarioName } from './scenario-texts.ts'
 import { type Count, type KnownScenarios, sumOf, type Tally } from './tally.ts'
 import type { TimeSpent } from './time-spent.ts'
 import { deadTriggers, isUnreadable } from './triggers.ts'

@@ -1,6 +1,6 @@
 /** The tests of a suite with their states, as summaries store them. */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import { shownScenarioName } from './scenario-texts.ts'
+import { longRunName, shownScenarioName, stableLeaderName } from '../../../nemesis/scenarios/names.ts'
 
 export interface TestName {
   /**
@@ -39,21 +39,16 @@ export interface TestRow extends TestName {
 }
 
 /** The test of each suite whose aim is one run with thousands of operations. */
-export const longRun = { kind: 'load', name: 'long-run' } as const satisfies TestName
+export const longRun = { kind: 'load', name: longRunName } as const satisfies TestName
 
 /** The test in which a simulated cluster of Raft has no fault, and must keep its leader. */
-export const stableLeader = { kind: 'leader', name: 'stable-leader' } as const satisfies TestName
+export const stableLeader = { kind: 'leader', name: stableLeaderName } as const satisfies TestName
 
 /** Why a test has not run. */
 export const notRunReasons = {
   spoiled: 'another test of its run failed, so that run says nothing about this one',
   waiting: 'its turn had not come',
 } as const
-
-/** `faultline test` takes the names of these tests in `--scenario`, but no other run can play them. */
-export function isFaultless(name: string): boolean {
-  return name === longRun.name || name === stableLeader.name
-}
 
 /** A suite in which a larger share is not reached decides nothing. */
 const mostUnreached = 1 / 5

@@ -1,6 +1,6 @@
 /** The page of a campaign. Its result and the findings that fail it come first. The coverage and the details follow. */
 
-import { scenarioText } from '../../analysis/coverage/scenario-texts.ts'
+import { scenarioSummary } from '../../../nemesis/scenarios/scenarios.ts'
 import {
   hasTooFewResults,
   inState,
@@ -184,7 +184,7 @@ function suitePanels(summary: CampaignSummary, place: Place): Part {
         html`<code>${testTitle(test)}</code>`,
         stateWord(test.state),
         failureOfTest(test, summary, place) ?? withCode(test.why ?? ''),
-        test.kind === 'scenario' ? (test.aim ?? scenarioText(test.name)) : '',
+        test.kind === 'scenario' ? (test.aim ?? scenarioSummary(test.name)) : '',
       ])
     const table = html`<p class="note">${sharedRunsText}</p><div class="tested">${tableOf(['test', 'state', 'why', 'aim'], rows)}</div>`
     return folded(`The suite ${modeTexts[mode]}: ${stateCountsText(own)}`, table, hasTooFewResults(own))

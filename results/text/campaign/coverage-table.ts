@@ -1,9 +1,10 @@
 /** The tables of what a campaign has tested, in `summary.md` and on its page. */
 
+import { shownScenarioName } from '../../../nemesis/scenarios/names.ts'
+import { scenarioSummary } from '../../../nemesis/scenarios/scenarios.ts'
 import { coveragePointTitles, isOfRaft } from '../../analysis/coverage/count.ts'
 import { type Coverage, type CoverageRow, missingRows } from '../../analysis/coverage/coverage.ts'
 import type { CoveragePointRow } from '../../analysis/coverage/rows.ts'
-import { scenarioText, shownScenarioName } from '../../analysis/coverage/scenario-texts.ts'
 import { type FailpointCounts, failpointCounts, type TestRow } from '../../analysis/coverage/suite-rows.ts'
 import { timeSpentText } from '../../analysis/coverage/time-spent.ts'
 import { count, plural } from '../../format/figures.ts'
@@ -69,7 +70,7 @@ export function scenarioRows({ coverage }: Tested): (readonly [name: string, tex
     .toSorted((a, b) => b.times - a.times || Number(a.isLeftOut ?? false) - Number(b.isLeftOut ?? false))
     .map(({ name, times, advice = '', unconfirmed }) => [
       shownScenarioName(name),
-      scenarioText(name),
+      scenarioSummary(name),
       times > 0
         ? plural(times, 'time') +
           (unconfirmed ? ` (${count(unconfirmed)} unconfirmed, as the audit was off or understood too little)` : '')

@@ -10,14 +10,14 @@ import { promisedProgress } from '../../../../cluster/interfaces/system-kind.ts'
 import type { FaultTask, LivenessCheck, Task } from '../../../../nemesis/plan/liveness-check.ts'
 import { faultsOf, type Plan, type PlannedFault, tasksOf, withEnd } from '../../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
+import { scenarioNamed } from '../../../../nemesis/scenarios/scenarios.ts'
+import { allows } from '../../../../nemesis/scenarios/script.ts'
 import { withoutLongChecks, withTasks } from '../../inputs/fewer-faults.ts'
 import { workloadFor } from '../../inputs/parts.ts'
 import type { Seed } from '../../inputs/seed.ts'
 import { simulatesPrograms, supportOf } from '../../inputs/subject.ts'
 import { wantedFaults } from '../ranges/needs.ts'
 import type { Ranges } from '../ranges/ranges.ts'
-import { scenarioNamed } from '../scenarios/scenarios.ts'
-import { allows } from '../scenarios/script.ts'
 
 interface TaskOptions {
   /** The faults that the run may use, as `NAME` or `NAME:TARGET`. */

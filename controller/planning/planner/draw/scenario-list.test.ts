@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../../cluster/base/random.ts'
-import { basicScenarios } from '../scenarios/basic-scenarios.ts'
+import { basicScenarios } from '../../../../nemesis/scenarios/basic-scenarios.ts'
 import { drawScenarios } from './scenario-list.ts'
 
 const drawn = (faults: readonly string[], size: number) =>

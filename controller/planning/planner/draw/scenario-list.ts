@@ -4,16 +4,17 @@ import type { Random } from '../../../../cluster/base/random.ts'
 import { hold, isHold } from '../../../../nemesis/faults/hold-fault.ts'
 import type { Scenarios, Step } from '../../../../nemesis/plan/scenario.ts'
 import { isExtra, isMembership, parseFault } from '../../../../nemesis/registry.ts'
-import type { Pacing } from '../ranges/ranges.ts'
-import { single } from '../scenarios/basic-scenarios.ts'
+import { single } from '../../../../nemesis/scenarios/basic-scenarios.ts'
 import {
   allScenarios,
   generalScenarios,
   type OwnScenarios,
   scenarioNamed,
+  scenarioSummary,
   whyUnplayable,
-} from '../scenarios/scenarios.ts'
-import { allows, type Scenario, Script, type ScriptOptions } from '../scenarios/script.ts'
+} from '../../../../nemesis/scenarios/scenarios.ts'
+import { allows, type Scenario, Script, type ScriptOptions } from '../../../../nemesis/scenarios/script.ts'
+import type { Pacing } from '../ranges/ranges.ts'
 
 export interface DrawScenariosOptions extends ScriptOptions, Pacing {
   /** Length of the main phase. */
@@ -77,7 +78,7 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const written = cards.map((card, at) => ({
     id: `s${at + 1}`,
     name: card[0],
-    ...(card[1].aim && { aim: card[1].aim }),
+    ...(card[1].isOwn && { aim: card[1].summary }),
     steps: reachableSteps(card, at, options),
   }))
   const reachable = written.filter(({ steps }) => !waitsInVain(steps, options))
@@ -140,7 +141,7 @@ function cardFor(name: string, options: DrawScenariosOptions): Card {
   if (!options.faults.includes(name)) return [name, scenarioNamed(name, options.own)]
   // Unlike a single request, this scenario waits until the change is complete.
   if (name === 'membership' && isMembership(name, options)) return ['turnover', scenarioNamed('turnover')]
-  return ['single', { needs: [name], write: (s) => single(s, name) }]
+  return ['single', { summary: scenarioSummary('single'), needs: [name], write: (s) => single(s, name) }]
 }
 
 function deal(deck: readonly Card[], count: number, random: Random): Card[] {

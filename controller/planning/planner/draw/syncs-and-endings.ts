@@ -4,12 +4,12 @@ import { disk } from '../../../../nemesis/faults/disk-fault.ts'
 import type { Plan } from '../../../../nemesis/plan/plan.ts'
 import type { BeginStep, PlannedScenario, Step } from '../../../../nemesis/plan/scenario.ts'
 import { changes } from '../../../../nemesis/registry.ts'
+import { allows } from '../../../../nemesis/scenarios/script.ts'
 import { workloadFor } from '../../inputs/parts.ts'
 import type { Seed } from '../../inputs/seed.ts'
 import { supportOf } from '../../inputs/subject.ts'
 import { wantedFaults } from '../ranges/needs.ts'
 import type { Ranges } from '../ranges/ranges.ts'
-import { allows } from '../scenarios/script.ts'
 
 /** The share of runs with slow syncs. */
 const syncsShare = 0.35

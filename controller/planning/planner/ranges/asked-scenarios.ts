@@ -1,9 +1,9 @@
 /** What `--scenario` does to the ranges. */
 import { changes, nameIn } from '../../../../nemesis/registry.ts'
+import { drawnScenarios, generalScenarios } from '../../../../nemesis/scenarios/scenarios.ts'
 import type { PlanOptions } from '../../inputs/options.ts'
 import type { Seed } from '../../inputs/seed.ts'
 import type { Subject } from '../../inputs/subject.ts'
-import { drawnScenarios, generalScenarios } from '../scenarios/scenarios.ts'
 import { isExcluded, keepsToDefaults } from './candidates.ts'
 import { addable, supportAtLargest, withFaults } from './needs.ts'
 import { type Ranges, rangesOf } from './ranges.ts'

@@ -8,12 +8,12 @@ import { UsageError } from '../../../../cluster/base/usage.ts'
 import { controlsOf } from '../../../../cluster/interfaces/fault.ts'
 import { isDefinitionFile } from '../../../../cluster/systems/load.ts'
 import { builtInFaults, nameIn } from '../../../../nemesis/registry.ts'
+import { allows } from '../../../../nemesis/scenarios/script.ts'
 import type { Workload } from '../../../../workloads/definition/workload.ts'
 import { additionalWorkloadsFor, workloadsFor } from '../../../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../../inputs/options.ts'
 import { type SystemPart, usualWorkloads, workloadFor, workloadsWithOptions } from '../../inputs/parts.ts'
 import type { Subject } from '../../inputs/subject.ts'
-import { allows } from '../scenarios/script.ts'
 
 /** What the bug or the definition says about the settings of varied runs. */
 export interface Limits {

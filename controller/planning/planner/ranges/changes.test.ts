@@ -6,13 +6,13 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../../cluster/interfaces/runtime.ts'
 import { faultsOf } from '../../../../nemesis/plan/plan.ts'
+import { allScenarios } from '../../../../nemesis/scenarios/scenarios.ts'
 import { coverageRows } from '../../../../results/analysis/coverage/coverage.ts'
 import { faultKindsOf, faultTitle } from '../../../../results/analysis/coverage/fault-kinds.ts'
 import { emptyTally } from '../../../../results/analysis/coverage/tally.ts'
 import { fieldsText } from '../../../../results/text/campaign/coverage-table.ts'
 import { plansOfCommand } from '../commands.fixture.ts'
 import { drawableItemsOf } from '../drawable-items.ts'
-import { allScenarios } from '../scenarios/scenarios.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-changes-'))
 beforeAll(() => assumeMachine({}))

@@ -2,8 +2,8 @@
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
+import { allScenarios, drawnScenarios } from '../../../../nemesis/scenarios/scenarios.ts'
 import { plansOfCommand, runsOfCommand } from '../commands.fixture.ts'
-import { allScenarios, drawnScenarios } from '../scenarios/scenarios.ts'
 
 const plansOf = (command: string, count = 1): Plan[] => plansOfCommand(command.split(' '), count)
 const namesIn = ({ scenarios }: Plan): string[] => scenarios?.list.map(({ name }) => name) ?? []

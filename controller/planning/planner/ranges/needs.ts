@@ -2,11 +2,11 @@
 import { setting, UsageError } from '../../../../cluster/base/usage.ts'
 import { hold } from '../../../../nemesis/faults/hold-fault.ts'
 import { changes, isMembership, nameIn, restartFaults } from '../../../../nemesis/registry.ts'
+import { minNodesOf, scenarioNamed } from '../../../../nemesis/scenarios/scenarios.ts'
+import { allows, type Scenario } from '../../../../nemesis/scenarios/script.ts'
 import type { Workload } from '../../../../workloads/definition/workload.ts'
 import { largestCluster, type Subject, supportOf, type WhyNot } from '../../inputs/subject.ts'
 import { checkedSystem } from '../../inputs/validate.ts'
-import { minNodesOf, scenarioNamed } from '../scenarios/scenarios.ts'
-import { allows, type Scenario } from '../scenarios/script.ts'
 import { keepsToDefaults } from './candidates.ts'
 import type { Ranges, WantedFaults } from './ranges.ts'
 

@@ -7,13 +7,13 @@ import type { RunSettings, Variations } from '../../../../cluster/base/settings.
 import { lookUp, setting, UsageError } from '../../../../cluster/base/usage.ts'
 import type { SearchRanges } from '../../../../cluster/interfaces/runtime.ts'
 import { changes, nameIn } from '../../../../nemesis/registry.ts'
+import { generalScenarios, scenarioNamed, scenariosByShownName } from '../../../../nemesis/scenarios/scenarios.ts'
 import { longRun, stableLeader } from '../../../../results/analysis/coverage/suite-rows.ts'
 import type { Workload } from '../../../../workloads/definition/workload.ts'
 import { workloads } from '../../../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../../inputs/options.ts'
 import { usualWorkloads, workloadFor, workloadsWithOptions } from '../../inputs/parts.ts'
 import type { Subject } from '../../inputs/subject.ts'
-import { generalScenarios, scenarioNamed, scenariosByShownName } from '../scenarios/scenarios.ts'
 import { faultCandidates, isExcluded, keepsToDefaults, type Limits, workloadCandidates } from './candidates.ts'
 
 type Values = Readonly<Record<string, readonly unknown[]>>

@@ -1,5 +1,5 @@
 /** Scenarios that hold a message of Raft until the cluster has moved on, and then deliver it. */
-import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import type { Label } from '../plan/scenario.ts'
 import { chooseRoles, leadAgain, nominate, strandWrites } from './elections.ts'
 import type { Scenario, Script } from './script.ts'
 
@@ -8,6 +8,7 @@ const needs = ['hold', 'partition']
 export const lateScenarios: Readonly<Record<string, Scenario>> = {
   /** An append arrives after later ones, which its follower has acknowledged for a bare majority. */
   'late-append': {
+    summary: 'an append arrives after later ones',
     needs,
     keepsLinks: true,
     test: { rank: 3 },
@@ -40,6 +41,7 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A snapshot arrives after its follower has caught up, in the same term or in the next one. */
   'late-snapshot': {
+    summary: 'a snapshot arrives after its follower has caught up',
     needs,
     keepsLinks: true,
     test: { needsSnapshots: 'sent' },
@@ -70,8 +72,8 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** Acknowledgements reach a leader that was replaced, right after a read. */
   'late-ack': {
+    summary: 'acknowledgements reach a replaced leader right after a read',
     needs: [...needs, 'pause'],
     keepsLinks: true,
     test: { rank: 3 },
@@ -97,6 +99,7 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A leader gets acknowledgements of entries that it has lost since, when it leads again and lacks one follower. */
   'second-term': {
+    summary: 'a re-elected leader gets acknowledgements of its earlier term',
     needs,
     minNodes: 5,
     keepsLinks: true,
@@ -108,6 +111,7 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
    * first commit. A rival whose entries of a later term reached no other node then tries to replace them.
    */
   'figure-8': {
+    summary: 'a leader returns with old entries, and is isolated at its first commit',
     needs,
     keepsLinks: true,
     test: { rank: 3 },
@@ -146,6 +150,7 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
 export const earlierLifeScenarios: Readonly<Record<string, Scenario>> = {
   /** Requests of a leader arrive when it has restarted and leads again. Their replies must not count in the new term. */
   'earlier-life': {
+    summary: "a leader's requests arrive after it has restarted and leads again, and it is then isolated",
     needs: [...needs, 'kill'],
     keepsLinks: true,
     needsCues: true,

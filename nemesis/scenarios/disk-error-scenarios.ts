@@ -2,7 +2,7 @@
  * Scenarios that strike a chosen disk call. A node may exit if the call fails or stalls. If it goes on, it must neither
  * lose a write nor stay behind. The next snapshot would repair most mistakes, so the clients are mostly silent.
  */
-import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import type { Label } from '../plan/scenario.ts'
 import { askAfterRestart, settle } from './elections.ts'
 import type { DiskStrike, Scenario, Script } from './script.ts'
 
@@ -19,8 +19,8 @@ const replacement: readonly DiskStrike[] = [
 ]
 
 export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
-  /** A write fills the disk. After the repair, the node appends behind its remains, and then restarts. */
   'short-write': {
+    summary: 'a write fills the disk, and the node appends again and restarts',
     ...common,
     needs: ['disk:full', 'kill'],
     minNodes: 1,
@@ -30,8 +30,8 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** A sync fails, later ones succeed, and the node loses its power. */
   'failed-sync': {
+    summary: 'a sync fails, later ones succeed, and the node loses power',
     ...common,
     needs: ['disk:sync', 'kill', 'power'],
     minNodes: 1,
@@ -43,6 +43,7 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The node dies before its disk is repaired. It must start again, and must not have acknowledged what it could not store. */
   'failed-write': {
+    summary: 'a node dies while its disk fails, and is then needed for a majority',
     ...common,
     needs: ['disk:error', 'kill'],
     uses: ['power', 'disk:full', 'disk:sync'],
@@ -59,6 +60,7 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The leader is killed after a failed sync, and then finds the write in its file. It must not have refused that write. */
   'refused-write': {
+    summary: 'the leader is killed after a failed sync, and finds that write in its file',
     ...common,
     needs: ['disk:sync', 'kill'],
     minNodes: 1,
@@ -73,6 +75,7 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
 
   /** One call outlasts the timeouts of the store. The first stall lets the others replace the leader. */
   'stalled-disk': {
+    summary: 'one write or sync takes several failovers, and the node then restarts',
     ...common,
     needs: ['disk:stall', 'kill'],
     minNodes: 1,
@@ -86,24 +89,24 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** A node cannot store its vote, restarts, and is asked by another candidate of that term. */
   'failed-vote': {
+    summary: 'a node cannot store its vote, restarts, and is asked again in that term',
     ...common,
     needs: ['disk:error', 'hold', 'partition', 'kill'],
     uses: ['power', 'pause'],
     write: (s) => failVote(s, { pick: 'error' }),
   },
 
-  /** The same, but only a sync fails. */
   'unsynced-vote': {
+    summary: 'the sync of a vote fails, and the node loses power and is asked again in that term',
     ...common,
     needs: ['disk:sync', 'hold', 'partition', 'kill', 'power'],
     uses: ['pause'],
     write: (s) => failVote(s, { pick: 'sync' }),
   },
 
-  /** A follower returns, and its disk fails at the entries that it has missed. */
   'failed-catch-up': {
+    summary: 'the disk of a follower fails while it catches up',
     ...common,
     needs: [...errors, 'kill', 'partition'],
     checks,
@@ -116,6 +119,7 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The same at each call that stores a snapshot, and then at a later call, which may belong to the reset of the log. */
   'failed-install': {
+    summary: 'the disk of a follower fails while it installs a snapshot',
     ...common,
     needs: [...errors, 'kill', 'partition'],
     checks,
@@ -128,6 +132,7 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The disk fails at each call with which a node takes its own snapshot. The node restarts before its next one. */
   'failed-compaction': {
+    summary: 'the disk of a node fails while it takes a snapshot, and the node restarts',
     ...common,
     needs: [...errors, 'kill'],
     minNodes: 1,
@@ -157,6 +162,7 @@ export const diskErrorScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A node dies at its disk steps while its log grows. With few writes, it would hardly ever begin a new file. */
   rollover: {
+    summary: 'a node dies at its disk steps while its log grows into new files',
     needs: ['disk-step:kill', 'kill'],
     keepsLinks: true,
     minNodes: 1,

@@ -2,7 +2,7 @@
  * Scenarios that disturb a node right after something rare has happened to it. Its next entries or its next snapshot would
  * repair most mistakes, so the clients are silent, and a hold cuts the node off at the message that shows the event.
  */
-import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import type { Label } from '../plan/scenario.ts'
 import type { Scenario, Script } from './script.ts'
 
 const needs = ['hold', 'partition', 'kill']
@@ -10,6 +10,7 @@ const needs = ['hold', 'partition', 'kill']
 export const aftermathScenarios: Readonly<Record<string, Scenario>> = {
   /** A node misses many writes, and installs a snapshot. That may be of an older term, or replace a conflicting log. */
   'after-snapshot': {
+    summary: 'a node fails or becomes leader right after it has installed a snapshot',
     needs,
     keepsLinks: true,
     test: { needsSnapshots: 'sent' },
@@ -31,6 +32,7 @@ export const aftermathScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A follower with a slow disk falls behind, and gets a snapshot while it is still busy with its own files. */
   'after-overload': {
+    summary: 'a node fails or becomes leader after it has installed a snapshot on a busy disk',
     needs: [...needs, 'disk:slow'],
     keepsLinks: true,
     test: { needsSnapshots: 'sent' },
@@ -56,6 +58,7 @@ export const aftermathScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A deposed leader replaces many uncommitted entries with a few. */
   'after-truncation': {
+    summary: 'a deposed leader fails or leads again right after it has truncated its log',
     needs,
     keepsLinks: true,
     test: { rank: 3 },
@@ -71,6 +74,7 @@ export const aftermathScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A follower loses its power in the middle of a write, recovers, and appends to the log that it has repaired. */
   'after-recovery': {
+    summary: 'a follower fails or becomes leader right after it has recovered from a power cut',
     needs: [...needs, 'power', 'crash-point:before-sync'],
     keepsLinks: true,
     write(s) {

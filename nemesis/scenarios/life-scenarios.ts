@@ -2,7 +2,7 @@
  * Scenarios about the life of a member: it joins, hands over, shuts down, loses its disk and leaves. Each begins one such
  * step, draws what disturbs it, and then makes the node matter. A wrong configuration shows when its node leads.
  */
-import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import type { Label } from '../plan/scenario.ts'
 import { makeLeader } from './change-scenarios.ts'
 import type { Scenario, Script } from './script.ts'
 
@@ -12,6 +12,7 @@ const longWaitFailovers = 40
 export const lifeScenarios: Readonly<Record<string, Scenario>> = {
   /** A change reaches at most a minority. It is then snapshotted, reloaded, overwritten, or followed by a second one. */
   'pending-change': {
+    summary: 'a change of members reaches at most a minority, and another fault follows',
     needs: ['membership', 'partition'],
     uses: ['hold', 'move-leader', 'restart'],
     keepsLinks: true,
@@ -48,6 +49,7 @@ export const lifeScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A member is replaced, perhaps while it is dead. Its successor is disturbed as it joins, and then leads. */
   newcomer: {
+    summary: 'a member is replaced, and the join of its successor is disturbed',
     needs: ['membership', 'partition'],
     uses: ['move-leader', 'restart'],
     keepsLinks: true,
@@ -70,6 +72,7 @@ export const lifeScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The leader hands over to a node that may lag or be away, and is interrupted. It leads again later. */
   transfer: {
+    summary: 'the leader hands over to a node that may lag or be away, and a fault interrupts that',
     needs: ['move-leader', 'partition'],
     uses: ['hold', 'restart'],
     keepsLinks: true,
@@ -85,6 +88,7 @@ export const lifeScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A node shuts down with requests in flight, perhaps while it cannot reach a majority. It returns, and leads. */
   shutdown: {
+    summary: 'a node shuts down with requests in flight, perhaps without a majority',
     needs: ['restart', 'kill', 'partition'],
     uses: ['move-leader'],
     write(s) {
@@ -116,6 +120,7 @@ export const lifeScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A member loses its disk, often after the others have compacted their logs. It may just have caught up by a snapshot. */
   'lost-disk': {
+    summary: 'a member loses all its data, often after a snapshot',
     needs: ['wipe'],
     uses: ['partition'],
     keepsLinks: true,

@@ -7,6 +7,7 @@ const deaths = ['disk-step:kill', 'kill']
 export const diskScenarios: Readonly<Record<string, Scenario>> = {
   /** All nodes die at their disk steps. The deaths of leaders bring the steps of elections. */
   stumble: {
+    summary: 'all nodes die between two of their disk operations',
     needs: deaths,
     minNodes: 1,
     keepsLinks: true,
@@ -22,6 +23,7 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A node returns with a stale or conflicting log, and dies at the steps of truncating it or installing a snapshot. */
   setback: {
+    summary: 'a stale node dies between the disk operations of catching up',
     needs: [...deaths, 'partition'],
     keepsLinks: true,
     test: { isReplacedByFailpoints: true },
@@ -39,6 +41,7 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The same, but the conflict may span several files, and may reach beyond the snapshot that replaces it. */
   backtrack: {
+    summary: 'a node with a long conflicting log dies while it catches up',
     needs: [...deaths, 'partition'],
     keepsLinks: true,
     write(s) {
@@ -59,6 +62,7 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A disk fails for a moment. A node that survives it serves on, and is then restarted, as an operator would do. */
   hiccup: {
+    summary: 'a disk fails briefly, and its node restarts',
     needs: ['disk:full', 'disk:error', 'kill'],
     minNodes: 1,
     keepsLinks: true,

@@ -1,12 +1,12 @@
 /** The scenarios that any run may draw. They need only the faults of a black box, and no messages. */
-import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import type { Label } from '../plan/scenario.ts'
 import type { Scenario, Script } from './script.ts'
 
 const isolation = 'partition:isolate-leader'
 
 export const basicScenarios: Readonly<Record<string, Scenario>> = {
-  /** Freeze and isolate the leader; when its successor has acknowledged writes, wake it, still isolated. */
   sleeper: {
+    summary: 'a paused leader resumes in isolation, after its successor has acknowledged writes',
     needs: [isolation, 'pause:leader'],
     test: { rank: 1 },
     write(s) {
@@ -22,6 +22,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
 
   /** Restart the isolated leader, which has writes that no other node has, and hand over until it may lead again. */
   comeback: {
+    summary: 'an isolated leader restarts with writes that no other node has',
     needs: [isolation, 'kill:leader'],
     test: { rank: 1 },
     write(s) {
@@ -36,6 +37,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The isolated leader dies with writes that no other node has, and returns long after the next election. */
   latecomer: {
+    summary: 'a leader with writes that no other node has misses the start of the next term',
     needs: [isolation, 'kill:leader'],
     test: { rank: 1 },
     write(s) {
@@ -53,8 +55,8 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** Two sides without a majority campaign, and the frozen node between them wakes up to hear both. */
   tie: {
+    summary: 'two minorities start elections, and a paused node then hears from both',
     needs: ['partition', 'pause'],
     write(s) {
       const hub = s.choose('leader', 1)
@@ -73,6 +75,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
 
   /** Two sides hold an election in single steps, as only one of them runs at a time. The voter between them restarts. */
   lockstep: {
+    summary: 'two elections advance in turns, and the node between them restarts after each vote',
     needs: ['partition', 'pause', 'kill'],
     keepsLinks: true,
     test: { rank: 1 },
@@ -107,8 +110,8 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** Followers that were frozen send late responses and retries. These reach the old leader after it was replaced. */
   straggler: {
+    summary: 'late responses of paused followers reach a replaced leader',
     needs: ['partition', 'pause', 'weather:slow'],
     keepsLinks: true,
     write(s) {
@@ -136,15 +139,15 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** Isolate the leader; as soon as another one serves, take that one out and let the first back in. */
   handover: {
+    summary: 'each new leader is taken out, and its predecessor returns',
     needs: [isolation],
     test: { rank: 1 },
     write: (s) => handOver(s, undefined, s.random.between(2, 4)),
   },
 
-  /** Followers miss writes, and are then needed for the next majority. */
   laggard: {
+    summary: 'followers miss writes, and are then needed for a majority',
     needs: ['partition'],
     write(s) {
       const behind = s.choose('follower', s.minority)
@@ -161,6 +164,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
 
   /** Slow down the disks of the followers, cut the power of all nodes, and start the old leader last. */
   blackout: {
+    summary: "all nodes lose power while the followers' disks are slow",
     needs: ['power'],
     minNodes: 1,
     test: { rank: 1 },
@@ -179,8 +183,8 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** Restart all nodes at once, so that every node loses its commit index. */
   reboot: {
+    summary: 'all nodes restart at once',
     needs: ['kill:all'],
     minNodes: 1,
     test: { rank: 1 },
@@ -192,6 +196,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
 
   /** Kill the leader in the middle of a write or a sync, and perhaps cut its power. */
   crash: {
+    summary: 'the leader dies at a write or a sync',
     needs: ['crash-point'],
     minNodes: 1,
     write(s) {
@@ -202,8 +207,8 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** One fault with a random target. */
   single: {
+    summary: 'one fault hits a random target',
     needs: [],
     minNodes: 1,
     write: (s) => single(s),

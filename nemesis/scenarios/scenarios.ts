@@ -1,6 +1,6 @@
 /**
  * All scenarios by name. Each one leads a replicated system into a state that independent faults rarely reach. They
- * know nothing about a particular system or bug. `script.ts` has their language, and `../draw/scenario-list.ts` deals them.
+ * know nothing about a particular system or bug. `script.ts` has their language, and the planner draws them.
  *
  * - basic: partitions, kills, pauses and power cuts, mostly of the leader
  * - change: changes of members under faults, and clusters of two voters and of one
@@ -18,9 +18,7 @@
  * - round: generated rounds of leaders and partitions
  */
 
-import { lookUp, setting, UsageError } from '../../../../cluster/base/usage.ts'
-import { shownScenarioName } from '../../../../results/analysis/coverage/scenario-texts.ts'
-import { isFaultless } from '../../../../results/analysis/coverage/suite-rows.ts'
+import { lookUp, setting, UsageError } from '../../cluster/base/usage.ts'
 import { aftermathScenarios } from './aftermath-scenarios.ts'
 import { backlogScenarios } from './backlog-scenarios.ts'
 import { basicScenarios } from './basic-scenarios.ts'
@@ -31,6 +29,7 @@ import { failpointScenarios } from './failpoint-scenarios.ts'
 import { earlierLifeScenarios, lateScenarios } from './late-scenarios.ts'
 import { lifeScenarios } from './life-scenarios.ts'
 import { loadScenarios } from './load-scenarios.ts'
+import { isFaultless, shownScenarioName } from './names.ts'
 import { followerScenarios, leaderScenarios } from './role-scenarios.ts'
 import { roundScenarios } from './round-scenarios.ts'
 import { ruleScenarios } from './rule-scenarios.ts'
@@ -85,6 +84,11 @@ export function scenarioNamed(name: string, own?: OwnScenarios, faults?: Readonl
   if (faults && !Object.hasOwn(known, shown))
     lookUp('scenario or fault', { ...known, ...faults }, name, (similar) => setting('start-with', [similar]))
   return lookUp('scenario', known, shown, (similar) => setting('scenario', [similar]))
+}
+
+/** The summary of a built-in scenario. Empty for any other name. */
+export function scenarioSummary(name: string): string {
+  return allScenarios[name]?.summary ?? ''
 }
 
 export function minNodesOf({ minNodes = 3 }: Pick<Scenario, 'minNodes'>): number {

@@ -1,6 +1,6 @@
 /** Scenarios about the roles of leader and follower. They need no messages. */
 
-import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import type { Label } from '../plan/scenario.ts'
 import { writeAtSuccessor } from './late-scenarios.ts'
 import type { Scenario, Script } from './script.ts'
 
@@ -8,6 +8,7 @@ import type { Scenario, Script } from './script.ts'
 export const leaderScenarios: Readonly<Record<string, Scenario>> = {
   /** Isolate the leader while its clock goes back, write at its successor, and read at the old leader. */
   rewind: {
+    summary: 'an isolated leader gets a read after its clock went back',
     needs: ['partition:isolate-leader', 'clock:back'],
     keepsLinks: true,
     write(s) {
@@ -28,6 +29,7 @@ export const leaderScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The leader hears no majority, but still reaches a follower that the connected majority needs. */
   holdout: {
+    summary: 'the leader hears no majority, but still reaches a follower',
     needs: ['partition'],
     keepsLinks: true,
     test: { rank: 9 },
@@ -46,6 +48,7 @@ export const leaderScenarios: Readonly<Record<string, Scenario>> = {
 
   /** As many leaders in a row as the cluster can spare are isolated, and stay away for long. */
   exile: {
+    summary: 'leaders are isolated in turn, and the remaining majority must make progress',
     needs: ['partition:isolate-leader'],
     keepsLinks: true,
     test: { rank: 9 },
@@ -63,6 +66,7 @@ export const leaderScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A follower returns from isolation to a healthy cluster, which needs no election. */
   returnee: {
+    summary: 'an isolated follower returns to a healthy cluster',
     needs: ['partition'],
     keepsLinks: true,
     test: { rank: 9 },
@@ -83,6 +87,7 @@ export const leaderScenarios: Readonly<Record<string, Scenario>> = {
 export const followerScenarios: Readonly<Record<string, Scenario>> = {
   /** Followers miss writes, and fail again while they catch up. Then the majority needs them. */
   dropout: {
+    summary: 'followers fail again while they catch up',
     needs: ['partition', 'kill'],
     keepsLinks: true,
     write(s) {
@@ -102,6 +107,7 @@ export const followerScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The links of a follower fail in one direction, so the leader misjudges what it has received. */
   unheard: {
+    summary: "a follower's links fail in one direction",
     needs: ['partition'],
     keepsLinks: true,
     write(s) {

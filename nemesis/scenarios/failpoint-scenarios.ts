@@ -2,8 +2,8 @@
  * The steps around a failpoint. A *route* leads the nodes to their disk calls. A strike skips the rest of its route, and the
  * steps after it make the struck node matter. The clients are silent, because the next snapshot would repair most mistakes.
  */
-import type { Target } from '../../../../cluster/interfaces/fault-target.ts'
-import type { BeginStep, Label } from '../../../../nemesis/plan/scenario.ts'
+import type { Target } from '../../cluster/interfaces/fault-target.ts'
+import type { BeginStep, Label } from '../plan/scenario.ts'
 import type { Scenario, Script } from './script.ts'
 
 /** What the struck node does between the strike and the end of its power. */
@@ -36,8 +36,9 @@ export const routes: readonly Scenario['write'][] = [
 ]
 
 export const failpointScenarios = {
-  /** The suite plays the routes one by one, and then again for each strike: see `../../suite/failpoints.ts`. */
+  /** The suite plays the routes one by one, and then again for each strike: see `controller/planning/suite/failpoints.ts`. */
   failpoints: {
+    summary: 'the nodes take writes, restart, elect a leader and take snapshots, which shows their disk calls',
     needs: ['disk:error', 'kill'],
     uses: ['partition', 'pause', 'power', 'disk:sync', 'disk:full', 'disk:stall', 'disk-step:kill'],
     minNodes: 1,

@@ -1,18 +1,18 @@
 /** Checks the scenarios of a definition, and derives from their steps which faults and how many nodes they need. */
 import { basename } from 'node:path'
 import * as v from 'valibot'
-import { DefinitionError } from '../../../../cluster/base/definition-error.ts'
-import { seededRandom } from '../../../../cluster/base/random.ts'
-import { object, strictProblemOf } from '../../../../cluster/base/schema.ts'
-import { UsageError } from '../../../../cluster/base/usage.ts'
-import { placeOfCaller } from '../../../../cluster/base/user-source.ts'
-import type { Fault } from '../../../../cluster/interfaces/fault.ts'
-import { described } from '../../../../cluster/interfaces/user-code.ts'
-import { stepProblem } from '../../../../nemesis/plan/plan-schema.ts'
-import type { BeginStep, Label, Step } from '../../../../nemesis/plan/scenario.ts'
-import { nameIn } from '../../../../nemesis/registry.ts'
-import { longRun, stableLeader } from '../../../../results/analysis/coverage/suite-rows.ts'
+import { DefinitionError } from '../../cluster/base/definition-error.ts'
+import { seededRandom } from '../../cluster/base/random.ts'
+import { object, strictProblemOf } from '../../cluster/base/schema.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
+import { placeOfCaller } from '../../cluster/base/user-source.ts'
+import type { Fault } from '../../cluster/interfaces/fault.ts'
+import { described } from '../../cluster/interfaces/user-code.ts'
+import { stepProblem } from '../plan/plan-schema.ts'
+import type { BeginStep, Label, Step } from '../plan/scenario.ts'
+import { nameIn } from '../registry.ts'
 import { publicSteps, type ScenarioDefinition, type ScenarioScript } from './define-scenario.ts'
+import { isFaultless } from './names.ts'
 import { allScenarios, scenariosByShownName } from './scenarios.ts'
 import { type Scenario, Script } from './script.ts'
 
@@ -35,7 +35,7 @@ export function readScenario(given: unknown, known: Faults, earlier: object): [n
   const definition = given as ScenarioDefinition
   const { name, summary } = definition
   const taken = Object.keys({ ...allScenarios, ...scenariosByShownName, ...known, ...earlier })
-  if ([...taken, longRun.name, stableLeader.name, 'all', 'none'].includes(name))
+  if ([...taken, 'all', 'none'].includes(name) || isFaultless(name))
     throw new DefinitionError(`another scenario, test or fault has the name '${name}'`)
 
   const write = (script: Script): void => writeChecked(definition, script, known)
@@ -49,7 +49,8 @@ export function readScenario(given: unknown, known: Faults, earlier: object): [n
   if (minNodes === undefined) throw new DefinitionError(`its steps need more than ${mostNodes} nodes`)
   const needsCues = steps.some(({ step }) => ['write', 'read', 'fill'].includes(step))
   const scenario: Scenario = {
-    aim: summary,
+    summary,
+    isOwn: true,
     needs,
     minNodes,
     keepsLinks: true,

@@ -1,6 +1,6 @@
 /** The parts from which rounds are drawn. Nothing heals between two rounds, so a fault may last for several of them. */
-import type { HeldMessage } from '../../../../cluster/interfaces/hold.ts'
-import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import type { HeldMessage } from '../../cluster/interfaces/hold.ts'
+import type { Label } from '../plan/scenario.ts'
 import type { Script } from './script.ts'
 
 interface ExtraFault {

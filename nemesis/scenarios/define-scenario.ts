@@ -1,5 +1,5 @@
 /** What users import to write a scenario. `own-scenarios.ts` checks it and turns it into a test. */
-import { callerOf, withSource } from '../../../../cluster/base/user-source.ts'
+import { callerOf, withSource } from '../../cluster/base/user-source.ts'
 import type { Script } from './script.ts'
 
 /** The methods of `Script` that docs/scenarios.md shows. None of them depends on the size of the cluster. */

@@ -1,5 +1,5 @@
 /** Scenarios that each put one rule of figure 2 of the Raft paper to the test. `elections.ts` has their common parts. */
-import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import type { Label } from '../plan/scenario.ts'
 import { deposedWithTail } from './aftermath-scenarios.ts'
 import { askAfterRestart, chooseRoles, leadAgain, nominate, type Roles, settle, strandWrites } from './elections.ts'
 import { writeAtSuccessor } from './late-scenarios.ts'
@@ -10,6 +10,7 @@ const common = { needs: ['hold', 'partition'], keepsLinks: true, hasNoOverlap: t
 export const ruleScenarios: Readonly<Record<string, Scenario>> = {
   /** Like `after-vote`, but with a power cut if the run has any, and also in a cluster of three. */
   'forgotten-vote': {
+    summary: 'a node votes, loses power, and is asked again in that term',
     ...common,
     needs: [...common.needs, 'kill'],
     uses: ['pause', 'power'],
@@ -18,6 +19,7 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
 
   /** Several nodes stand in the same term, and their requests cross. One of them is the last leader, if it may restart. */
   'own-vote': {
+    summary: 'two candidates of one term ask each other for a vote',
     ...common,
     write(s) {
       settle(s)
@@ -43,6 +45,7 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
    * it rejoins only if the leader learns of that term from its responses.
    */
   'lost-candidacy': {
+    summary: 'a candidate enters a new term, but its requests are lost, and the leader stays',
     ...common,
     needs: [...common.needs, 'pause'],
     write(s) {
@@ -67,6 +70,7 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
    * majority then needs both, and only the former leader can win. So it must step down, adopt that term, and stand.
    */
   'only-winner': {
+    summary: 'a deposed leader has the longest log but the lowest term of a bare majority',
     ...common,
     write(s) {
       const { leader, candidate, voters, rivals } = chooseRoles(s)
@@ -90,6 +94,7 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The first candidate lacks the last committed entry. The voters may restart when they have learned of its term. */
   'shorter-log': {
+    summary: 'the first candidate lacks the last committed entry',
     ...common,
     write(s) {
       const { leader, candidate, voters, rivals } = chooseRoles(s)
@@ -112,6 +117,7 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A deposed leader is the first candidate. Its log is the longest, but lacks the committed entry of its successor. */
   'longer-log': {
+    summary: 'the first candidate has the longest log, which ends in an older term',
     ...common,
     write(s) {
       const roles = chooseRoles(s)
@@ -131,6 +137,7 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
    * committed at their indexes. It restarts after that truncation.
    */
   'old-append': {
+    summary: "a deposed leader's entries arrive in the next term, while its clients still wait",
     ...common,
     write(s) {
       const roles = chooseRoles(s)
@@ -149,10 +156,15 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  're-election': { ...common, write: (s) => leadAgain(s, 'timely') },
+  're-election': {
+    summary: 'a former leader leads again, while its followers stay away',
+    ...common,
+    write: (s) => leadAgain(s, 'timely'),
+  },
 
   /** The leader is cut off before it announces its last commit. Its successor gets reads, but no write. */
   'quiet-failover': {
+    summary: 'a new leader does not know of the last commit, and gets reads but no write',
     ...common,
     write(s) {
       settle(s)
@@ -178,6 +190,7 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The cluster splits into two sides that each lack one node for a majority. Both get writes and reads. */
   'no-majority': {
+    summary: 'two sides each lack one node for a majority',
     ...common,
     needs: ['partition'],
     test: { setup: 'even' },
@@ -203,6 +216,7 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
    * loses power, is the only witness of the next election, and restarts once more on the log that it has repaired.
    */
   'second-crash': {
+    summary: 'a follower dies before a sync, acknowledges that entry, and then loses power',
     ...common,
     needs: ['partition', 'kill', 'power', 'crash-point:before-sync'],
     write(s) {
@@ -234,6 +248,7 @@ export const ruleScenarios: Readonly<Record<string, Scenario>> = {
    * and again when it has stored further entries and restarted.
    */
   'conflicting-snapshot': {
+    summary: 'a deposed leader installs a snapshot that ends within its uncommitted entries',
     ...common,
     needs: [...common.needs, 'kill'],
     test: { needsSnapshots: 'sent' },

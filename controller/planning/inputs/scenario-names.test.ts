@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import { scenarioText, shownScenarioName } from '../../../../results/analysis/coverage/scenario-texts.ts'
-import { missingText } from '../../../../results/text/campaign/coverage-table.ts'
-import { planOptionsFrom } from '../../../commands/options.ts'
-import { checkedOptions } from '../../../library/options.ts'
-import { allScenarios, scenarioNamed } from './scenarios.ts'
+import { shownScenarioName } from '../../../nemesis/scenarios/names.ts'
+import { allScenarios, scenarioNamed, scenarioSummary } from '../../../nemesis/scenarios/scenarios.ts'
+import { missingText } from '../../../results/text/campaign/coverage-table.ts'
+import { planOptionsFrom } from '../../commands/options.ts'
+import { checkedOptions } from '../../library/options.ts'
 
 test('each scenario has a description for the page of a campaign', () => {
-  expect(Object.keys(allScenarios).filter((name) => scenarioText(name) === '')).toEqual([])
+  expect(Object.keys(allScenarios).filter((name) => scenarioSummary(name) === '')).toEqual([])
 })
 
 test('an alias names the same scenario in a flag and in the library, and pages show it', () => {

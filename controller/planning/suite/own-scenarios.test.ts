@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import { defineFault } from '../../../../cluster/definitions/define-fault.ts'
-import { defineSystem } from '../../../../cluster/definitions/definition.ts'
-import { builtInFaults } from '../../../../nemesis/registry.ts'
-import { named } from '../../inputs/inline.ts'
-import { runsFor } from '../../suite/runs.ts'
-import { suiteOf } from '../../suite/suite.ts'
-import { defineScenario, type ScenarioScript } from './define-scenario.ts'
-import { readScenario } from './own-scenarios.ts'
+import { defineFault } from '../../../cluster/definitions/define-fault.ts'
+import { defineSystem } from '../../../cluster/definitions/definition.ts'
+import { builtInFaults } from '../../../nemesis/registry.ts'
+import { defineScenario, type ScenarioScript } from '../../../nemesis/scenarios/define-scenario.ts'
+import { readScenario } from '../../../nemesis/scenarios/own-scenarios.ts'
+import { named } from '../inputs/inline.ts'
+import { runsFor } from './runs.ts'
+import { suiteOf } from './suite.ts'
 
 type Write = (s: ScenarioScript) => unknown
 

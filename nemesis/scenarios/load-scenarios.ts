@@ -7,6 +7,7 @@ const longLogEntries = 2000
 export const loadScenarios: Readonly<Record<string, Scenario>> = {
   /** A follower misses a long log. The leader then fails, a node restarts, and the majority needs that follower. */
   'long-log': {
+    summary: 'a follower misses the end of 2,000 writes, and is needed after the leader has failed',
     needs: ['partition'],
     uses: ['kill'],
     needsCues: true,
@@ -30,6 +31,7 @@ export const loadScenarios: Readonly<Record<string, Scenario>> = {
 
   /** Many clients write over slow links, so that entries are committed in batches. Then each node restarts from its files. */
   crowd: {
+    summary: 'many clients write over slow links, and all nodes restart',
     needs: ['weather:slow'],
     uses: ['kill'],
     keepsLinks: true,
@@ -52,6 +54,7 @@ export const loadScenarios: Readonly<Record<string, Scenario>> = {
    * while they still confirm the old leader. That one is read right after the first write at its successor.
    */
   'quiet-cut': {
+    summary: 'a follower of a quiet cluster loses only its link to the leader',
     needs: ['partition'],
     needsCues: true,
     keepsLinks: true,

@@ -9,12 +9,22 @@ import type { Scenario } from './script.ts'
  * in vain is slow to simulate. Its bursts are small, so that the other followers keep up.
  */
 export const backlogScenarios: Readonly<Record<string, Scenario>> = {
-  'short-backlog': backlogOf({ bursts: 8, writes: 2, test: { rank: 4, plays: 1, count: 16 } }),
-  // A compaction replaces a backlog by a snapshot. So the test has over 1 MB in few entries, and tries three times.
-  'long-backlog': backlogOf({ bursts: 10, writes: 24, test: { rank: 5, plays: 3, count: 72 } }),
+  'short-backlog': backlogOf({
+    summary: 'a follower misses some writes, is needed for a majority and leads, and all nodes restart',
+    bursts: 8,
+    writes: 2,
+    test: { rank: 4, plays: 1, count: 16 },
+  }),
+  // A compaction replaces a backlog by a snapshot. So the test has over 1 MB in few entries, and is played three times.
+  'long-backlog': backlogOf({
+    summary: 'a follower misses many writes, is needed for a majority and leads, and all nodes restart',
+    bursts: 10,
+    writes: 24,
+    test: { rank: 5, plays: 3, count: 72 },
+  }),
 }
 
-interface Backlog {
+interface Backlog extends Pick<Scenario, 'summary'> {
   readonly bursts: number
   /** In each burst. */
   readonly writes: number
@@ -22,8 +32,9 @@ interface Backlog {
   readonly test: Readonly<Record<'rank' | 'plays' | 'count', number>>
 }
 
-function backlogOf({ bursts, test: { count, ...test }, writes }: Backlog): Scenario {
+function backlogOf({ bursts, summary, test: { count, ...test }, writes }: Backlog): Scenario {
   return {
+    summary,
     needs: ['partition'],
     uses: ['kill'],
     keepsLinks: true,

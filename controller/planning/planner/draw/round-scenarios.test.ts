@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../../../../cluster/base/random.ts'
 import { labelsOf, type Step } from '../../../../nemesis/plan/scenario.ts'
 import { builtInFaults } from '../../../../nemesis/registry.ts'
-import { drawScenarios } from '../draw/scenario-list.ts'
+import { drawScenarios } from './scenario-list.ts'
 
 const all = ['partition', 'hold', 'kill', 'power', 'pause', 'disk:slow', 'disk-step:kill']
 const seeds = Array.from({ length: 40 }, (_none, seed) => seed)

@@ -2,7 +2,7 @@
  * Generated scenarios, after Twins (Bano et al., 2021). Each round draws a leader and the nodes that it cannot reach, and
  * the next round begins before the cluster has recovered. Where messages cannot be held, the timeouts choose the leader.
  */
-import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import type { Label } from '../plan/scenario.ts'
 import { Chain } from './round-chain.ts'
 import type { Scenario, Script } from './script.ts'
 
@@ -15,6 +15,7 @@ const common = {
 export const roundScenarios: Readonly<Record<string, Scenario>> = {
   /** Two to six short reigns. Former leaders often lead again. */
   rounds: {
+    summary: 'leaders follow each other quickly, without a full heal between them',
     ...common,
     test: { plays: 2, rank: 3 },
     write(s) {
@@ -31,6 +32,7 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
 
   /** One leader stays, while its followers miss writes and fail as they catch up. An election would reset its view of them. */
   'long-reign': {
+    summary: 'one leader stays, while its followers miss writes and fail again',
     ...common,
     test: { plays: 2 },
     write(s) {

@@ -5,7 +5,7 @@
  * which they have voted for themselves. So the candidate loses its leader first, while heartbeats keep the others in their
  * term. With pre-vote, they refuse its first request, and the hold on their own requests lets a later one succeed.
  */
-import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import type { Label } from '../plan/scenario.ts'
 import type { Script } from './script.ts'
 
 export interface Roles {

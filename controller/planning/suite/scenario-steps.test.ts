@@ -1,11 +1,11 @@
 /** @module-tag slow */
 import { expect, test } from 'vitest'
-import { seededRandom } from '../../../../cluster/base/random.ts'
-import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
-import { runSimulated } from '../../../run/simulate/simulate.ts'
-import { runsFor } from '../../suite/runs.ts'
-import { suiteOf } from '../../suite/suite.ts'
-import { Script } from './script.ts'
+import { seededRandom } from '../../../cluster/base/random.ts'
+import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
+import { Script } from '../../../nemesis/scenarios/script.ts'
+import { runSimulated } from '../../run/simulate/simulate.ts'
+import { runsFor } from './runs.ts'
+import { suiteOf } from './suite.ts'
 
 const candidates: Readonly<Record<string, (s: Script) => string>> = {
   follower: (s) => s.choose('follower'),

@@ -1,12 +1,12 @@
 /** The language in which scenarios write their steps. */
 
-import type { Random } from '../../../../cluster/base/random.ts'
-import { drawTarget, type MemberChange } from '../../../../cluster/interfaces/fault.ts'
-import type { Place, Target } from '../../../../cluster/interfaces/fault-target.ts'
-import type { HeldMessage, HoldExtent } from '../../../../cluster/interfaces/hold.ts'
-import type { FaultTask } from '../../../../nemesis/plan/liveness-check.ts'
-import type { ChooseStep, ElectionStep, FillStep, Label, Step } from '../../../../nemesis/plan/scenario.ts'
-import { type FaultNames, nameIn, parseFault } from '../../../../nemesis/registry.ts'
+import type { Random } from '../../cluster/base/random.ts'
+import { drawTarget, type MemberChange } from '../../cluster/interfaces/fault.ts'
+import type { Place, Target } from '../../cluster/interfaces/fault-target.ts'
+import type { HeldMessage, HoldExtent } from '../../cluster/interfaces/hold.ts'
+import type { FaultTask } from '../plan/liveness-check.ts'
+import type { ChooseStep, ElectionStep, FillStep, Label, Step } from '../plan/scenario.ts'
+import { type FaultNames, nameIn, parseFault } from '../registry.ts'
 
 export interface ScriptOptions extends FaultNames {
   /** The faults that may be used, as `NAME` or `NAME:TARGET`. */
@@ -37,8 +37,10 @@ export interface TestFacts {
 const writesForSnapshot = { unreported: 2100, reported: 10_500 }
 
 export interface Scenario {
-  /** Only for a user's scenario: its summary. */
-  readonly aim?: string
+  /** One line that says what happens. Reports show it as the aim of the test. */
+  readonly summary: string
+  /** A user has written it. Its plans store the summary, because reports do not load the user's file. */
+  readonly isOwn?: true
   /** The faults that it cannot do without. */
   readonly needs: readonly string[]
   /** Further faults that it uses if the run has them. A run of a profile gets them. Default: none. */
@@ -74,7 +76,7 @@ export interface Scenario {
   write(script: Script): void
 }
 
-/** The clusters and clients that some tests need. `../../suite/plan.ts` has their settings. */
+/** The clusters and clients that some tests need. `controller/planning/suite/plan.ts` has their settings. */
 export type TestSetup = 'even' | 'payloads' | 'crowd' | 'long-log' | 'long-run' | 'stable-leader'
 
 /** A target of the fault `disk`, and the call that it strikes. */

@@ -7,6 +7,7 @@ const needs = ['hold', 'partition', 'kill']
 export const voteScenarios: Readonly<Record<string, Scenario>> = {
   /** A follower that must not win is the only candidate. Either its log is stale, or the others still hear their leader. */
   usurper: {
+    summary: 'the only candidate has a stale log, or has lost only its link to the leader',
     needs: ['hold', 'partition'],
     keepsLinks: true,
     write(s) {
@@ -39,6 +40,7 @@ export const voteScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The votes for a candidate arrive during its next election, of which no other node has heard. */
   'late-vote': {
+    summary: "votes arrive during the candidate's next election",
     needs,
     keepsLinks: true,
     test: { forShortCalls: 'disk:stall' },
@@ -60,8 +62,8 @@ export const voteScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** A node restarts right after its vote. */
   'after-vote': {
+    summary: 'a node votes, restarts, and is asked again in that term',
     needs,
     minNodes: 5,
     keepsLinks: true,
@@ -70,6 +72,7 @@ export const voteScenarios: Readonly<Record<string, Scenario>> = {
 
   /** Three nodes stand in one term. The requests of the losers arrive when the winner has led and is gone. */
   'split-vote': {
+    summary: 'three nodes stand in one term, and the requests of the losers arrive late',
     needs,
     minNodes: 5,
     keepsLinks: true,
@@ -127,6 +130,7 @@ export const voteScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A node dies at one of the disk steps with which it replaces its vote, when its candidate tries the next term. */
   'between-votes': {
+    summary: 'a voter dies while it stores its next term, and is asked again',
     needs: [...needs, 'disk-step:kill'],
     minNodes: 5,
     keepsLinks: true,

@@ -2,12 +2,13 @@
  * Scenarios that change the members while nodes are cut off or restart. Most begin with an even number of voters: only
  * there can two changes of one member each lead to majorities that do not overlap.
  */
-import type { Label } from '../../../../nemesis/plan/scenario.ts'
+import type { Label } from '../plan/scenario.ts'
 import type { Scenario, Script } from './script.ts'
 
 export const changeScenarios: Readonly<Record<string, Scenario>> = {
   /** Replace a member, and perhaps take the leader out meanwhile. */
   turnover: {
+    summary: 'a member is removed and added again',
     needs: ['membership'],
     mayOpen: true,
     write(s) {
@@ -24,8 +25,8 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** Ask an isolated leader to remove all other members, while these elect its successor. */
   purge: {
+    summary: 'an isolated leader is asked to remove all others',
     needs: ['membership', 'partition'],
     write(s) {
       s.finish(s.change(s.random.pick(['even', 'grow'])))
@@ -41,6 +42,7 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
 
   /** An isolated leader accepts a change that is lost. It returns, and is in one half of a split with another change. */
   revoked: {
+    summary: 'an isolated leader accepts a removal, which is lost, and the cluster then splits in half',
     minNodes: 4,
     needs: ['membership', 'partition'],
     write(s) {
@@ -55,6 +57,7 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The same with a long tail: while no side has a majority, the leader accepts many writes, and then a change. It restarts later. */
   backlog: {
+    summary: 'a leader whose removal of a member was lost may need a snapshot to catch up',
     minNodes: 4,
     needs: ['membership', 'partition', 'kill'],
     keepsLinks: true,
@@ -77,6 +80,7 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
 
   /** Two leaders in a row each accept a change. The second gets its request as soon as it is elected, and then loses a voter. */
   rivals: {
+    summary: 'an isolated leader and its successor accept different removals',
     minNodes: 4,
     needs: ['membership', 'partition'],
     keepsLinks: true,
@@ -103,6 +107,7 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
 
   /** The leader removes itself while its followers are frozen. They wake up on both sides of a split. */
   farewell: {
+    summary: 'the leader removes itself, and its followers are partitioned',
     minNodes: 4,
     needs: ['membership', 'partition', 'pause'],
     keepsLinks: true,
@@ -128,6 +133,7 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A node restarts several times with many writes in between, and must then know its peers without their help. */
   relapse: {
+    summary: 'a follower restarts twice after a change of members, the second time in isolation',
     needs: ['membership', 'partition', 'kill'],
     keepsLinks: true,
     write(s) {
@@ -145,6 +151,7 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
 
   /** A follower misses a change among other writes. It catches up, restarts many writes later, and must then lead. */
   absentee: {
+    summary: 'a follower misses a change of members, catches up, restarts and becomes leader',
     minNodes: 4,
     needs: ['membership', 'partition', 'kill'],
     mayOpen: true,
@@ -173,6 +180,7 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
 export const smallClusterScenarios: Readonly<Record<string, Scenario>> = {
   /** The cluster shrinks to two voters, and perhaps to one. It is disturbed at each size, and while it grows again. */
   dwindle: {
+    summary: 'the cluster shrinks to two voters and to one, and a voter fails at each size',
     needs: ['membership', 'partition', 'kill'],
     uses: ['move-leader', 'restart', 'power'],
     keepsLinks: true,
