@@ -1,3 +1,5 @@
+//go:build ignore
+
 // A client of store.py for faultline: go build client.go && ./client 127.0.0.1:8001
 package main
 

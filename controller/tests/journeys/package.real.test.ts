@@ -1,6 +1,6 @@
 /** docs/installation.md: the package is complete, from a tarball and from a git URL. */
 import { existsSync, globSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { ManualPage } from '../../../scripts/manual-page.ts'
@@ -27,6 +27,11 @@ test('the package has every file that its pages and its code refer to, and runs 
   const startsSource = (each: string) =>
     /new URL\("[^"]+\.ts", import\.meta/.test(readFileSync(join(installed, each), 'utf8'))
   expect(globSync('dist/**/*.js', { cwd: installed }).filter(startsSource), 'the package has no sources').toEqual([])
+  // Go does not skip `node_modules`, so such a file would be part of `go build ./...` in the user's module.
+  const joinsUsersModule = (file: string) =>
+    !existsSync(join(installed, dirname(file), 'go.mod')) &&
+    !/^\/\/go:build (ignore|js)\b/.test(readFileSync(join(installed, file), 'utf8'))
+  expect(globSync('**/*.go', { cwd: installed }).filter(joinsUsersModule)).toEqual([])
 
   // On a busy machine, too few operations succeed in a shorter run, which is then vacuous.
   await user.type('npx faultline run --time 8 --faults none --quiet')

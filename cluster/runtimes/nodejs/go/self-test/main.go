@@ -1,4 +1,4 @@
-//go:build go1.25
+//go:build ignore && go1.25
 
 // The program of the self-test. It uses each part of Go that the overlay changes, and prints one line for each.
 package main
