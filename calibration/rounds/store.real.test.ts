@@ -15,9 +15,10 @@ import { tallyOf } from '../../results/analysis/coverage/tally.ts'
 
 const root = join(import.meta.dirname, '../..')
 const manual = readFileSync(join(root, 'docs/scenarios.md'), 'utf8')
-const examples = Object.fromEntries(
-  Array.from(manual.matchAll(/^\/\/ (\S+\.ts)\n.*?(?=^```)/gms), ([code, file]) => [file, code]),
-)
+const examples = {
+  'late-echo.ts': /^\/\/ late-echo\.ts\n.*?(?=^```)/ms.exec(manual)![0],
+  'unstored-term.ts': readFileSync(join(root, 'docs/example/unstored-term.ts'), 'utf8'),
+}
 
 /** A copy of the store whose definition lists these files. */
 function projectWith(files: Readonly<Record<string, string>>): string {
@@ -72,7 +73,7 @@ test('a failure names the scenario of the user, shows the late request, and is r
 })
 
 test('the screen names the step that waited in vain', async () => {
-  const code = examples['late-echo.ts']!.replace("'any'", "'voted'").replace(/(s\.held.*?\n).*(?= {2}},)/s, '$1')
+  const code = examples['late-echo.ts'].replace("'any'", "'voted'").replace(/(s\.held.*?\n).*(?= {2}},)/s, '$1')
   const { exitCode, text } = await tested(projectWith({ 'late-echo.ts': code }), '--scenario late-echo')
   expect([exitCode, text]).toEqual([2, expect.stringContaining(/^not reached .*$/m.exec(manual)![0])])
 })

@@ -50,10 +50,18 @@ function fieldTable(yaml: Fields, typeScript: Fields, isListed: (path: string) =
     const schemas = [yaml.get(path), typeScript.get(path)]
     const descriptions = schemas.flatMap((schema) => schema?.pipe?.flatMap((part) => part.description ?? []) ?? [])
     assert(descriptions.length > 0, `the field ${path} has no description`)
-    const types = schemas.map((schema) => (schema ? [...new Set(formsOf(schema).flatMap(typeOf))].join(', ') : '–'))
-    return [code(path), ...types, plain([...new Set(descriptions)].join(' '))]
+    return [code(path), typeCell(yaml.get(path), typeScript.get(path)), plain([...new Set(descriptions)].join(' '))]
   })
-  return table(['field', 'YAML', 'TypeScript', 'meaning'], rows)
+  return table(['field', 'type', 'meaning'], rows)
+}
+
+function typeCell(yaml: Schema | undefined, typeScript: Schema | undefined): string {
+  const [inYaml, inTypeScript] = [yaml, typeScript].map(
+    (schema) => schema && [...new Set(formsOf(schema).flatMap(typeOf))].join(', '),
+  )
+  if (inYaml === undefined) return `${inTypeScript} (TypeScript)`
+  if (inTypeScript === undefined) return `${inYaml} (YAML)`
+  return inYaml === inTypeScript ? inYaml : `${inYaml} / ${inTypeScript}`
 }
 
 function fieldsOf(schema: Schema, prefix = ''): Fields {
