@@ -7,6 +7,7 @@ import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { Worker } from 'node:worker_threads'
+import PQueue from 'p-queue'
 import { outcomes } from '../results/store/outcome.ts'
 import { type Case, cases } from './cases.ts'
 import { type CaseResult, runCase } from './run-case.ts'
@@ -48,21 +49,20 @@ printSummary()
 const ran = results.filter(({ outcome }) => outcome !== 'skipped')
 process.exitCode = ran.length === 0 || ran.some(({ mistake }) => mistake !== undefined) ? 1 : 0
 
-async function runAll(queue: Run[]): Promise<void> {
-  const work = async (): Promise<void> => {
-    for (let run = queue.shift(); run !== undefined; run = queue.shift()) {
-      const result = await runCase(run, run.seed, directory, values.simulate)
-      const { cause, mistake, outcome, root } = result
-      results.push({ ...run, ...result })
-      const kind = `${run.isCorrect ? 'correct' : 'broken'}${run.isBusy ? ', busy' : ''}`
-      console.log(`${outcome.padEnd(10)} ${kind.padEnd(13)} ${run.options} --seed ${run.seed}`)
-      const isFinding = outcome !== 'skipped' && outcomes[outcome].exitCode === 1
-      const isExpected = mistake === undefined && (run.isCorrect ? outcome === 'valid' : isFinding)
-      if (isExpected) rmSync(root, { recursive: true })
-      else console.log(`  ${mistake === undefined ? '' : `WRONG, ${mistake}. `}${cause}\n  ${root}`)
-    }
-  }
-  await Promise.all(Array.from({ length: Number(values.jobs) }, work))
+async function runAll(all: readonly Run[]): Promise<void> {
+  await new PQueue({ concurrency: Number(values.jobs) }).addAll(all.map((run) => () => runOne(run)))
+}
+
+async function runOne(run: Run): Promise<void> {
+  const result = await runCase(run, run.seed, directory, values.simulate)
+  const { cause, mistake, outcome, root } = result
+  results.push({ ...run, ...result })
+  const kind = `${run.isCorrect ? 'correct' : 'broken'}${run.isBusy ? ', busy' : ''}`
+  console.log(`${outcome.padEnd(10)} ${kind.padEnd(13)} ${run.options} --seed ${run.seed}`)
+  const isFinding = outcome !== 'skipped' && outcomes[outcome].exitCode === 1
+  const isExpected = mistake === undefined && (run.isCorrect ? outcome === 'valid' : isFinding)
+  if (isExpected) rmSync(root, { recursive: true })
+  else console.log(`  ${mistake === undefined ? '' : `WRONG, ${mistake}. `}${cause}\n  ${root}`)
 }
 
 function printSummary(): void {

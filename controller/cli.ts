@@ -1,7 +1,6 @@
 /** The command line: parses the arguments, runs one command, and sets the exit code. */
-import { inspect } from 'node:util'
+import { inspect, styleText } from 'node:util'
 import { Command, CommanderError } from 'commander'
-import pc from 'picocolors'
 import { asOneCommand, removeLeftovers } from '../cluster/base/scratch.ts'
 import { maskInheritedSecrets } from '../cluster/base/secrets.ts'
 import { type Usage, UsageError } from '../cluster/base/usage.ts'
@@ -106,7 +105,7 @@ if (typed !== 'node') setImmediate(() => exitAfterOutput())
 
 /** Prints a failure outside of a run. It decides the exit code, unless the command finds something worse. */
 function failAsHarness(what: string): void {
-  console.error(`${pc.red('harness:')} ${what}`)
+  console.error(`${red('harness:')} ${what}`)
   process.once('exit', () => {
     const worse: readonly unknown[] = [outcomes.illegal.exitCode, exitUsage, exitCrash]
     if (!worse.includes(process.exitCode)) process.exitCode = outcomes.harness.exitCode
@@ -135,22 +134,26 @@ function explain(error: unknown): number {
     return exitWith(error.message, outcomes.unknown.exitCode)
   }
   if (error instanceof StoreError) {
-    console.error(`${pc.red('harness:')} ${reasonOf(error)}`)
+    console.error(`${red('harness:')} ${reasonOf(error)}`)
     return exitWith(reasonOf(error), outcomes.harness.exitCode)
   }
-  console.error(pc.red('faultline crashed. This is a bug in faultline:'))
+  console.error(red('faultline crashed. This is a bug in faultline:'))
   console.error(error)
   return exitWith(`faultline crashed: ${inspect(error)}`, exitCrash)
 }
 
 function explainUsage(usage: Usage): number {
   const { given, expected, type } = usage
-  console.error(`${pc.red('given:   ')} ${given}\n${pc.red('expected:')} ${expected}`)
-  if (type !== undefined) console.error(`${pc.red('try:     ')} ${type}`)
+  console.error(`${red('given:   ')} ${given}\n${red('expected:')} ${expected}`)
+  if (type !== undefined) console.error(`${red('try:     ')} ${type}`)
   return exitWith(usage, exitUsage)
 }
 
 function exitWith(cause: Usage | string, exitCode: number): number {
   printJsonError(cause, exitCode)
   return exitCode
+}
+
+function red(text: string): string {
+  return styleText('red', text, { stream: process.stderr })
 }

@@ -1,7 +1,7 @@
 /** Options that several commands share, and the parsers of their values. */
 
+import { styleText } from 'node:util'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import pc from 'picocolors'
 import { readDuration } from 'porcupine-ts/cli'
 import { storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
@@ -359,7 +359,7 @@ export function durationOption(flag: DurationFlag, text: string, { isMoment = fa
     if (value === undefined) throw new InvalidArgumentError(`expected ${withUnit}, or a number of ${units}.`)
     if (!isMoment && (value <= 0 || value > longest))
       throw new InvalidArgumentError(`expected a duration above 0 and at most ${longest}${bare.unit}.`)
-    if (hint !== undefined) console.error(`${pc.yellow('hint:')} ${flag} ${hint}`)
+    if (hint !== undefined) console.error(`${styleText('yellow', 'hint:', { stream: process.stderr })} ${flag} ${hint}`)
     return value
   })
 }

@@ -1,5 +1,5 @@
 /** Shows the phases of a real run in the terminal, and the work of its clients. */
-import pc from 'picocolors'
+import { styleText } from 'node:util'
 import { reportsLeaders, type SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { count, plural } from '../../results/format/figures.ts'
@@ -34,7 +34,7 @@ export function showRun(plan: Plan, kind: SystemKind): Display {
   }
   const enter = (phase: RunPhase): void => {
     close()
-    console.log(`${pc.cyan('›')} ${titles[phase]}`)
+    console.log(`${styleText('cyan', '›')} ${titles[phase]}`)
     line = showProgress(status, 5_000)
   }
   return {
@@ -85,12 +85,12 @@ function describeWork(session: Session, startMs: number, reportsLeaders: boolean
     return [
       `${((now.ms - startMs) / 1000).toFixed(1)} s`,
       `${count(Math.round(rate))} ops/s`,
-      `${pc.green('ok')} ${count(ok)}`,
+      `${styleText('green', 'ok')} ${count(ok)}`,
       `fail ${count(fail)}`,
-      `${pc.yellow('info')} ${count(info)}`,
+      `${styleText('yellow', 'info')} ${count(info)}`,
       ...(reportsLeaders ? [leader] : []),
       ...(session.isCheckingLiveness ? ['liveness check'] : []),
-      faults.length > 0 ? pc.red(faults.join(', ')) : pc.dim('no fault'),
+      faults.length > 0 ? styleText('red', faults.join(', ')) : styleText('dim', 'no fault'),
     ].join(' · ')
   }
 }

@@ -1,7 +1,7 @@
 /** Shows the progress of long work: one line that is updated in a terminal, or new lines in a log. */
 
 import { relative } from 'node:path'
-import pc from 'picocolors'
+import { styleText } from 'node:util'
 import { wasPrinted } from '../../cluster/base/warnings.ts'
 import { outcomeWord } from '../../results/format/figures.ts'
 import { framesOf } from '../../results/headline/code.ts'
@@ -20,6 +20,7 @@ export interface ProgressLine {
   stop(): void
 }
 
+const toneColours = { good: 'green', bad: 'red', warn: 'yellow' } as const
 const terminalMs = 1_000
 const firstPlainMs = 10_000
 /** Shorter than the silence before a heartbeat, which says less. */
@@ -69,9 +70,9 @@ export function coloured(
   const textsOf = (wanted: Paragraph['role']): string[] =>
     paragraphs.filter(({ role }) => role === wanted).map((paragraph) => wrapped(paragraphText(paragraph)))
   return [
-    ...[...textsOf('statistics'), ...textsOf('notes')].map(pc.dim),
+    ...[...textsOf('statistics'), ...textsOf('notes')].map((text) => styleText('dim', text)),
     ...textsOf('evidence'),
-    ...textsOf('headline').map(toneOf(outcome)),
+    ...textsOf('headline').map((text) => styleText(toneColours[lookOf(outcome).tone], text)),
     ...textsOf('trail'),
     ...textsOf('commands'),
   ].join('\n\n')
@@ -97,10 +98,6 @@ export function endOfRunText(
 function withoutPrintedWarnings({ role, lines: all }: Paragraph): Paragraph[] {
   const lines = all.filter(({ warning }) => warning === undefined || !wasPrinted(warning))
   return lines.length === 0 ? [] : [{ role: lines.some(({ warning }) => warning) ? 'evidence' : role, lines }]
-}
-
-function toneOf(outcome: OutcomeName): (text: string) => string {
-  return { good: pc.green, bad: pc.red, warn: pc.yellow }[lookOf(outcome).tone]
 }
 
 /** Breaks long lines between words. Drawings, and commands that are copied, stay whole. */

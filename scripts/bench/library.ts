@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { Command, Option } from 'commander'
+import PQueue from 'p-queue'
 import * as beginner from '../../calibration/beginner/bugs.ts'
 import * as library from '../../calibration/library/bugs.ts'
 import { stores } from '../../calibration/mutants/stores.ts'
@@ -117,18 +118,15 @@ async function findBugs(names: readonly string[]): Promise<void> {
   printRow(['bug', 'seed', 'run', unit, 'failure'])
   for (const seed of seeds) {
     let found = 0
-    const left = [...names]
-    const work = async (): Promise<void> => {
-      for (let bug = left.shift(); bug !== undefined; bug = left.shift()) {
-        const results = await campaign(seed, [`bug=${bug}`], end)
-        const hit = results.find(({ failure }) => failure !== undefined)
-        const text = hit?.failure ?? `MISSED: ${outcomeCounts(results)}`
-        printRow([bug, seed, String(results.length), hit?.seconds.toFixed(1) ?? '-', text])
-        times.push(hit?.seconds ?? Infinity)
-        if (hit) found++
-      }
+    const search = async (bug: string): Promise<void> => {
+      const results = await campaign(seed, [`bug=${bug}`], end)
+      const hit = results.find(({ failure }) => failure !== undefined)
+      const text = hit?.failure ?? `MISSED: ${outcomeCounts(results)}`
+      printRow([bug, seed, String(results.length), hit?.seconds.toFixed(1) ?? '-', text])
+      times.push(hit?.seconds ?? Infinity)
+      if (hit) found++
     }
-    await Promise.all(Array.from({ length: atOnce }, work))
+    await new PQueue({ concurrency: atOnce }).addAll(names.map((bug) => () => search(bug)))
     console.log(`from ${seed}: found ${found} of ${names.length} within ${limit} each`)
     counts.push(found)
   }

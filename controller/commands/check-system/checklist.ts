@@ -1,6 +1,6 @@
 /** Prints the lines of `check-system`, and derives its exit code from them. The code is 0 unless a line has the mark ✘. */
 
-import pc from 'picocolors'
+import { styleText } from 'node:util'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { summaryText } from '../../../results/headline/words.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
@@ -13,7 +13,12 @@ export interface CheckLine {
   readonly text: string
 }
 
-const marks = { passed: pc.green('✔'), advice: pc.yellow('!'), note: '-', failed: pc.red('✘') }
+const marks = {
+  passed: styleText('green', '✔'),
+  advice: styleText('yellow', '!'),
+  note: '-',
+  failed: styleText('red', '✘'),
+}
 
 export class Checklist {
   readonly lines: CheckLine[] = []

@@ -6,8 +6,8 @@
 import { accessSync, constants, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { styleText } from 'node:util'
 import { Command, Option } from 'commander'
-import pc from 'picocolors'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
@@ -179,7 +179,7 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
   }
   if (different.length > 0) {
     await checkNodeSupport(run.plan)
-    console.log(`${pc.red('not the same')}: ${visible(differenceText(different))}`)
+    console.log(`${styleText('red', 'not the same')}: ${visible(differenceText(different))}`)
     console.log(`recorded by faultline ${faultline}, ${git?.commit ?? 'no commit'}${git?.dirty ? ' with changes' : ''}`)
     const release = releaseChange(run)
     if (release) {
@@ -199,7 +199,7 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: W
   const { history, events, evidence } = run
   const judged = run.outcome ? 'and the outcome' : 'but no outcome was recorded'
   console.log(
-    `${pc.green('identical')}: ${history.length} history events, ${events.length} system events, the evidence of ${plural(evidence.length, 'fault')}, ${judged}`,
+    `${styleText('green', 'identical')}: ${history.length} history events, ${events.length} system events, the evidence of ${plural(evidence.length, 'fault')}, ${judged}`,
   )
   if (fingerprint && fingerprint !== again.digest)
     console.log('The nodes sent other bytes than in the stored run, without an effect on these events.')
@@ -267,7 +267,7 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
   const { run, named, changes } = replayed
   const { signature: wanted, isSame, sought } = wantedIn(replayed, outcomeOf(run), root)
   const change = Object.keys(changes).length === 0 ? versionChange(run) : undefined
-  if (change !== undefined) console.log(`${pc.yellow('another version')}: ${change}`)
+  if (change !== undefined) console.log(`${styleText('yellow', 'another version')}: ${change}`)
   const trials: Trials = { mode: 'real', root, signal: interruptSignal().signal, isKept: () => true }
   const reproducer = sought && reproducerOfRun(root, run, named)
   const others = sought && new OtherFindings(root, sought.finding, console.log)
@@ -277,7 +277,7 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
     const names = tried.failures?.map(({ signature }) => signature).join(', ')
     seen.push(outcome.outcome)
     console.log(
-      `${isHit ? pc.red('hit ') : 'miss'} ${names ?? symptomSignatureOf(labelOf(plan), outcome)}: ${headlineOf(outcome).title}\n     ${tried.dir}`,
+      `${isHit ? styleText('red', 'hit ') : 'miss'} ${names ?? symptomSignatureOf(labelOf(plan), outcome)}: ${headlineOf(outcome).title}\n     ${tried.dir}`,
     )
     others?.isKept(finished)
   }

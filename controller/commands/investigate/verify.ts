@@ -1,8 +1,8 @@
 /** `faultline verify [FINDING|RUN|FILE]`: repeats a reproducer until it can say whether the bug is fixed. */
 
 import { join } from 'node:path'
+import { styleText } from 'node:util'
 import { Command, Option } from 'commander'
-import pc from 'picocolors'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { NextStep } from '../../../results/findings/advice.ts'
@@ -45,10 +45,10 @@ interface VerifyCommandOptions {
 }
 
 const answers = {
-  fixed: { exitCode: 0, colour: pc.green },
-  'still failing': { exitCode: 1, colour: pc.red },
-  undecided: { exitCode: 2, colour: pc.yellow },
-} satisfies Record<Answer, unknown>
+  fixed: { exitCode: 0, colour: 'green' },
+  'still failing': { exitCode: 1, colour: 'red' },
+  undecided: { exitCode: 2, colour: 'yellow' },
+} as const satisfies Record<Answer, unknown>
 
 export function verifyCommand(runner: Runner = {}): Command {
   const command = new Command('verify')
@@ -138,7 +138,7 @@ async function verifyOpen(settings: Settings, totalMs: number | undefined): Prom
   for (const [name, { answer }] of all.size > 1 ? all : []) {
     const report = commandOn('report', name, root)
     const line = findingNamed(open, name) ? `${answer}: ${name}` : `also found: ${name} (report: ${report})`
-    console.log(answers[answer].colour(visible(line)))
+    console.log(styleText(answers[answer].colour, visible(line)))
   }
   const facts = { findings: [...all].map(([finding, each]) => ({ ...each.facts, finding, answer: each.answer })) }
   const firstWith = (wanted: Answer) => [...all.values()].find(({ answer }) => answer === wanted)
@@ -226,7 +226,9 @@ async function verifyOne(
     },
   }).finally(progress?.stop)
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
-  console.log(['', answers[verification.answer].colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
+  console.log(
+    ['', styleText(answers[verification.answer].colour, first), ...lines.map((line) => wrapped(line))].join('\n'),
+  )
   const others = isFromFile ? [] : await storeVerification(root, reproducer, verification)
   // `latest` has moved on by now.
   const name = given === 'latest' && planFile ? join(planFile, '..') : given

@@ -1,8 +1,8 @@
 /** `faultline audit`: checks Raft's invariants in traces and logs of any system, and says what their lines show. */
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { styleText } from 'node:util'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import pc from 'picocolors'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { AuditResult } from '../../../cluster/interfaces/system.ts'
 import {
@@ -112,7 +112,7 @@ function textOf({ events, notes, lacksEvents }: AuditedFiles, result: AuditResul
             : 'No Raft invariant was violated.',
         ]
       : [
-          pc.red('INVARIANT'),
+          styleText('red', 'INVARIANT'),
           visible(`The Raft invariant ${invariant.name} broke at ${moment(invariant.timeUs)}. ${invariant.sentence}.`),
         ]),
     ...hintLines(result).map(visible),

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
+import { styleText } from 'node:util'
 import { Command } from 'commander'
-import pc from 'picocolors'
 import { beginShortCheck, endShortCheck, isWorkloadName, main, type Output, runWatched } from 'porcupine-ts/cli'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { defaultRoot, latest } from '../../../results/store/run.ts'
@@ -37,7 +37,7 @@ export function checkCommand(): Command {
       const output: Output = {
         out: printResult,
         err: (text) => process.stderr.write(text),
-        hasColour: pc.isColorSupported,
+        hasColour: styleText('red', '') !== '',
       }
       process.exitCode = await checkFiles(words, output, loadRuns)
     })

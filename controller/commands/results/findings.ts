@@ -1,7 +1,7 @@
 /** `faultline findings`: lists the open findings as they are stored. It loads no definition, and starts no node and no build. */
 import { join } from 'node:path'
+import { styleText } from 'node:util'
 import { Command } from 'commander'
-import pc from 'picocolors'
 import { findingTitle, type NextStep, nextSteps } from '../../../results/findings/advice.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { byImportance, isSeen, statusOf } from '../../../results/findings/findings.ts'
@@ -85,10 +85,11 @@ function findingText(finding: ListedFinding): string {
     next: next[0]?.command,
   }
   const lines = Object.entries(facts).flatMap(([label, text]) => (text ? `${label.padEnd(10)} ${text}` : []))
-  const colour = standing === 'fails' ? pc.red : pc.yellow
-  return [colour(visible(signature)), ...[findingTitle(finding), ...lines].map((line) => `  ${visible(line)}`)].join(
-    '\n',
-  )
+  const colour = standing === 'fails' ? 'red' : 'yellow'
+  return [
+    styleText(colour, visible(signature)),
+    ...[findingTitle(finding), ...lines].map((line) => `  ${visible(line)}`),
+  ].join('\n')
 }
 
 function latestText(row: FindingRow): string {

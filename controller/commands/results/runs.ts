@@ -1,6 +1,7 @@
 /** `faultline runs`: lists runs as a table or as JSON. */
+
+import { styleText } from 'node:util'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import pc from 'picocolors'
 import {
   columns,
   type Listing,
@@ -113,7 +114,7 @@ function runsTable({ rows, total }: Listing): string {
   )
   const damaged = rows.filter(({ state }) => state === 'damaged')
   return [
-    pc.dim(head),
+    styleText('dim', head),
     ...lines.map((line, at) => coloured(rows[at], line)),
     ...damaged.map(({ name, cause }) => visible(`${name}: ${cause}`)),
     ...(total > rows.length ? [`${plural(rows.length, 'run')} of ${count(total)}; --limit shows more`] : []),
@@ -127,7 +128,7 @@ function outcomeText({ outcome, state }: RunRow): string {
 
 /** Colours a line by its outcome, which the line also contains as a word. */
 function coloured({ outcome }: Partial<RunRow> = {}, text: string): string {
-  if (outcome === undefined) return pc.dim(text)
+  if (outcome === undefined) return styleText('dim', text)
   const { exitCode } = outcomes[outcome]
-  return exitCode === 0 ? text : exitCode === 1 ? pc.red(text) : pc.yellow(text)
+  return exitCode === 0 ? text : exitCode === 1 ? styleText('red', text) : styleText('yellow', text)
 }

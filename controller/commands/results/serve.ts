@@ -1,7 +1,7 @@
 /** `faultline serve`: shows the runs in a browser, until Ctrl-C. */
 import { resolve } from 'node:path'
+import { styleText } from 'node:util'
 import { Command } from 'commander'
-import pc from 'picocolors'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { isLoopback, type Serving, serve } from '../../../results/html/server/server.ts'
 import { campaignsRootOf, defaultRoot } from '../../../results/store/run.ts'
@@ -34,7 +34,7 @@ export function serveCommand(): Command {
       const serving = await started(options)
       console.log(`${serving.url}  shows ${resolve(options.root)}; press Ctrl-C to stop`)
       if (!isLoopback(options.host))
-        console.log(pc.yellow('warning: anyone who can reach this address can read all runs'))
+        console.log(styleText('yellow', 'warning: anyone who can reach this address can read all runs'))
       await interruptSignal().next()
       await new Promise<void>((done) => serving.close(done))
     })
@@ -42,7 +42,7 @@ export function serveCommand(): Command {
 
 function started({ port, host, root, campaigns = campaignsRootOf(root) }: ServeCommandOptions): Promise<Serving> {
   return new Promise((resolve, reject) => {
-    const onProblem = (text: string): void => console.error(pc.red(text))
+    const onProblem = (text: string): void => console.error(styleText('red', text, { stream: process.stderr }))
     serve({ root, campaigns, host, port, judgeInterrupted, codeOf: keptCodeOf, onProblem }, (error, serving) => {
       if (serving !== undefined) return resolve(serving)
       const usage = {

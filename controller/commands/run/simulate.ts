@@ -1,7 +1,7 @@
 /** `faultline simulate`: runs the same nodes, workloads and faults on virtual time, on all cores. */
 
+import { styleText } from 'node:util'
 import { Command, Option } from 'commander'
-import pc from 'picocolors'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { cluesIn } from '../../../results/store/failure.ts'
@@ -213,12 +213,13 @@ async function simulateOne(options: SimulateOptions): Promise<Ended> {
     (await tests.discredits({ plan, outcome: run.outcome, run: { dir } }, 'sim')) &&
     tests.mistake
   ) {
-    console.log(`${pc.yellow(tests.mistake.text)}\nThe run is in ${dir}`)
+    console.log(`${styleText('yellow', tests.mistake.text)}\nThe run is in ${dir}`)
     return { exitCode: tests.mistake.exitCode, dir, mistake: tests.mistake.text }
   }
   const { outcome } = run.outcome
   console.log(
-    pc.dim(
+    styleText(
+      'dim',
       `${run.seconds.toFixed(1)} simulated seconds, ${run.steps.toLocaleString('en-US')} events, fingerprint ${run.digest}\n`,
     ),
   )

@@ -1,8 +1,7 @@
 /** Derives the result of `faultline test` from its campaign, and prints the end of its screen. */
 
 import { join } from 'node:path'
-import { stripVTControlCharacters } from 'node:util'
-import pc from 'picocolors'
+import { stripVTControlCharacters, styleText } from 'node:util'
 import { hasTooFewResults, inState } from '../../../results/analysis/coverage/suite-rows.ts'
 import { findingTitle, type NextStep } from '../../../results/findings/advice.ts'
 import type { FindingName } from '../../../results/findings/finding.ts'
@@ -84,7 +83,7 @@ export async function resultOf(asked: Asked, setup: Setup, result: Tested): Prom
     ...earlier.map(standingLine),
     closingText({ ...closing, summary }, { ...failureView, linesAround, ...options }),
     ...(hasTooFewResults(tests) && !first ? unreachedLines(tests) : []),
-    ...(verdict.conclusion ? [pc.yellow(wrapped(verdict.conclusion))] : []),
+    ...(verdict.conclusion ? [styleText('yellow', wrapped(verdict.conclusion))] : []),
   ]
   const screen = (options: Pick<View, 'showsCode'>): string =>
     ['', ...(covered ? passLines(result, { covered, narrowedBy }) : linesOf(options)), ...stepLines(verdict.next)].join(

@@ -1,6 +1,6 @@
 /** The lines of `faultline test` about its suite and its earlier findings. The page has all that they leave out. */
 import { join } from 'node:path'
-import pc from 'picocolors'
+import { styleText } from 'node:util'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import {
@@ -87,7 +87,8 @@ export function passLines({ closing, droppedTests, earlier }: Tested, { covered,
   const shown = inTurns(groups, mostDetails)
   const omitted = groups.flat().length - shown.length
   return [
-    pc.green(
+    styleText(
+      'green',
       oneLine(
         `Passed: ${reached} reached their aims in ${plural(summary.finished - searched, 'run')}.${struckText(failpoints)}${work}${dropped}${search}${narrowed}`,
         2,
@@ -122,8 +123,8 @@ export function unreachedLines(tests: readonly TestRow[]): string[] {
 }
 
 export function standingLine({ finding, status, text }: Standing): string {
-  const colour = status === 'fails' ? pc.red : status === 'passes' ? pc.green : pc.yellow
-  return colour(wrapped(visible(labelled('finding', `${finding} ${text}`))))
+  const colour = status === 'fails' ? 'red' : status === 'passes' ? 'green' : 'yellow'
+  return styleText(colour, wrapped(visible(labelled('finding', `${finding} ${text}`))))
 }
 
 function factsOf(row: FindingRow): ReturnType<View['factsOf']> {

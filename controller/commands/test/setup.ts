@@ -3,7 +3,7 @@
  * and whether a simulated run repeats, would delay the first failure, so they are checked before a pass.
  */
 
-import pc from 'picocolors'
+import { styleText } from 'node:util'
 import { DefinitionError } from '../../../cluster/base/definition-error.ts'
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
@@ -93,7 +93,9 @@ export async function setUp(options: SetupOptions, refusal?: string): Promise<Se
   const isDoubted = firstMisread([...facts.leaders, ...facts.responses]) !== undefined
   const isBroken = exitCode === outcomes.harness.exitCode && (facts.startMs === undefined || isDoubted)
   if (exitCode !== 0 && !isBroken)
-    console.log(pc.yellow('The check of the definition has failed. A run may show whether the store is at fault.'))
+    console.log(
+      styleText('yellow', 'The check of the definition has failed. A run may show whether the store is at fault.'),
+    )
   return { ...setup, checks: lines, exitCode, isBroken, ...(isDoubted && { doubted: asked }) }
 }
 

@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { relative, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import pc from 'picocolors'
+import { styleText } from 'node:util'
 import { packageRoot } from '../../../cluster/base/package-root.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { readNotes } from '../../../cluster/definitions/project/files/output-notes.ts'
@@ -35,7 +35,7 @@ export async function watch(system: string, root: string, flags: readonly string
   if (isInterrupted()) return outcomes.unknown.exitCode
   const { signal } = interruptSignal()
   const say = (text: string): void =>
-    (flags.includes('--json') ? console.error : console.log)(`\n${pc.dim(visible(text))}`)
+    (flags.includes('--json') ? console.error : console.log)(`\n${styleText('dim', visible(text))}`)
   const files = new WatchedFiles(resolve(system))
   const close = await files.open(root)
   for (;;) {

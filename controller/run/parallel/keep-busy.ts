@@ -1,4 +1,5 @@
-/** Runs tasks side by side. */
+/** Runs tasks side by side, where each task is chosen only when there is room for it. */
+import PQueue from 'p-queue'
 
 /** A limit may rise while the tasks run. */
 const pollMs = 500
@@ -14,31 +15,23 @@ export async function keepBusy(
   next: (running: number) => Promise<unknown> | undefined,
   onError?: () => unknown,
 ): Promise<void> {
+  const queue = new PQueue()
   const errors: unknown[] = []
-  let running = 0
-  let wake = (): void => undefined
   const fail = (error: unknown): unknown => errors.push(error) === 1 && onError?.()
-  const watch = async (task: Promise<unknown>): Promise<void> => {
-    running++
-    await task.catch(fail)
-    running--
-    wake()
-  }
-  const timer = setInterval(() => wake(), pollMs)
-  try {
-    for (;;) {
-      let task: Promise<unknown> | undefined
-      try {
-        task = errors.length === 0 && (running === 0 || running < limit()) ? next(running) : undefined
-      } catch (error) {
-        fail(error)
+  const fill = (): void => {
+    try {
+      while (errors.length === 0 && (queue.pending === 0 || queue.pending < limit())) {
+        const task = next(queue.pending)
+        if (task === undefined) return
+        void queue.add(() => task.catch(fail))
       }
-      if (task !== undefined) void watch(task)
-      else if (running === 0) break
-      else await new Promise<void>((resolve) => (wake = resolve))
+    } catch (error) {
+      fail(error)
     }
-  } finally {
-    clearInterval(timer)
   }
+  queue.addEventListener('next', fill)
+  using _poll = setInterval(fill, pollMs)
+  fill()
+  while (queue.pending > 0) await queue.onIdle()
   if (errors.length > 0) throw errors[0]
 }

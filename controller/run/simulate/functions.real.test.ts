@@ -99,7 +99,7 @@ test.each([
   const isBundle = how.includes('bundle')
   const dir = project(
     file,
-    `${store(true)}${isBundle ? "import pc from 'picocolors'\nconsole.log(pc.red(''))" : ''}`,
+    `${store(true)}${isBundle ? "import { quote } from 'shlex'\nconsole.log(quote(''))" : ''}`,
     start,
   )
   const esbuild = createRequire(createRequire(import.meta.url).resolve('tsx/package.json'))('esbuild')

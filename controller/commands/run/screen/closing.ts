@@ -1,7 +1,7 @@
 /** The last lines that a campaign prints. Apart from one trail, they fit on one screen, and the page has everything that they leave out. */
 
 import { join } from 'node:path'
-import pc from 'picocolors'
+import { styleText } from 'node:util'
 import { findingTitle, type NextStep, nextSteps } from '../../../../results/findings/advice.ts'
 import { idOf } from '../../../../results/findings/finding.ts'
 import { relatedIssueText } from '../../../../results/findings/issues-file.ts'
@@ -63,7 +63,7 @@ type Screen = Closing & View
 
 interface Line {
   readonly text: string
-  readonly colour?: (text: string) => string
+  readonly colour?: 'red' | 'yellow' | 'dim'
 }
 
 const maxLines = 25
@@ -94,7 +94,7 @@ export function closingText(
   const layout = new Layout(columns, findings)
   const screen = { ...closing, ...view }
   const lines = findings.some(isOpen) ? linesWithFindings(screen, layout) : linesWithoutFindings(screen, layout)
-  return lines.map(({ text, colour = String }) => colour(visible(text))).join('\n')
+  return lines.map(({ text, colour }) => styleText(colour ?? [], visible(text))).join('\n')
 }
 
 /** The view of `simulate`, `campaign` and `nightly`, which leads to the reproducers. */
@@ -251,7 +251,7 @@ class Layout {
   heading(row: FindingRow): Line {
     const name = `${statusWord(row.status).padEnd(this.#statusWidth)}  ${row.signature}`
     const text = this.oneLine(`${name}${issueText(row)}  ${seenText(row)}`, `${name} …`.length)
-    return { text, colour: isOpen(row) ? pc.red : pc.dim }
+    return { text, colour: isOpen(row) ? 'red' : 'dim' }
   }
 }
 
@@ -274,16 +274,16 @@ function resultLines(closing: Screen, layout: Layout): Line[] {
   ]
   return [
     // The terminal shows an error itself.
-    ...caveatsOf(summary).flatMap(({ kind, text }) =>
+    ...caveatsOf(summary).flatMap(({ kind, text }): Line | [] =>
       kind === 'error' || (kind === 'dropped' && hasOnlySetupErrors(summary))
         ? []
-        : { text: layout.oneLine(text, maxColumns), colour: pc.yellow },
+        : { text: layout.oneLine(text, maxColumns), colour: 'yellow' },
     ),
     ...(continuation === undefined ? [] : [{ text: continuation }]),
     { text: `${runs}; summaries in ${dir}` },
-    ...warnings.flatMap((text) => (text ? { text: layout.oneLine(text), colour: pc.yellow } : [])),
-    ...(summary.findings ?? []).flatMap((row) =>
-      row.listedIssue && row.relatedIssue ? { text: relatedIssueText(row), colour: pc.yellow } : [],
+    ...warnings.flatMap((text): Line | [] => (text ? { text: layout.oneLine(text), colour: 'yellow' } : [])),
+    ...(summary.findings ?? []).flatMap((row): Line | [] =>
+      row.listedIssue && row.relatedIssue ? { text: relatedIssueText(row), colour: 'yellow' } : [],
     ),
     ...setupErrorLines(summary),
     ...vacuousLines(summary, layout),
@@ -298,7 +298,7 @@ function hasOnlySetupErrors({ finished, runs }: CampaignSummary): boolean {
 /** The error itself was printed with its run. */
 function setupErrorLines(summary: CampaignSummary): Line[] {
   return setupErrorRuns(summary).flatMap(({ repeat, title }) => [
-    { text: labelled('setup', `${title}, as described above. This is no finding.`), colour: pc.yellow },
+    { text: labelled('setup', `${title}, as described above. This is no finding.`), colour: 'yellow' },
     ...(repeat === undefined ? [] : [{ text: labelled('repeat', repeat) }]),
   ])
 }
@@ -320,7 +320,7 @@ function unauditedLines({ summary }: Closing, layout: Layout, blindSpots = summa
     .slice(0, layout.isTerminal ? 1 : maxBlindSpots)
     .map((text, at) => ({
       text: layout.oneLine(labelled(at === 0 ? 'not audited' : '', text), blindSpotLength),
-      colour: pc.yellow,
+      colour: 'yellow',
     }))
 }
 
@@ -343,7 +343,7 @@ function overviewLines({ summary }: Closing, layout: Layout, most: number): Line
   return [
     ...row('tested', `${subject && `${subject}: `}${amounts.join(', and ')}`, maxColumns),
     ...row(hasSurvived ? 'survived' : 'injected', faultsText),
-    ...uncovered.map((line) => ({ ...line, colour: pc.yellow })),
+    ...uncovered.map((line): Line => ({ ...line, colour: 'yellow' })),
     ...row('earlier', comparison),
   ]
 }
@@ -356,7 +356,7 @@ function hintLines({ hints = [] }: CampaignSummary, layout: Layout, hasOpen: boo
   return [
     {
       text: layout.oneLine(labelled(label, hintText(first)), isAboutSetup(first) ? blindSpotLength : 0),
-      colour: pc.yellow,
+      colour: 'yellow',
     },
   ]
 }

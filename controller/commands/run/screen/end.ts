@@ -1,5 +1,5 @@
 /** What a command prints when its campaign has ended. */
-import pc from 'picocolors'
+import { styleText } from 'node:util'
 import { UsageError } from '../../../../cluster/base/usage.ts'
 import { cluesOf, isOpen, statusText } from '../../../../results/findings/rows.ts'
 import { count } from '../../../../results/format/figures.ts'
@@ -31,6 +31,6 @@ export function printProblems({ problems, summary }: Closing): void {
   for (const row of findings.filter(({ hits }) => hits > 0 && isOnGitHub()))
     annotate(isOpen(row) ? 'error' : 'notice', row.signature, `${statusText(row)}: ${row.cause}`, cluesOf(row))
   for (const { cause, title = '' } of setupErrorRuns(summary)) annotate('error', title, cause)
-  for (const problem of problems) console.log(pc.red(problem))
-  if (mistake) console.log(pc.yellow(mistake))
+  for (const problem of problems) console.log(styleText('red', problem))
+  if (mistake) console.log(styleText('yellow', mistake))
 }

@@ -1,5 +1,5 @@
 /** Prints the events of a campaign while it goes on, above a line of progress. */
-import pc from 'picocolors'
+import { styleText } from 'node:util'
 import type { Refusal } from '../../../../cluster/interfaces/runtime.ts'
 import { applicable } from '../../../../results/analysis/coverage/suite-rows.ts'
 import { type CampaignRun, idOf } from '../../../../results/findings/finding.ts'
@@ -80,7 +80,7 @@ function partLine({ firstId, left, planned, suite }: PartBegan, dir: string): st
 }
 
 function refusalText(refusal: Refusal): string {
-  return pc.yellow(notSimulatedText(withRemedy(refusal)).split('\n').map(visible).join('\n'))
+  return styleText('yellow', notSimulatedText(withRemedy(refusal)).split('\n').map(visible).join('\n'))
 }
 
 function runLine(run: CampaignRun): string {
