@@ -180,8 +180,7 @@ export class Injector {
 
   #beginCode(entry: Entry, fault: OwnFault, { nodes }: ResolvedTarget, onEnded: () => void): void {
     const { clock, onMistake = () => {}, system } = this.#options
-    const state = this.#states.get(fault) ?? new Map<string, unknown>()
-    this.#states.set(fault, state)
+    const state = this.#states.getOrInsertComputed(fault, () => new Map())
     entry.occurrence = new Occurrence({
       fault,
       nodes,

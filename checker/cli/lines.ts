@@ -21,7 +21,7 @@ export function linesOf(operations: readonly { readonly id: number }[], history:
     if (type === 'invoke') open.add(process)
     // In faultline's format, each event has a line after that of the header.
     const known = history.header === undefined ? line : index + 2
-    if (known !== undefined) files.set(file, (files.get(file) ?? new Set<number>()).add(known))
+    if (known !== undefined) files.getOrInsertComputed(file, () => new Set()).add(known)
   }
   const linesByFile = Object.fromEntries(Array.from(files, ([file, lines]) => [file, [...lines].sort((a, b) => a - b)]))
   const lines = linesByFile['']

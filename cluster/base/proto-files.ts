@@ -22,9 +22,7 @@ const loaded = new Map<string, Methods>()
 /** Reads the files once, as a simulation replaces the file system. Throws a `DefinitionError` that names `field`. */
 export function methodsIn(field: string, files: readonly string[]): Methods {
   const key = files.join('\n')
-  const methods = loaded.get(key) ?? readMethods(field, files)
-  loaded.set(key, methods)
-  return methods
+  return loaded.getOrInsertComputed(key, () => readMethods(field, files))
 }
 
 function readMethods(field: string, files: readonly string[]): Methods {

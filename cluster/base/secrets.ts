@@ -283,7 +283,7 @@ function patternOf(values: readonly string[]): RegExp {
   const alternatives = values
     .toSorted((a, b) => b.length - a.length)
     .map((value) => {
-      const exact = value.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+      const exact = RegExp.escape(value)
       if (/^\d+$/.test(value)) return `(?<!\\d)${exact}(?!\\d)`
       return value.length < shortestInWord ? `(?<![a-zA-Z\\d])${exact}(?![a-zA-Z\\d])` : exact
     })

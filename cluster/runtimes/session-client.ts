@@ -124,8 +124,7 @@ export class SessionClient implements Connection {
 
   #send(op: Op, request: ApiRequest, done: (reply: Reply, body?: ApiAnswer['body']) => void): void {
     const { clock, open } = this.#options
-    const connection = this.#connections.get(op.node) ?? open(op.node)
-    this.#connections.set(op.node, connection)
+    const connection = this.#connections.getOrInsertComputed(op.node, () => open(op.node))
     const leftMs = (op.deadlineUs - clock.monotonicUs()) / 1000
     connection.send(request, Math.ceil(Math.max(1, Math.min(op.attemptMs, leftMs))), (end) => {
       if (!('lost' in end)) return done(fromApi(op.request, end), end.body)

@@ -34,10 +34,9 @@ export class LogGrowth {
 
   sample(timeUs: number): void {
     for (const [node, path] of Object.entries(this.#system.logs())) {
-      const sizes = this.#sizes.get(node) ?? []
+      const sizes = this.#sizes.getOrInsert(node, [])
       const bytes = statSync(path, { throwIfNoEntry: false })?.size ?? 0
       if (bytes !== sizes.at(-1)?.bytes) sizes.push({ timeUs, bytes })
-      this.#sizes.set(node, sizes)
     }
   }
 

@@ -80,7 +80,7 @@ export class StepDeaths {
   readonly #states = new Map<NodeId, NodeState>()
   readonly #watches = new Set<Watch>()
   /** The ways in which nodes have died at each step in this round. */
-  readonly #tried = new Map<string, readonly Way[]>()
+  readonly #tried = new Map<string, Way[]>()
   /** The calls at which a node was killed, in any role and after any call. */
   readonly #chosenCalls = new Set<string>()
   /** The wiped nodes that have not been ready since. Many systems need an operator if their first start is interrupted. */
@@ -140,7 +140,7 @@ export class StepDeaths {
     // The kill of a real process can come too late for its step.
     if (dying === undefined || crashPoint !== dying.step) return
     dying.watch.hits.push({ node, step: dying.step })
-    this.#tried.set(dying.step, [...(this.#tried.get(dying.step) ?? []), dying.way])
+    this.#tried.getOrInsert(dying.step, []).push(dying.way)
   }
 
   /** Kills and restarts no more nodes. */
@@ -230,9 +230,7 @@ export class StepDeaths {
   }
 
   #stateOf(node: NodeId): NodeState {
-    const state = this.#states.get(node) ?? { catchingUpUntilUs: 0, tears: new Map() }
-    this.#states.set(node, state)
-    return state
+    return this.#states.getOrInsertComputed(node, () => ({ catchingUpUntilUs: 0, tears: new Map() }))
   }
 }
 

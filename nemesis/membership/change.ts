@@ -167,7 +167,7 @@ export class Change {
   *#send(what: string, send: (to: NodeId, done: (reply: ChangeReply) => void) => void, needed: () => boolean): Pausing {
     const to = this.#options.receiver()
     let isOpen = true
-    this.#errors.set(what, this.#errors.get(what) ?? `${to} did not respond`)
+    this.#errors.getOrInsert(what, `${to} did not respond`)
     send(to, (reply) => {
       isOpen = false
       this.#record(what, to, reply)

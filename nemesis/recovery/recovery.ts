@@ -70,8 +70,7 @@ export function remainingBackoffMs(events: readonly SystemEvent[], nowUs: number
     if (event.type !== 'link-cut' && event.type !== 'link-healed') continue
     const { link, timeUs } = event
     const name = [link.from, link.to].sort().join()
-    const pair = pairs.get(name) ?? { sinceUs: timeUs, untilUs: -Infinity, cutFrom: new Set() }
-    pairs.set(name, pair)
+    const pair = pairs.getOrInsertComputed(name, () => ({ sinceUs: timeUs, untilUs: -Infinity, cutFrom: new Set() }))
     if (event.type === 'link-cut') {
       if (pair.cutFrom.size === 0 && timeUs > pair.untilUs) pair.sinceUs = timeUs
       pair.cutFrom.add(link.from)
@@ -149,8 +148,7 @@ class Check {
     const { system, timeoutMs = 1000 } = this.#options
     const node = this.#nodes[this.#node % this.#nodes.length]
     if (node === undefined) throw new RangeError('the system has no nodes')
-    const connection = this.#connections.get(node) ?? system.connect(node)
-    this.#connections.set(node, connection)
+    const connection = this.#connections.getOrInsertComputed(node, () => system.connect(node))
     connection.call(request, timeoutMs, (reply) => {
       if (this.#isOver) return
       if (reply.type === 'ok') then()
@@ -212,8 +210,7 @@ class Check {
       const status = statuses[asked.indexOf(node)]
       if (status === undefined) return [{ node, text: 'no response' }]
       const { group } = status
-      const target = this.#targets.get(group) ?? committed(statuses, group, this.#options.isStrict)
-      this.#targets.set(group, target)
+      const target = this.#targets.getOrInsertComputed(group, () => committed(statuses, group, this.#options.isStrict))
       if (status.applied >= target) return []
       return [{ node, text: `applied ${status.applied} of ${target}` }]
     })

@@ -22,7 +22,7 @@ export function registerTransactions(count: number, store: 'strict' | 'snapshot'
   const { below } = randomFrom(1)
   const keys = Array.from({ length: 10 }, (_, key) => ({ key, writes: 0 }))
   const clients = keys.map((_, process): Client => ({ process, step: 0, parts: [], snapshot: 0, isAborted: false }))
-  const versions = new Map<number, readonly { readonly at: number; readonly value: number | null }[]>()
+  const versions = new Map<number, { readonly at: number; readonly value: number | null }[]>()
   const lines: string[] = []
   let [clock, started, written] = [0, 0, 0]
 
@@ -45,7 +45,7 @@ export function registerTransactions(count: number, store: 'strict' | 'snapshot'
     if (client.isAborted) return void started--
     client.parts = parts
     clock++
-    for (const [key, value] of own) versions.set(key, [...(versions.get(key) ?? []), { at: clock, value }])
+    for (const [key, value] of own) versions.getOrInsert(key, []).push({ at: clock, value })
   }
 
   while (started < count || clients.some(({ step }) => step > 0)) {

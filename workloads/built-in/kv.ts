@@ -102,9 +102,9 @@ class SeenValues {
   observe(event: HistoryEvent): void {
     const value = event.type === 'ok' ? valueAfter(event) : undefined
     if (value === undefined) return
-    const seen = this.#byClient.get(event.client) ?? new Map<string, Json>()
+    const seen = this.#byClient.getOrInsertComputed(event.client, () => new Map())
     if (seen.size >= maxSeenKeys) seen.clear()
-    this.#byClient.set(event.client, seen.set(event.key ?? '', value))
+    seen.set(event.key ?? '', value)
   }
 }
 

@@ -163,9 +163,7 @@ class Consumers {
     const { client, f, key = '', output, type, value } = event
     if (type !== 'ok') return
     if (f === 'poll') return void this.#next.set(`${client} ${key}`, positionAfter(Number(value), batchOf(event)))
-    const positions = this.#acknowledged.get(key) ?? []
-    positions.push(Number(resultOf(output)))
-    this.#acknowledged.set(key, positions)
+    this.#acknowledged.getOrInsert(key, []).push(Number(resultOf(output)))
   }
 }
 
@@ -268,7 +266,7 @@ class FinalReaders {
     if (this.#learnEnd(event)) this.#ready.push(...(this.#finished.get(key)?.splice(0) ?? []))
     if (reader.from > from) this.#ready.push(reader)
     else if (from < (this.#ends.get(key) ?? 0)) this.#paused.push({ reader })
-    else this.#finished.set(key, [...(this.#finished.get(key) ?? []), reader])
+    else this.#finished.getOrInsert(key, []).push(reader)
   }
 
   /** Returns whether the event moved the end of its key. */

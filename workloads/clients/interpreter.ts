@@ -161,8 +161,10 @@ class Interpreter implements Interpretation {
     const wanted = client.view.nodeFor(op.destination, leaders)
     const node = prefersLeader ? client.view.preferred(wanted) : wanted
     const { request } = op
-    const connection = client.connections.get(node) ?? this.#options.connect?.(node) ?? system.connect(node)
-    client.connections.set(node, connection)
+    const connection = client.connections.getOrInsertComputed(
+      node,
+      () => this.#options.connect?.(node) ?? system.connect(node),
+    )
     for (const other of client.connections.values()) if (other !== connection) other.closeStream?.(request.f)
     client.state = 'open'
     const invocation = history.invoke(client.number, { ...request, node })

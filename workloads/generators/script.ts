@@ -62,10 +62,10 @@ export function scripted(script: ClientScript, operations: OperationSpecs): Scri
     // Unlike other generators it changes, because a running script cannot be copied.
     const self: Generator = {
       next({ client, timeUs }) {
-        const running =
-          clients.get(client) ??
-          new ScriptedClient({ client, operations, options, script }, random.fork(`client/${client}`))
-        clients.set(client, running)
+        const running = clients.getOrInsertComputed(
+          client,
+          () => new ScriptedClient({ client, operations, options, script }, random.fork(`client/${client}`)),
+        )
         const next = runStep(() => running.resume(timeUs))
         return typeof next === 'number'
           ? { type: 'pending', untilUs: next, next: self }

@@ -104,8 +104,7 @@ export class PayloadWrapper {
     const { key, value } = request
     const wrap = (each: Json): Json => {
       if (typeof each !== 'number') return each
-      const shape = this.#shapes.get(each) ?? this.#drawShape(each, sender)
-      this.#shapes.set(each, shape)
+      const shape = this.#shapes.getOrInsertComputed(each, () => this.#drawShape(each, sender))
       if (shape.isNumber) return each
       // The empty string cannot hold a number, so it stands for only one number of each key.
       if (shape.mayBeEmpty && !this.#empty.has(key)) this.#empty.set(key, each)

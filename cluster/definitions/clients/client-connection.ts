@@ -59,8 +59,7 @@ export class ClientConnection implements Connection {
     delivery?: Delivery,
   ): void {
     const name = this.#options.workload.operations[request.f]?.stream && request.f
-    const channel = this.#channels.get(name) ?? new Channel(this.#options)
-    this.#channels.set(name, channel)
+    const channel = this.#channels.getOrInsertComputed(name, () => new Channel(this.#options))
     if (this.#isClosed) channel.close()
     channel.call(request, timeoutMs, done, delivery)
   }
@@ -85,8 +84,7 @@ class Channel {
 
   constructor(options: ClientConnectionOptions) {
     this.#options = options
-    this.#working = workingOperations.get(options.node.all) ?? new Set()
-    workingOperations.set(options.node.all, this.#working)
+    this.#working = workingOperations.getOrInsert(options.node.all, new Set())
   }
 
   call(

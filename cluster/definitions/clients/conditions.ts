@@ -123,7 +123,7 @@ function testOf(field: string, expected: unknown): (found: unknown, context: obj
   filled(() => 'x') // Reports a wrong pattern now.
   return (found, context) => {
     const text = textOf(found)
-    return text !== undefined && filled((each) => fill(each, context).replace(/\W/g, '\\$&')).test(text)
+    return text !== undefined && filled((each) => RegExp.escape(fill(each, context))).test(text)
   }
 }
 

@@ -36,7 +36,9 @@ export function httpAccess(fields: ClientFields, directory: string): HttpAccess 
   const steps = 'steps' in fields ? Object.keys(fields.steps ?? {}) : []
   /** A header with the result of a step is left out until that step is done. */
   const isDue = (node: DefinedNode) => (template: string) =>
-    steps.every((name) => name in (node.steps ?? {}) || !new RegExp(`\\{steps\\.${name}[.|}]`).test(template))
+    steps.every(
+      (name) => name in (node.steps ?? {}) || !new RegExp(`\\{steps\\.${RegExp.escape(name)}[.|}]`).test(template),
+    )
   return {
     origin: (node) => `${schemeOf(node.id)}://${node.address}`,
     options: (node) => ({

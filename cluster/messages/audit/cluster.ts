@@ -126,11 +126,7 @@ export class Term {
   }
 
   of(node: NodeId): Part {
-    const known = this.parts.get(node)
-    if (known) return known
-    const part = new Part()
-    this.parts.set(node, part)
-    return part
+    return this.parts.getOrInsertComputed(node, () => new Part())
   }
 }
 
@@ -216,11 +212,7 @@ export class Cluster {
   }
 
   node(id: NodeId): Node {
-    const known = this.#nodes.get(id)
-    if (known) return known
-    const node = new Node()
-    this.#nodes.set(id, node)
-    return node
+    return this.#nodes.getOrInsertComputed(id, () => new Node())
   }
 
   catchUpOf(id: NodeId): CatchUp {

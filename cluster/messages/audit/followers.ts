@@ -322,7 +322,7 @@ export class Followers {
     const known = this.#inboxes.get(receiver)?.get(sender)
     if (known) return known
     const inbox = new Inbox()
-    this.#inboxes.set(receiver, (this.#inboxes.get(receiver) ?? new Map<NodeId, Inbox>()).set(sender, inbox))
+    this.#inboxes.getOrInsertComputed(receiver, () => new Map()).set(sender, inbox)
     return inbox
   }
 }

@@ -130,8 +130,7 @@ export class Hints {
 
   #voteRefused(reply: RaftMessage): void {
     const { from, sentUs } = reply.wire
-    const passive = this.#passive.get(from) ?? { first: reply, terms: 0, term: undefined }
-    this.#passive.set(from, passive)
+    const passive = this.#passive.getOrInsert(from, { first: reply, terms: 0, term: undefined })
     if (passive.term !== reply.fields.term) passive.terms++
     passive.term = reply.fields.term
     if (passive.terms < passivity.terms || sentUs - passive.first.wire.sentUs < passivity.us) return

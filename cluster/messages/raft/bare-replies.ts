@@ -44,8 +44,7 @@ export class BareReplies<Message extends Sent> {
     }
     if (request || kind.endsWith('-reply') || (kind === 'other' && hasFlag(fields))) return
     const key = `${wire.from} ${wire.to}`
-    const link: Link<Message> = this.#links.get(key) ?? { kinds: new Set(), requests: new Map() }
-    this.#links.set(key, link)
+    const link = this.#links.getOrInsertComputed(key, () => ({ kinds: new Set(), requests: new Map() }))
     link.kinds.add(kind)
     if (this.#reusesConnections || wire.path !== undefined) return
     const { requests } = link

@@ -70,7 +70,7 @@ export class LibraryReader {
   read(wire: WireMessage): { kind: MessageKind; fields: Fields; entryTerms: (number | undefined)[] } {
     const body = isObject(wire.body) ? wire.body : {}
     const [kind, paths] = wire.library === 'etcd' ? this.#etcd.of(wire, body) : formInHashicorp(wire, body)
-    if (kind !== 'other') this.paths.set(kind, Object.assign(this.paths.get(kind) ?? {}, paths))
+    if (kind !== 'other') Object.assign(this.paths.getOrInsert(kind, {}), paths)
     const fields = noFields()
     const slots: Record<FieldRole, unknown> = fields
     for (const [role, path] of Object.entries(paths) as [FieldRole, string][])

@@ -151,15 +151,12 @@ export class Situations {
   }
 
   #note(name: Situation, timeUs: number): void {
-    const times = this.#timesUs.get(name) ?? []
+    const times = this.#timesUs.getOrInsert(name, [])
     if (timeUs - (times.at(-1) ?? none) >= resolutionUs) times.push(timeUs)
-    this.#timesUs.set(name, times)
   }
 
   #node(id: NodeId): NodeState {
-    const node = this.#nodes.get(id) ?? { term: none }
-    this.#nodes.set(id, node)
-    return node
+    return this.#nodes.getOrInsert(id, { term: none })
   }
 }
 

@@ -80,9 +80,5 @@ export function bodyMasker(): (body: unknown) => unknown {
 
 function remembering<Result>(compute: (text: string) => Result): (text: string) => Result {
   const known = new Map<string, Result>()
-  return (text) => {
-    const result = known.get(text) ?? compute(text)
-    known.set(text, result)
-    return result
-  }
+  return (text) => known.getOrInsertComputed(text, compute)
 }

@@ -60,9 +60,7 @@ export class Summaries {
 
   #link(leader: string, follower: string): Link {
     const key = `${leader} ${follower}`
-    const link = this.#links.get(key) ?? { isIdle: false, lastReply: undefined }
-    this.#links.set(key, link)
-    return link
+    return this.#links.getOrInsert(key, { isIdle: false, lastReply: undefined })
   }
 }
 

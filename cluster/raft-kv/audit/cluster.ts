@@ -71,9 +71,7 @@ export class AuditedCluster {
 
   /** The votes and the leader of a term. */
   ballot(term: number): Ballot {
-    const ballot = this.#ballots.get(term) ?? new Ballot(term)
-    this.#ballots.set(term, ballot)
-    return ballot
+    return this.#ballots.getOrInsertComputed(term, () => new Ballot(term))
   }
 
   /** The highest index that was surely committed before `term` began. */
@@ -162,8 +160,7 @@ export class AuditedCluster {
   #append(node: AuditedNode, event: RaftEvent & { type: 'append' }): void {
     const { index, terms } = event
     for (const { term, index, sum } of commandsIn(event)) {
-      const ofTerm = this.sums.get(term) ?? new Map<number, number>()
-      this.sums.set(term, ofTerm.set(index, sum))
+      this.sums.getOrInsertComputed(term, () => new Map()).set(index, sum)
     }
     for (const first of node.log.beginnings(index, terms)) {
       if (!this.firstEntries.has(first.term)) this.firstEntries.set(first.term, first)

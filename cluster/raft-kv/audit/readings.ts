@@ -55,19 +55,19 @@ export class Readings {
     if (event.type === 'role' && event.role === 'leader') this.#elected(traced, event.term)
     if (event.type === 'vote') {
       this.#saved.set(node.id, traced)
-      if (event.vote !== undefined) addTo(this.#ofTerm, event.term, traced)
+      if (event.vote !== undefined) this.#ofTerm.getOrInsert(event.term, []).push(traced)
     }
     if (event.type === 'vote-received') {
       if (event.term >= cluster.node(event.from).savedTerm) this.#saved.set(event.from, traced)
-      addTo(this.#ofTerm, event.term, traced)
+      this.#ofTerm.getOrInsert(event.term, []).push(traced)
     }
     if (event.type !== 'refuse') return
     const { leader, index } = event
     const refusal = { traced, leader, index, ownTerm: event.ownTerm ?? node.log.termAt(index) }
-    addTo(this.#refusals, `${leader} ${node.id}`, refusal)
+    this.#refusals.getOrInsert(`${leader} ${node.id}`, []).push(refusal)
     this.#backtracking.refused({ leader, follower: traced.node, index, ownTerm: refusal.ownTerm, source: traced })
     const isEqual = refusal.ownTerm !== undefined && refusal.ownTerm === cluster.node(leader).log.termAt(index)
-    if (isEqual) addTo(this.#stale, leader, refusal)
+    if (isEqual) this.#stale.getOrInsert(leader, []).push(refusal)
   }
 
   /** At most one of each kind, the clearest. */
@@ -97,18 +97,12 @@ export class Readings {
   }
 
   #elected(traced: TracedEvent, term: number): void {
-    addTo(this.#ofTerm, term, traced)
+    this.#ofTerm.getOrInsert(term, []).push(traced)
     const earlier = this.#elections.get(traced.node) ?? []
     if (earlier.length >= manyElections) return
     const recent = earlier.filter(({ timeUs }) => timeUs > traced.timeUs - flappingUs)
     this.#elections.set(traced.node, [...recent, traced])
   }
-}
-
-function addTo<Key, T>(lists: Map<Key, T[]>, key: Key, item: T): void {
-  const list = lists.get(key)
-  if (list) list.push(item)
-  else lists.set(key, [item])
 }
 
 /** The longest list, if it has `least` items. */

@@ -63,9 +63,8 @@ class Omissions {
 
   add(omission: Omission): void {
     const id = `${omission.file}\n${omission.what}`
-    const known = this.#byReason.get(id) ?? { first: omission, count: 0 }
+    const known = this.#byReason.getOrInsert(id, { first: omission, count: 0 })
     known.count++
-    this.#byReason.set(id, known)
     this.hasEvent ||= omission.isEvent
   }
 

@@ -109,8 +109,7 @@ export class SimSystem implements System {
     }
     for (const id of nodes) this.#nodes.set(id, new SimNode(program, { id, nodes, addresses, options }, context))
     for (const link of [...peerLinks(nodes), ...clientLinks(nodes)]) {
-      const ofSender = this.#links.get(link.from) ?? new Map<Endpoint, SimLink>()
-      this.#links.set(link.from, ofSender)
+      const ofSender = this.#links.getOrInsertComputed(link.from, () => new Map())
       ofSender.set(link.to, new SimLink(link, scheduler, random.fork(`link ${link.from} ${link.to}`)))
     }
     this.links = links === 'peers' ? peerLinks(nodes) : clientLinks(nodes)

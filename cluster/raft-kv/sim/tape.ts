@@ -51,7 +51,7 @@ export class SimTape implements NodeTape {
   /** Must be called when the response reaches its client. */
   returned(node: NodeId, exchange: SentExchange): void {
     const key = `${node} ${this.#clock.monotonicUs()}`
-    this.#exchanges.set(key, [...(this.#exchanges.get(key) ?? []), exchange])
+    this.#exchanges.getOrInsert(key, []).push(exchange)
   }
 
   exchangeOf({ node, callUs, returnUs }: Parameters<NodeTape['exchangeOf']>[0]): ClientExchange | undefined {
@@ -77,9 +77,7 @@ export class SimTape implements NodeTape {
 
   #inodeOf(file: object | undefined): number {
     if (file === undefined) return 0
-    const inode = this.#inodes.get(file) ?? ++this.#lastInode
-    this.#inodes.set(file, inode)
-    return inode
+    return this.#inodes.getOrInsertComputed(file, () => ++this.#lastInode)
   }
 
   #add(step: DiskStep): void {

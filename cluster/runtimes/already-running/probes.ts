@@ -193,8 +193,7 @@ export class Probes {
 
   #record(of: Omit<Signal, 'sentUs' | 'timesUs'>, sentUs: number): void {
     const name = `${of.kind} ${of.node} ${of.from}`
-    const signal = this.#signals.get(name) ?? { ...of, sentUs: [], timesUs: [] }
-    this.#signals.set(name, signal)
+    const signal = this.#signals.getOrInsert(name, { ...of, sentUs: [], timesUs: [] })
     if (sentUs < (signal.sentUs.at(-1) ?? Number.NEGATIVE_INFINITY) + resolutionUs) return
     signal.sentUs.push(sentUs)
     signal.timesUs.push(this.#options.clock.monotonicUs())

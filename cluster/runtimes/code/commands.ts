@@ -100,9 +100,7 @@ function codeIn(
   return {
     digest(definition: string): string {
       const path = realPathOf(definition)
-      const digest = digests.get(path) ?? digestOf(new Map([...hashes, ...copies]), path)
-      digests.set(path, digest)
-      return digest
+      return digests.getOrInsertComputed(path, () => digestOf(new Map([...hashes, ...copies]), path))
     },
     files: all,
     programs,

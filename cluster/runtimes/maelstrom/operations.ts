@@ -182,8 +182,6 @@ function keyNumbers(): (key: string) => number {
   return (key) => {
     const own = /^k(\d+)$/.exec(key)?.[1]
     if (own !== undefined) return Number(own)
-    const number = others.get(key) ?? 1_000_000_000 + others.size
-    others.set(key, number)
-    return number
+    return others.getOrInsert(key, 1_000_000_000 + others.size)
   }
 }

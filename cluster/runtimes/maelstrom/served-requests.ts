@@ -40,8 +40,7 @@ export class ServedRequests {
     const request = async (body: Body): Promise<Body> => {
       const { type } = body
       if (this.#served.has(type)) return client.request(body)
-      const refusals = this.#refusals.get(type) ?? new Map<NodeId, Body>()
-      this.#refusals.set(type, refusals)
+      const refusals = this.#refusals.getOrInsertComputed(type, () => new Map())
       const reply = await client.request(body)
       if (typeof reply.offset === 'bigint' && reply.offset > 0) this.#largeOffset = reply.offset
       if (reply.type === 'error' && refusingCodes.includes(reply.code)) refusals.set(node, reply)

@@ -53,9 +53,7 @@ function sequential(random: Random): Service {
       has: (key) => find(key) !== undefined,
       get: (key) => find(key)?.value,
       set(key, value) {
-        const all = versions.get(key) ?? []
-        all.push({ value, number: ++newest })
-        versions.set(key, all)
+        versions.getOrInsert(key, []).push({ value, number: ++newest })
       },
     })
     lastSeen.set(node, request.type === 'read' ? seen : newest)

@@ -126,7 +126,7 @@ function silentNotes({ baseline, crashes, events, history, recovery, responses }
     if (type === 'invoke') asked.set(process, node)
     // A node that has redirected a client has done its part.
     if (type === 'ok') explained.add(asked.get(process) ?? node)
-    if (contact) errors.set(node, (errors.get(node) ?? new Map<string, Refusal>()).set(error, { node, error, contact }))
+    if (contact) errors.getOrInsertComputed(node, () => new Map()).set(error, { node, error, contact })
     if (type === 'ok' || isFollowersRefusal(error)) explained.add(node)
     if (contact && !lacksResponse(contact) && died.has(node)) explained.add(node)
     if (isLeaderOnly && !leaders.has(node) && type === 'fail' && !lacksResponse(contact)) explained.add(node)

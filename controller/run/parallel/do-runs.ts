@@ -58,9 +58,10 @@ export class Threads {
 
   /** Rejects with a `RunError` if the simulation crashes, and with `NotSimulated` if it refuses a program. */
   async simulate(at: number, planned: PlannedRun): Promise<FinishedRun> {
-    const worker =
-      this.#workers.get(at) ?? new Worker(new URL('./simulation-thread.ts', import.meta.url), { resourceLimits })
-    this.#workers.set(at, worker)
+    const worker = this.#workers.getOrInsertComputed(
+      at,
+      () => new Worker(new URL('./simulation-thread.ts', import.meta.url), { resourceLimits }),
+    )
     worker.postMessage(planned)
     const [finished] = await once(worker, 'message', { signal: this.#stopped.signal }).catch((cause: unknown) => {
       throw new RunError(planned, cause)

@@ -118,8 +118,7 @@ class Nodes {
     const { system, timeoutMs, written } = this.#laboratory
     const earlier = this.#timeouts.get(`${node} ${request.f}`)
     if (earlier) return { ...earlier, request }
-    const connection = this.#connections.get(node) ?? system.connect(node)
-    this.#connections.set(node, connection)
+    const connection = this.#connections.getOrInsertComputed(node, () => system.connect(node))
     const call = await callOn(connection, { node, request, written }, timeoutMs)
     if (call.reply.type !== 'ok' && call.reply.contact === 'timed-out') this.#timeouts.set(`${node} ${request.f}`, call)
     return call

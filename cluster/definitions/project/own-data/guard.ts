@@ -53,7 +53,7 @@ export function readEnvFile(path: string, env: Variables, guard: Guard): { path:
   const moved = settings.filter((each) => isMovedIntoNode(each, env, guard))
   const overridden = [...inFile.filter((each) => !escapes.includes(each)), ...moved]
   if (overridden.length === 0 || escapes.length > 0) return { path, escapes }
-  const names = overridden.map(({ name }) => name.replaceAll('.', '\\.')).join('|')
+  const names = overridden.map(({ name }) => RegExp.escape(name)).join('|')
   const lines = new RegExp(String.raw`^[ \t]*(export[ \t]+)?(${names})[ \t]*=.*$`, 'gm')
   return { path: scratchFile(basename(path), textOf(path).replace(lines, '')), escapes }
 }

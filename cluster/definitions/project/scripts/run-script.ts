@@ -196,6 +196,6 @@ function withRecorder({ assignments, words: given }: SimpleCommand, { yarn }: Sc
 }
 
 function withPathReplaced(env: Variables, { from, to }: { readonly from: string; readonly to: string }): Variables {
-  const path = new RegExp(`(?<![\\w/])${from.replace(/[^\w/]/g, '\\$&')}(?!\\w)`, 'g')
+  const path = new RegExp(`(?<![\\w/])${RegExp.escape(from)}(?!\\w)`, 'g')
   return Object.fromEntries(Object.entries(env).map(([name, value]) => [name, value?.replace(path, () => to) ?? null]))
 }

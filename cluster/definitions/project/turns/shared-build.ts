@@ -48,7 +48,7 @@ export function hasStamp(build: Build, stamp: string): boolean {
   if (own === undefined || own.hash !== hash) return false
   const differing = [...session, ...own.session].filter((each) => session.includes(each) !== own.session.includes(each))
   if (differing.length === 0) return true
-  const names = new RegExp(`\\b(${differing.map((each) => each.split('=')[0]).join('|')})\\b`)
+  const names = new RegExp(`\\b(${differing.map((each) => RegExp.escape(each.split('=')[0] ?? '')).join('|')})\\b`)
   try {
     return !own.files.some(({ path, size }) => size > 0 && names.test(readFileSync(path, 'latin1')))
   } catch {

@@ -109,9 +109,9 @@ export class SyncLedger {
   }
 
   #rename({ from, to }: { readonly from: string; readonly to: string }): void {
-    const former = this.#formerNames.get(nameOf(to)) ?? new Set()
+    const former = this.#formerNames.getOrInsert(nameOf(to), new Set())
     if (!former.has(nameOf(from))) this.#renames++
-    this.#formerNames.set(nameOf(to), former.add(nameOf(from)))
+    former.add(nameOf(from))
   }
 }
 

@@ -88,9 +88,8 @@ export class Members {
   }
 
   observe({ joinsByItself, node, state, timeUs }: Omit<MemberEvent, 'type' | 'why'>): void {
-    const seat = this.#seats.get(node) ?? { state: 'member', hasJoined: false, hasReappeared: false }
+    const seat = this.#seats.getOrInsert(node, { state: 'member', hasJoined: false, hasReappeared: false })
     const before = seat.state
-    this.#seats.set(node, seat)
     seat.state = state
     seat.hasJoined ||= (before === 'wiped' && state !== 'wiped') || (joinsByItself === true && state === 'removed')
     seat.hasReappeared = state !== 'wiped' && (seat.hasReappeared || before === 'removed')

@@ -31,8 +31,7 @@ export class Election<Source = undefined> {
 
   /** A vote is on disk before it is sent, so not even a restart allows another one. Raft 5.2 and figure 2. */
   voted(voter: string, candidate: string, source: Source): Conflict<Source> | undefined {
-    const first = this.votes.get(voter) ?? { candidate, source }
-    this.votes.set(voter, first)
+    const first = this.votes.getOrInsert(voter, { candidate, source })
     if (first.candidate === candidate) return undefined
     const { term } = this
     const sentence = `${voter} voted for both ${first.candidate} and ${candidate} in term ${term}`

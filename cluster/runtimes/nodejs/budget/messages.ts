@@ -142,8 +142,7 @@ export class MessageBudget {
     if (link.to === 'clients' || bytes.length === 0) return 0
     const { origin, hops, forwards, isRequest } = this.causeOf(sender)
     const cause = { origin, hops: hops + 1, forwards: forwards + Number(isRequest && isOpener), isRequest: isOpener }
-    const unread = this.#unread.get(peer) ?? []
-    this.#unread.set(peer, unread)
+    const unread = this.#unread.getOrInsert(peer, [])
     unread.push({ cause, bytes: bytes.length })
     return this.#count({ sender, link, isOpener, bytes, path: this.#lastPaths.get(sender) }, cause)
   }
@@ -173,8 +172,7 @@ export class MessageBudget {
   }
 
   #countChained(message: Message, { origin, hops, forwards }: Cause, size: number): number {
-    const chain = this.#chains.get(origin) ?? { contents: [], repeats: 0 }
-    this.#chains.set(origin, chain)
+    const chain = this.#chains.getOrInsert(origin, { contents: [], repeats: 0 })
     const content = contentOf(message.bytes)
     chain.repeats = chain.contents.includes(content) ? chain.repeats + 1 : 0
     if (chain.repeats === 0 && chain.contents.push(content) > recentMessages) chain.contents.shift()

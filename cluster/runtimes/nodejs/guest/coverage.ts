@@ -76,8 +76,7 @@ export class FunctionCoverage {
   #add({ url, scriptId, functions }: Inspector.Profiler.ScriptCoverage): void {
     if (isInPackage(url)) return
     const file = pathOfUrl(url)
-    const script: Script = this.#scripts.get(file) ?? { lengths: new Set(), functions: new Map() }
-    this.#scripts.set(file, script)
+    const script: Script = this.#scripts.getOrInsertComputed(file, () => ({ lengths: new Set(), functions: new Map() }))
     for (const { functionName: name, ranges } of functions) {
       const { startOffset: start = 0, endOffset: end = 0, count = 0 } = ranges[0] ?? {}
       const isTopLevel = !this.#known.has(scriptId) && start === 0 && name === ''
@@ -85,9 +84,8 @@ export class FunctionCoverage {
       if (isTopLevel) script.lengths.add(end)
       // V8 makes functions such as `<instance_members_initializer>` by itself.
       if (isTopLevel || name.startsWith('<')) continue
-      const compiled = script.functions.get(`${start} ${end}`) ?? { name, start, end, hasRun: false }
+      const compiled = script.functions.getOrInsert(`${start} ${end}`, { name, start, end, hasRun: false })
       compiled.hasRun ||= count > 0
-      script.functions.set(`${start} ${end}`, compiled)
     }
   }
 

@@ -73,8 +73,7 @@ export class DebuggerStop {
   #breakIn(script: Script, self: Process): void {
     const { scriptId, url } = script
     this.#setWatched(false)
-    const statements = this.#statements.get(url) ?? ownStatements(this.#session, script, self)
-    this.#statements.set(url, statements)
+    const statements = this.#statements.getOrInsertComputed(url, () => ownStatements(this.#session, script, self))
     for (const position of statements) {
       this.#session.post('Debugger.setBreakpoint', { location: { ...position, scriptId } }, (error, result) => {
         if (!error) this.#breakpointIds.push(result.breakpointId)

@@ -10,7 +10,7 @@ const project = process.cwd()
 
 /** A pattern for a path, also as part of a URL. */
 function patternOf(path: string): string {
-  return `(${[path, encodeURI(path)].map((each) => each.replace(/[^\w/]/g, '\\$&')).join('|')})`
+  return `(${[path, encodeURI(path)].map(RegExp.escape).join('|')})`
 }
 
 export const ownCode = new RegExp(

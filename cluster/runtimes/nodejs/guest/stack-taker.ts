@@ -130,7 +130,7 @@ export class StackTaker implements Stacks {
       const write = { ...call, sent: { timeUs, order }, turn, unreadBytes: bytes, messageIds: [] }
       if (!isClient)
         this.#noteCallback({ type: 'message', node: self.machine.id, to: socket.link.to, timeUs }, call.callback)
-      this.#writes.set(socket.peer, this.#writes.get(socket.peer) ?? [])
+      this.#writes.getOrInsert(socket.peer, [])
       this.#writes.get(socket.peer)?.push(write)
       this.#sending = write
       send()

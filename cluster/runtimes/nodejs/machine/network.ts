@@ -203,14 +203,15 @@ export class Network {
   }
 
   #own(machine: Endpoint, port: Address['port']): void {
-    this.#owners.set(port, (this.#owners.get(port) ?? new Set<Endpoint>()).add(machine))
+    this.#owners.getOrInsertComputed(port, () => new Set()).add(machine)
   }
 
   #path(link: Link): Path {
     const name = `${link.from} ${link.to}`
-    const path = this.#paths.get(name) ?? new Path(link, { ...this.options, random: this.options.random.fork(name) })
-    this.#paths.set(name, path)
-    return path
+    return this.#paths.getOrInsertComputed(
+      name,
+      () => new Path(link, { ...this.options, random: this.options.random.fork(name) }),
+    )
   }
 }
 

@@ -21,8 +21,12 @@ export class SharedFiles {
 
   write(node: Endpoint, path: string, how: 'append' | 'overwrite' | 'replace'): void {
     if (node === 'clients') return
-    const use = this.#uses.get(path) ?? { writers: new Set(), author: node, isOnlyAppended: true, hasEffect: false }
-    this.#uses.set(path, use)
+    const use = this.#uses.getOrInsertComputed(path, () => ({
+      writers: new Set(),
+      author: node,
+      isOnlyAppended: true,
+      hasEffect: false,
+    }))
     use.writers.add(node)
     use.author = how === 'replace' || use.author === node ? node : undefined
     use.isOnlyAppended &&= how === 'append'

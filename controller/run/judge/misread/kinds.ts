@@ -138,6 +138,7 @@ function wordsOf(part: Part | undefined): readonly string[] {
 function yamlOf(words: readonly string[], isWhole: boolean): string {
   const [first = ''] = words
   if (isWhole && /^[a-z_]*$/i.test(first)) return /^(null|true|false|)$/i.test(first) ? `'${first}'` : first
+  // Users copy this pattern, and `RegExp.escape` would write the first letter of each word as a code.
   const patterns = words.map((word) => (word === anyNumber ? '[^\\s:=,]*\\d\\S*' : word.replace(/\W/g, '\\$&')))
   const end = /\w$/.test(words.at(-1) ?? '') ? '\\b' : ''
   return `'/^${patterns.join(wordGap.source).replaceAll("'", "''")}${end}/'`

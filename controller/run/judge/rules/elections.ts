@@ -46,8 +46,7 @@ function twoLeaders(events: readonly SystemEvent[]): Suspicion[] {
     const { group, node, term, timeUs } = reign
     highestTerm = Math.max(highestTerm, term)
     const key = JSON.stringify([group, term])
-    const election = elections.get(key) ?? new Election(term)
-    elections.set(key, election)
+    const election = elections.getOrInsertComputed(key, () => new Election(term))
     const broken = election.led(node, undefined)
     if (broken === undefined) continue
     const sentence = `${broken.sentence}${inShard(group)}`
