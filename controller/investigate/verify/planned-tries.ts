@@ -9,6 +9,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { withLabel } from '../../planning/inputs/labels.ts'
 import { seedSource } from '../../planning/inputs/seed-source.ts'
+import type { Try } from '../ledger/try.ts'
 import { withSeed } from '../try-plans.ts'
 import { nearbyPlan } from './nearby/nearby.ts'
 import { layerOf, type Reproducer } from './reproducer.ts'
@@ -42,4 +43,14 @@ export function* plannedTriesOf(reproducer: Reproducer, options: WantedTries): G
   const reproduced = { ...reproducer, layer: layerOf(reproducer) }
   for (let turn = 0; turn < nearby; turn++)
     yield { kind: 'nearby plan', turn, plan: withLabel(nearbyPlan(reproduced, turn, nextSeed()), labelOf(plan)) }
+}
+
+/** The ledger stores this id as the seed of a stored or nearby plan. Its form is part of the stored format. */
+export function idOf({ kind, turn, plan }: PlannedTry): string {
+  return `${kind} ${turn}: ${plan.seed}`
+}
+
+/** Whether a stored try has such an id. Without `turn`, each try of the kind matches. */
+export function isTryOf({ seed }: Pick<Try, 'seed'>, kind: PlannedTry['kind'], turn?: number): boolean {
+  return seed.startsWith(turn === undefined ? `${kind} ` : `${kind} ${turn}:`)
 }

@@ -10,6 +10,7 @@ import { isStall } from '../stalls.ts'
 import { changedFields, hidingFields } from './changes.ts'
 import type { Doubt, Step } from './next.ts'
 import type { Assignments } from './options.ts'
+import { isTryOf } from './planned-tries.ts'
 import type { Reproducer } from './reproducer.ts'
 import type { Made, Progress } from './verifier.ts'
 import type { Verification } from './verify.ts'
@@ -161,7 +162,7 @@ function timeText({ finding, isFromFile, mode, plan }: Reproducer, verification:
 function excludedText(tries: readonly Try[]): string {
   const passed = tries.filter(({ purpose, result }) => purpose === 'test' && result === 'passed')
   const own = passed.filter(({ isExact }) => !isExact).length
-  const nearby = passed.filter(({ seed }) => seed.startsWith('nearby plan')).length
+  const nearby = passed.filter((each) => isTryOf(each, 'nearby plan')).length
   const effects = passed.flatMap(({ effects = [] }) => effects)
   const faults = [...Map.groupBy(effects, (fault) => fault)]
     .sort(([, a], [, b]) => b.length - a.length)

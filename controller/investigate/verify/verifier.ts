@@ -36,7 +36,7 @@ import { hidingFields } from './changes.ts'
 import { judged, judgedElsewhere, knownIssuesIn, tolerating } from './judged.ts'
 import { enough, next, type State, type Step } from './next.ts'
 import { type Assignments, changesOf, currentSystem, runnablePlan } from './options.ts'
-import { type PlannedTry, plannedTriesOf, type WantedTries } from './planned-tries.ts'
+import { idOf, isTryOf, type PlannedTry, plannedTriesOf, type WantedTries } from './planned-tries.ts'
 import { failedCodesOf, needsOf, type Reproducer, runOf } from './reproducer.ts'
 
 export interface VerifierOptions extends Pick<WantedTries, 'nextSeed'> {
@@ -114,8 +114,7 @@ export class Verifier {
     const { codeFingerprint, set } = current
     const counted = countsOf(this.#reproducer, tries, { current, isTolerated: this.#isTolerated })
     const own = made.filter(({ step }) => step === 'stored plan' || step === 'new seeds')
-    const countOf = (kind: PlannedTry['kind']): number =>
-      counted.count.filter(({ seed }) => seed.startsWith(kind)).length
+    const countOf = (kind: PlannedTry['kind']): number => counted.count.filter((each) => isTryOf(each, kind)).length
     // A try that could not have shown the failure is no part of a rate, but it has taken its time.
     const measured = tries.filter(({ isExact, purpose }) => !isExact && purpose !== 'test')
     return {
@@ -240,7 +239,7 @@ export class Verifier {
     const tried: Try = {
       ...(isEdited ? edited : this.#judged(finished, isOwn)),
       ...(step === 'old rate' ? this.#oldVersion(finished) : this.#current),
-      seed: planned?.kind === 'new seed' ? lastSeedOf(plan) : `${planned?.kind} ${planned?.turn}: ${plan.seed}`,
+      seed: planned && planned.kind !== 'new seed' ? idOf({ ...planned, plan }) : lastSeedOf(plan),
       purpose: step === 'old rate' ? 'measure' : this.failure ? 'rate' : 'test',
       ...(!isDrawn && { isExact: true }),
       ...(effects && { effects }),
@@ -278,7 +277,7 @@ export class Verifier {
   }
 
   #hasRun(kind: PlannedTry['kind'], turn: number, count: readonly Try[]): boolean {
-    return count.some(({ seed }) => seed.startsWith(`${kind} ${turn}:`))
+    return count.some((each) => isTryOf(each, kind, turn))
   }
 
   /** The reproducer passes with code that has the bug, so the failed plan takes its place. */
