@@ -52,9 +52,11 @@ test('a failure names its disk event, and says that its plan passes without the 
   expect(clues).toContainEqual({ text: 'The same plan passes without its disk faults (disk:sync).' })
   expect(clues.slice(1, 3).map(({ text }) => text)).toEqual([
     expect.stringMatching(/^Struck call in writeRecords .* the sync of log-\d+ on n\d failed with EIO\.$/),
-    expect.stringMatching(/^That error was caught in writeRecords .*\. Next, at .* n\d accepted an append of n\d\.$/),
+    expect.stringMatching(
+      /^That error was caught in writeRecords .*\. In its next acknowledgement, at .* n\d accepted an append of n\d\.$/,
+    ),
   ])
-  expect(faults).toContainEqual(expect.stringContaining('gets EIO from the sync'))
+  expect(faults).toContainEqual(expect.stringMatching(/disk: .* sync.* fails/))
   expect(
     trailLines(trail)
       .filter((line) => /EIO|loses power, and/.test(line))

@@ -84,7 +84,7 @@ describe('a store that runs wild', () => {
         ).toBe(true)
       }
       expect(summaryText(outcome)).toMatch(new RegExp(cause))
-      expect(summaryText(outcome)).toContain('No fault was active')
+      expect(summaryText(outcome)).toContain('was stopped, no fault was active')
     })
   }
 
@@ -95,7 +95,7 @@ describe('a store that runs wild', () => {
     expect(outcome.outcome).toBe('illegal')
     expect(outcomeJson(outcome).problems.at(-1)).toMatchObject({
       outcome: 'runaway',
-      cause: expect.stringContaining('Active faults: pause (n3)'),
+      cause: expect.stringContaining('faults were active: pause (n3)'),
     })
   })
 
@@ -111,7 +111,7 @@ describe('a store that runs wild', () => {
     const options = { system: join(copy({ code }), 'store.yaml'), faults: ['partition:n2'], faultLengthMs: 6000 }
     const { outcome } = await runSimulated(planFor(options))
     expect(summaryText(outcome)).toMatch(
-      /^n1 kept sending requests for new connections to n2.*Active faults: partition/,
+      /^n1 kept sending requests for new connections to n2.*faults were active: partition/,
     )
   })
 

@@ -65,10 +65,10 @@ export function gapsIn({ trail = [] }: Clues, { run }: Witnessed): string[] {
   )
 }
 
-/** Returns the lines of the list of faults that the evidence or the events refute. */
+/** Returns the lines of the list of faults that the evidence refutes. */
 export function falseFaultsIn({ faults: list }: Clues, { run }: Witnessed): string[] {
   if (list === undefined) return []
-  const { faults, hits, toUs, total } = list
+  const { faults, toUs, total } = list
   const begun = run.evidence.filter(({ beganUs = Infinity }) => beganUs <= toUs)
   const isListed = (fault: ListedFault, { beganUs, endedUs = Infinity, planned, resolved }: FaultEvidence): boolean =>
     fault.name === planned.fault &&
@@ -77,7 +77,6 @@ export function falseFaultsIn({ faults: list }: Clues, { run }: Witnessed): stri
     (fault.toUs === undefined ? endedUs > toUs : fault.toUs === endedUs)
   return [
     ...faults.filter((fault) => !begun.some((each) => isListed(fault, each))),
-    ...hits.filter((hit) => hit.timeUs > toUs || !run.events.some((event) => isDeepStrictEqual(event, hit))),
     ...(total < faults.length || total > begun.length ? [{ total }] : []),
   ].map((each) => JSON.stringify(each))
 }

@@ -97,7 +97,7 @@ test('the faults and the lives of a failed sync are true and complete, and the l
 }, async () => {
   const seen = await witnessed(inWorld(stored('calibration/pipelined/plans/failed-sync-repeated.json')[0]!, 0))
   const clues = cluesOf(seen)[0]!
-  expect(clues.faults?.hits).not.toEqual([])
+  expect(clues.trail?.flatMap(({ rows }) => rows.map(({ type }) => type))).toContain('disk-hit')
   expect(falseLivesOf(seen)).toEqual([])
   expect(viewsOf(seen).flatMap(({ view, sought }) => falsehoodsIn(view, sought, seen))).toEqual([])
   const trail = clues.trail!.map((view) => ({ ...view, rows: view.rows.filter(({ type }) => type !== 'event') }))

@@ -90,7 +90,10 @@ const words = String.raw`(?:(?!\bn\d\b|\d\.\d{3})[^,.:])*`
 
 const claims: readonly Claim[] = [
   [node, ([name], { run }) => run.events.some((each) => 'node' in each && each.node === name)],
-  [String.raw`\b(?:[Aa]t|[Ff]rom|to|by|[Aa]fter|since) ${time}`, (parts, seen) => momentsAt(parts, seen).length > 0],
+  [
+    String.raw`\b(?:[Aa]t|[Ff]rom|to|Between|(?<=\d s )and|by|[Aa]fter|since) ${time}`,
+    (parts, seen) => momentsAt(parts, seen).length > 0,
+  ],
   [
     `${node}${words} at ${time}`,
     ([name, ...parts], seen) => momentsAt(parts, seen).some((each) => each.nodes.includes(name)),
@@ -125,7 +128,7 @@ const claims: readonly Claim[] = [
       namesIn(names).every((name) => messages.findLast(({ from }) => from === name)?.raft?.kind !== 'vote'),
   ],
   [
-    `From ${time} to ${time}, ${nodes} sent (?:each other|${nodes}) ${number} (vote request|pre-vote request|append|snapshot)`,
+    `Between ${time} and ${time}, ${nodes} sent (?:each other|${nodes}) ${number} (vote request|pre-vote request|append|snapshot)`,
     ([from, , to, , senders = '', receivers = senders, count, kind], { messages }) => {
       const between = messages.filter(
         (each) =>
@@ -173,7 +176,6 @@ const claims: readonly Claim[] = [
           namesIn(target).every((name) => JSON.stringify(resolved).includes(name)),
       ),
   ],
-  [`^${seconds} +${node} `, ([at, name], seen) => eventsAt(name, at, seen).some(({ type }) => type === 'disk-hit')],
   [
     String.raw`at ${seconds} s, the \w+ of (.+) on ${node} (?:threw|failed with) (E[A-Z]+)`,
     ([at, file, name, code], seen) =>
@@ -191,7 +193,7 @@ const claims: readonly Claim[] = [
   ],
   [`${node} (?:exited|crashed) at ${seconds}`, ([name, at], seen) => hasExited(name, at, seen)],
   [
-    `Next, at ${seconds} s, ${node} (accepted an append of|accepted a snapshot of|granted its vote to) ${node}`,
+    `In its next acknowledgement, at ${seconds} s, ${node} (accepted an append of|accepted a snapshot of|granted its vote to) ${node}`,
     ([at, name, what = '', peer], { messages }) =>
       messages.some(
         ({ from, raft, sent, to }) =>
@@ -203,7 +205,7 @@ const claims: readonly Claim[] = [
       ),
   ],
   [
-    String.raw`Next, at ${seconds} s, ${node} acknowledged \S.* on (\S+) to a client`,
+    String.raw`In its next acknowledgement, at ${seconds} s, ${node} acknowledged \S.* on (\S+) to a client`,
     ([at, name, key], { run }) =>
       run.history.some(
         (each) =>

@@ -80,7 +80,7 @@ test('an anomaly is printed before its run ends, and the printed plan repeats th
   expect([exitCode, types]).toEqual([1, ['anomaly']])
   // A slow machine prints its progress in between.
   expect(out).toMatch(
-    /^seed \S+ failed at \S+ s \(not yet repeated\): .*-7.*\n(0 runs, 1 failed.*\n)*seed \S+ +illegal/m,
+    /^seed \S+ failed by \S+ s \(not yet repeated\): .*-7.*\n(0 runs, 1 failed.*\n)*seed \S+ +illegal/m,
   )
   expect(out).not.toContain('not stored')
   expect(out).toMatch(/^ +[\d.]+ +n1 responds.* \[.*store.cjs:\d+\]$/m)

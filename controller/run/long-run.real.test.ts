@@ -17,7 +17,7 @@ test('a run whose history reaches its limit stops early, reads all keys, and is 
   const { outcome, dir, text } = await runReal(plan, { root, limits, signal: new AbortController().signal })
   expect(outcome).toMatchObject({ outcome: 'valid', recovery: { servedMs: expect.any(Number) } })
   expect(text).toMatch(
-    /note: the clients stopped at .+, after \d+ % of their planned work, because the history had reached its limit of/,
+    /note: the main phase ended at .+, after \d+ % of its planned time, because the history had reached its limit of/,
   )
   const { history, operations } = readRun(dir)
   expect(operations).toHaveLength(outcome.counts.ok + outcome.counts.fail + outcome.counts.info)

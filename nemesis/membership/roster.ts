@@ -290,7 +290,7 @@ export class Roster {
       if (any !== undefined) this.wipe(node)
     } else if (seat.state === 'removed' && seat.isGone) {
       seat.isGone = false
-      this.#mark(node, 'member', `${receiver} listed it again`)
+      this.#mark(node, 'member', `${receiver} listed it after its removal`)
     } else if (seat.state === 'removed') {
       // Either the list lags, or the removal has not happened. No refusal of a later request removes that doubt.
       this.#request(node, 'leaving', `${receiver} listed it after its removal`)

@@ -34,6 +34,9 @@ export function count(value: number): string {
   return String(value).replace(/\B(?=(\d{3})+$)/g, ',')
 }
 
+/** `n1, n2 and n3`. */
+export const list = new Intl.ListFormat('en-GB')
+
 /** How often each name occurs, in the order of the names. */
 export function countBy(names: readonly string[]): Record<string, number> {
   return Object.fromEntries([...Map.groupBy(names.toSorted(), String)].map(([name, { length }]) => [name, length]))

@@ -2,7 +2,7 @@
 
 import type { QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { Range } from '../../cluster/messages/record/flows.ts'
-import { count, moment, plural, shortened, timestamp } from '../format/figures.ts'
+import { count, list, moment, plural, shortened, timestamp } from '../format/figures.ts'
 import type {
   Clues,
   Handling,
@@ -15,8 +15,6 @@ import type {
   Votes,
 } from '../store/clues.ts'
 import { headlinePlaces } from './places.ts'
-
-const list = new Intl.ListFormat('en-GB')
 
 export function standstillSentence(standstill: Standstill): string {
   if (standstill.type === 'loop') return loopSentence(standstill)
@@ -83,14 +81,14 @@ function quotedText({ timeUs, node, to, text }: QuotedLine): string {
 
 const requestNames: Readonly<Record<string, string>> = { vote: 'vote request', 'pre-vote': 'pre-vote request' }
 
-/** `From 12.000 s to 42.000 s, n1 sent n3 141 snapshots up to entry 107, and n3 kept refusing them` */
+/** `Between 12.000 s and 42.000 s, n1 sent n3 141 snapshots up to entry 107, and n3 kept refusing them`. The loop may be older. */
 function loopSentence(loop: Loop): string {
   const { senders, receivers, name, isRaft, index } = loop
   const isMutual = senders.length > 1 && String(senders) === String(receivers)
   const what = plural(loop.count, isRaft ? (requestNames[name] ?? name) : `\`${name}\` message`)
   const position = index ? ` ${name === 'snapshot' ? 'up to' : 'after'} ${entriesText(index)}` : ''
   const sent = `${list.format(senders)} sent ${isMutual ? 'each other' : list.format(receivers)} ${what}${position}`
-  return `From ${moment(loop.fromUs)} to ${moment(loop.toUs)}, ${sent}, ${resultText(loop, isMutual)}`
+  return `Between ${moment(loop.fromUs)} and ${moment(loop.toUs)}, ${sent}, ${resultText(loop, isMutual)}`
 }
 
 function resultText(loop: Loop, isMutual: boolean): string {
@@ -114,7 +112,7 @@ function resultText(loop: Loop, isMutual: boolean): string {
   return passive ? `${result}, while ${list.format(passive)} asked for no votes` : result
 }
 
-/** `From 12.000 s to 42.000 s, n1 sent n3 141 appends of 104,211 bytes, and n3 refused them with the status 413` */
+/** `Between 12.000 s and 42.000 s, n1 sent n3 141 appends of 104,211 bytes, and n3 refused them with the status 413` */
 function oversizeSentence(oversize: Oversize): string {
   const { bytes, isCutShort, kind, path, receivers, senders, status } = oversize
   const what = plural(oversize.count, kind ? (requestNames[kind] ?? kind) : path ? `\`${path}\` request` : 'request')
@@ -123,7 +121,7 @@ function oversizeSentence(oversize: Oversize): string {
   const result = status
     ? `${to} refused them with the ${status.protocol === 'grpc' ? 'gRPC ' : ''}status ${status.code}${statusNames[status.code] ?? ''}`
     : 'each time the connection was closed without a response'
-  return `From ${moment(oversize.fromUs)} to ${moment(oversize.toUs)}, ${list.format(senders)} sent ${to} ${what} of ${size} bytes, and ${result}`
+  return `Between ${moment(oversize.fromUs)} and ${moment(oversize.toUs)}, ${list.format(senders)} sent ${to} ${what} of ${size} bytes, and ${result}`
 }
 
 const statusNames: Readonly<Record<number, string>> = { 8: ' (RESOURCE_EXHAUSTED)', 413: ' (Content Too Large)' }

@@ -11,10 +11,8 @@ export function testLines(test: ExposingTest | undefined): string[] {
   const { earlierTests } = test
   const aim = aimOf(test)
   const named = `Test ${testTitle(test)}${aim && `: ${aim}`}.`
-  if (earlierTests === undefined) return [named]
-  return [
-    `${named} It followed ${plural(earlierTests, 'other test')} on the same cluster, which may have done the damage.`,
-  ]
+  const others = earlierTests && plural(earlierTests, 'other test')
+  return [others ? `${named} It followed ${others} on the same cluster, which may have done the damage.` : named]
 }
 
 /** Empty for a fault that the user has written, and for the steps of a handwritten plan. */

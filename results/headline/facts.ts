@@ -1,7 +1,7 @@
 /** Writes the sentences for the certain facts about the origin of a failure. A role may have changed before it was observed. */
 
 import type { Recovery } from '../../nemesis/plan/plan.ts'
-import { duration, moment } from '../format/figures.ts'
+import { duration, list, moment } from '../format/figures.ts'
 import { isMembershipRule } from '../store/failure.ts'
 import { type Cut, type Fact, type Loss, type Response, requestViewOf } from '../store/origin.ts'
 import type { Explanation } from '../store/outcome.ts'
@@ -82,9 +82,7 @@ export function sentencesOf(fact: Fact, trail?: Trail): string[] {
       return [`No operation succeeded after ${moment(lastOkUs)}, for the last ${duration(endUs - lastOkUs)} of the run`]
     }
     case 'stalled-since':
-      return [
-        `The writes had already stopped at ${moment(fact.lastOkUs)}, before faultline took nodes away to check that`,
-      ]
+      return [`The last write before this stall succeeded at ${moment(fact.lastOkUs)}`]
     case 'halted': {
       const errors = fact.errors.map(({ node, timeUs }) => `${node} at ${moment(timeUs)}`)
       const nodes = list.format(fact.errors.map(({ node }) => node))
@@ -100,8 +98,6 @@ export function sentencesOf(fact: Fact, trail?: Trail): string[] {
       return fact satisfies never
   }
 }
-
-const list = new Intl.ListFormat('en-GB')
 
 /** Passing a read on takes a message in each direction. */
 function followerSentences({ response, leader }: Extract<Fact, { type: 'follower' }>, trail?: Trail): string[] {

@@ -50,7 +50,8 @@ function placeOf(source: Source): Place {
 
 function placesOfStrike(strike: Strike): Place[] {
   const { node, stack, timeUs } = strike
-  const start = `Struck call${stack ? ` in ${stackText(stack.slice(0, framesAtMost))}` : ''}: at ${moment(timeUs)},`
+  const when = `${'isSeenLate' in strike ? 'by' : 'at'} ${moment(timeUs)}`
+  const start = `Struck call${stack ? ` in ${stackText(stack.slice(0, framesAtMost))}` : ''}: ${when},`
   if (strike.type === 'death') {
     const text = `${start} ${node} ${strike.isPowerCut ? 'lost power' : 'was killed'} ${strike.crashPoint}.`
     return [{ role: 'struck-call', text, stack }]
@@ -82,7 +83,7 @@ function resultText({ askedBytes, effect, isThrown, keptBytes, rest }: FailedCal
 }
 
 function nextText(next: Acknowledgement, node: string): string {
-  const start = `Next, at ${moment(next.timeUs)}, ${node}`
+  const start = `In its next acknowledgement, at ${moment(next.timeUs)}, ${node}`
   if (next.type === 'operation')
     return `${start} acknowledged \`${next.request}\`${next.key === undefined ? '' : ` on ${next.key}`} to a client.`
   const what = { append: 'accepted an append of', snapshot: 'accepted a snapshot of', vote: 'granted its vote to' }

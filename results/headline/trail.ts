@@ -41,7 +41,7 @@ export function shownTrail(trail: Trail): ShownView[] {
     heading: headingOf(view),
     table: view.type === 'value' ? tableOf(view) : [],
     rows: view.rows.map((row) => ({
-      time: time(row.timeUs),
+      time: `${view.isSeenLate && isObserved(row) ? 'by ' : ''}${time(row.timeUs)}`,
       text: `${row.node} ${rowText(row)}`,
       source: sourceOf(row),
       ...('messageId' in row && { messageId: row.messageId }),
@@ -61,18 +61,19 @@ export function trailLines(trail: Trail): string[] {
   })
 }
 
-/** A heading, and one line for each fault and for the first hit of a disk fault. */
+/** The tester passes each message on itself, but only hears of these. */
+function isObserved(row: Row): boolean {
+  return row.type === 'disk-hit' || row.type === 'log' || (row.type === 'event' && row.event.type === 'node-dead')
+}
+
+/** A heading, and one line for each fault. */
 export function faultLines(list: FaultList | undefined): string[] {
   if (list === undefined) return []
-  const { faults, hits, total, toUs } = list
-  const lines = [
-    ...faults.map(({ effect, fromUs, name, target, toUs: endUs, unconfirmed }) => ({
-      fromUs,
-      when: `${time(fromUs)} ${endUs === undefined ? 'on' : `to ${time(endUs)}`}`,
-      text: [`${name}: ${target}`, effect, unconfirmed && `unconfirmed: ${unconfirmed}`].filter(Boolean).join('; '),
-    })),
-    ...hits.map((hit) => ({ fromUs: hit.timeUs, when: time(hit.timeUs), text: `${hit.node} ${hitText(hit)}` })),
-  ].sort((a, b) => a.fromUs - b.fromUs)
+  const { faults, total, toUs } = list
+  const lines = faults.map(({ effect, fromUs, name, target, toUs: endUs, unconfirmed }) => ({
+    when: `${time(fromUs)} ${endUs === undefined ? 'on' : `to ${time(endUs)}`}`,
+    text: [`${name}: ${target}`, effect, unconfirmed && `unconfirmed: ${unconfirmed}`].filter(Boolean).join('; '),
+  }))
   const width = Math.max(...lines.map(({ when }) => when.length))
   const part = faults.length < total ? ` (${faults.length} of ${count(total)}; the report has all)` : ''
   return [`Faults until ${time(toUs)}${part}:`, ...lines.map(({ text, when }) => `  ${when.padEnd(width)}  ${text}`)]
@@ -105,7 +106,7 @@ function headingOf(view: View): string {
     case 'lives':
       return 'What faults did to the nodes:'
     case 'between':
-      return `Between these rows, ${view.interludes.map(interludeText).join('; ')}.`
+      return `Between these rows, ${view.interludes.map((each) => interludeText(each, view)).join('; ')}.`
     case 'stall':
       return `The last work of the nodes until ${time(view.toUs)}:`
     default:
@@ -115,13 +116,14 @@ function headingOf(view: View): string {
   }
 }
 
-function interludeText({ count: times, node, path = 'files', timesUs, type }: Interlude): string {
+function interludeText({ count: times, node, path = 'files', timesUs, type }: Interlude, { isSeenLate }: View): string {
+  const at = isSeenLate ? 'by' : 'at'
   const what = {
-    death: 'died at',
+    death: `died ${at}`,
     restart: 'restarted at',
     pause: 'was paused or resumed at',
     clock: 'had its clock changed at',
-    hit: 'had a disk fault at',
+    hit: `had a disk fault ${at}`,
     member: 'was removed, wiped or added at',
     truncation: `truncated ${path} at`,
     leader: 'had become leader by',
@@ -171,10 +173,10 @@ const columns = [
   ['files', 'still in'],
 ] as const
 
-function tableOf({ copies, leader, write }: ValueSubject): TrailPart[][] {
+function tableOf({ copies, isSeenLate, leader, write }: View & ValueSubject): TrailPart[][] {
   const shown = columns.filter(([field]) => copies.some((copy) => copy[field] !== undefined))
   return [
-    [{ text: '' }, ...shown.map(([, text]) => ({ text }))],
+    [{ text: '' }, ...shown.map(([field, text]) => ({ text: field === 'died' && isSeenLate ? `${text} by` : text }))],
     ...copies.map((copy) => [
       { text: copy.node === leader ? `${copy.node} (leader)` : copy.node },
       ...shown.map(([field]) =>

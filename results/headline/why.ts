@@ -22,6 +22,7 @@ export function explain({
   const { clues } = origin
   const { handling, standstill, trail, votes } = clues ?? {}
   const facts = origin.facts.filter((fact) => concernsFailure(fact, origin, anomaly))
+  const isDirect = (fact: Fact): boolean => isAtWrongNode(fact) || directFacts.includes(fact.type)
   const direct = [
     facts.filter(({ type }) => type === 'halted').flatMap((fact) => sentencesOf(fact)),
     standstill ? standstillSentence(standstill) : [],
@@ -41,10 +42,6 @@ export function explain({
     traits: traitsOf(origin),
     ...(explained && { explained }),
   }
-}
-
-function isDirect(fact: Fact): boolean {
-  return isAtWrongNode(fact) || directFacts.includes(fact.type)
 }
 
 const directFacts: readonly Fact['type'][] = ['two-leaders', 'deposed', 'other-key', 'isolation-level', 'stalled-since']

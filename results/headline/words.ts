@@ -78,8 +78,8 @@ function crashWords({ activeFaults = [], count: all, death, name, nodes, outcome
   const [named, withName] = [`${outcomeTitles[outcome]}: ${nodes.join(', ')}`, ` with ${shortenedAtWord(name, 80)}`]
   if (outcome === 'runaway') {
     const faults = new Set(activeFaults.map(({ fault, target }) => (target ? `${fault} (${target})` : fault)))
-    const active = faults.size === 0 ? 'No fault was active' : `Active faults: ${[...faults].join('; ')}`
-    return { title: named + withName, cause: `${node} ${what} ${active}`, ...log }
+    const active = faults.size === 0 ? 'no fault was active' : `these faults were active: ${[...faults].join('; ')}`
+    return { title: named + withName, cause: `${node} ${what} When ${node} was stopped, ${active}`, ...log }
   }
   const isRepeated = all > nodes.length
   return {
@@ -120,9 +120,9 @@ export function noElectionTitle(limitMs: number): string {
   return `No election succeeded in ${limitMs / 1000} s`
 }
 
-/** The end of the time for the recovery. */
+/** The end of the time for the recovery. That wait may begin long after the last fault. */
 export function waitText(boundMs: number, hadFault: boolean): string {
-  return `${boundMs / 1000} s after ${hadFault ? 'the last fault' : 'the main phase, in which no fault began'}`
+  return `after ${hadFault ? 'the last fault' : 'a main phase without faults'} and a wait of ${boundMs / 1000} s`
 }
 
 export function hungText({ forMs, nodes, refusals }: HungNodes): string {

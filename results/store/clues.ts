@@ -161,6 +161,8 @@ export interface FailedCall extends DiskHit, Omit<StruckCall, 'order'> {
   readonly next?: Acknowledgement
   /** When that process exited by itself, if it had acknowledged nothing. */
   readonly exitUs?: number
+  /** `timeUs` is when the tester learned of the call. */
+  readonly isSeenLate?: true
 }
 
 /** A successful response to a client's write, at the client's time, or an accepting reply to a peer. */

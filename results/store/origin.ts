@@ -72,7 +72,7 @@ export type Fact =
   | { readonly type: 'only-fault'; readonly fault: string; readonly effect?: string }
   /** No operation succeeded from `lastOkUs` to the end of the run. It is absent if none ever succeeded. */
   | { readonly type: 'outage'; readonly lastOkUs?: number; readonly endUs: number }
-  /** The writes had stopped at this time, well before the liveness check that proved the stall. */
+  /** The last write succeeded well before the liveness check that proved the stall. Earlier faults may explain that. */
   | { readonly type: 'stalled-since'; readonly lastOkUs: number }
   /** Each node got this error of its disk, kept running, and served no later request. */
   | { readonly type: 'halted'; readonly errors: readonly { readonly node: string; readonly timeUs: number }[] }

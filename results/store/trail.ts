@@ -12,8 +12,8 @@ export type Trail = readonly View[]
 /** For the headings, the tables and the rows that the views choose. The lives of the nodes add further rows. */
 export const trailLinesAtMost = 20
 
-/** The rows are in order of time. */
-export type View = Subject & { readonly rows: readonly Row[] }
+/** The rows are in order of time. `isSeenLate`: a disk hit, a line of a log or a death may be earlier than its time. */
+export type View = Subject & { readonly rows: readonly Row[]; readonly isSeenLate?: true }
 
 export type Subject =
   | ValueSubject
@@ -35,8 +35,6 @@ export interface FaultList {
   /** In order of time. They may be fewer than `total`. */
   readonly faults: readonly ListedFault[]
   readonly total: number
-  /** The first hit of each of the last disk faults. */
-  readonly hits: readonly Extract<SystemEvent, { type: 'disk-hit' }>[]
 }
 
 /** `target`, `effect` and `unconfirmed` are in the words of the fault. `toUs` is absent if it outlasted the failure. */

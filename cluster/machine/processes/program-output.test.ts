@@ -17,7 +17,8 @@ test.each([
 })
 
 test.each([
-  ['a zero byte and a colour', 'bad \0\x1b[31m', 'bad \ufffd\ufffd[31m'],
+  ['a zero byte and a colour', 'bad \0\x1b[31m', 'bad ␀␛[31m'],
+  ['a control above ASCII', 'bad \x9b', 'bad ⟨U+009B⟩'],
   ['half an emoji at the limit', `${'x'.repeat(9)}😀`, `${'x'.repeat(9)}\ufffd…`],
 ])('%s becomes readable', (_title, text, expected) => {
   expect(readable(text, 10)).toBe(expected)

@@ -27,5 +27,11 @@ export function readable(text: string, maxLength = 1000): string {
   const whole = masked(text)
   const shown = whole.length > maxLength ? `${whole.slice(0, maxLength)}…` : whole
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are the characters to replace
-  return shown.replace(/[\0-\x08\x0b-\x1f\x7f-\x9f]/g, '\ufffd').toWellFormed()
+  return shown.replace(/[\0-\x08\x0b-\x1f\x7f-\x9f]/g, symbolOf).toWellFormed()
+}
+
+/** `␀` for a zero byte. The replacement character would suggest bytes that are not UTF-8. */
+function symbolOf(control: string): string {
+  const code = control.charCodeAt(0)
+  return code < 0x20 ? String.fromCodePoint(0x2400 + code) : `⟨U+00${code.toString(16).toUpperCase()}⟩`
 }

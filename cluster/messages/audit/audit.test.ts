@@ -513,6 +513,14 @@ test.each<[string, (s: Script) => void]>([
   expect(s.audit.result()).toMatchObject({ broken: [], readings: [{ name }] })
 })
 
+test('a hint gives the figures at which it was noticed as lower bounds', () => {
+  const s = new Script().begin()
+  for (let term = 2; term < 40; term++, s.nowUs += 1_000_000) s.answer(s.ask('n3', 'n2', term, '12/1'), false)
+  expect(s.audit.result().readings).toMatchObject([
+    { sentence: expect.stringContaining('in at least 8 terms and heard of no leader for at least 5 s') },
+  ])
+})
+
 test.each([
   [503, ['http-error']],
   [413, ['request-too-large']],

@@ -71,7 +71,7 @@ interface Committing {
 }
 
 export class Hints {
-  /** The first of each kind. */
+  /** The first of each kind. Its pattern may go on, so its figures are lower bounds. */
   readonly #hints = new Map<HintName, Hint>()
   readonly #backtracking = new Backtracking<RaftMessage>()
   /** By follower: the previous index that it refused last. */
@@ -135,7 +135,7 @@ export class Hints {
     passive.term = reply.fields.term
     if (passive.terms < passivity.terms || sentUs - passive.first.wire.sentUs < passivity.us) return
     const sentence = () =>
-      `${from} refused its vote in ${passive.terms} terms and heard of no leader for ${passivity.us / 1e6} s, but started no election`
+      `${from} refused its vote in at least ${passive.terms} terms and heard of no leader for at least ${passivity.us / 1e6} s, but started no election in that time`
     this.add('never-campaigns', sentence, [passive.first, reply])
   }
 
@@ -155,7 +155,7 @@ export class Hints {
     const { first } = this.#lagging
     if (++this.#lagging.messages < lag.messages || append.wire.sentUs - first.wire.sentUs < lag.us) return
     const sentence = () =>
-      `${append.wire.from} sent the commit index ${append.fields.commit} when a majority had acknowledged entry ${committable}, and had been behind for ${lag.us / 1e6} s`
+      `${append.wire.from} sent the commit index ${append.fields.commit} when a majority had acknowledged entry ${committable}, and had been behind for at least ${lag.us / 1e6} s`
     this.add('commit-lags', sentence, [first, append])
   }
 

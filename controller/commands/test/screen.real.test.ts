@@ -34,7 +34,7 @@ async function failureOf({ cwd, faultline }: ReturnType<typeof exampleWith>, fla
     expect(text).toContain(line)
     expect(page).toContain(html`${line}`.markup)
   }
-  expect(text.split('\n').length).toBeLessThanOrEqual(60)
+  expect(text.split('\n').length).toBeLessThanOrEqual(40)
   return failure!
 }
 

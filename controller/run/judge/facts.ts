@@ -72,7 +72,7 @@ export function factsOf(plan: Plan, workload: Workload, result: SessionResult, c
   const guarantee = guaranteeOf(workload, plan.workload.options, { faults: faultsOf(plan).map(({ fault }) => fault) })
   const recorded = matchedOperations(history)
   const changes = recorded.filter(({ invocation }) => !workload.operations[invocation.f]?.readOnly)
-  const outside = observedOf(plan, workload, { result, recorded, audited })
+  const outside = { ...observedOf(plan, workload, { result, recorded, audited }), isSeenLate: lagMs !== undefined }
   const checked = decide(guarantee, { events: history, recorded, isInterrupted, responses }, limits)
   const isUsersDefinition = kind?.written !== undefined && !Object.hasOwn(systems, plan.system.name)
   const misread =

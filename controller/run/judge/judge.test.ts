@@ -100,7 +100,7 @@ test.each([
 
 test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditions>?]>([
   ['a stale read', 'illegal', 'k0', { history: stale() }],
-  ['no node served', 'stuck', '15 s after the last fault, no node answered', { recovery: notServed }],
+  ['no node served', 'stuck', 'after the last fault and a wait of 15 s, no node answered', { recovery: notServed }],
   [
     'a node that has not caught up',
     'stuck',
@@ -238,12 +238,36 @@ describe('a node that never came back is not valid', () => {
   const started = [{ timeUs: 1, node: 'n2', type: 'node-started' }] as const
   const flipped = [{ timeUs: 1, node: 'n2', type: 'disk-broken', how: 'flip' }] as const
   test.each<[string, boolean, Recovery, SessionResult['events'], string]>([
-    ['the tester restarted it', false, back, started, 'stuck: 15 s after the last fault, n2 had not come back'],
-    ['the tester damaged its files', false, back, flipped, 'vacuous: 15 s after the last fault, n2 had not come back'],
+    [
+      'the tester restarted it',
+      false,
+      back,
+      started,
+      'stuck: after the last fault and a wait of 15 s, n2 had not come back',
+    ],
+    [
+      'the tester damaged its files',
+      false,
+      back,
+      flipped,
+      'vacuous: after the last fault and a wait of 15 s, n2 had not come back',
+    ],
     ['`restart` started nothing', true, back, started, 'harness: n2 accepted no connection after the restart'],
     ['it was needed for a majority', true, notServed, started, 'harness: n2 accepted no connection'],
-    ['it stays frozen', true, back, [], 'harness: 15 s after the last fault, n2 had not come back. Do the commands'],
-    ['all nodes run, and none serves', true, notServed, [], 'stuck: 15 s after the last fault, no node answered'],
+    [
+      'it stays frozen',
+      true,
+      back,
+      [],
+      'harness: after the last fault and a wait of 15 s, n2 had not come back. Do the commands',
+    ],
+    [
+      'all nodes run, and none serves',
+      true,
+      notServed,
+      [],
+      'stuck: after the last fault and a wait of 15 s, no node answered',
+    ],
   ])('%s', (_title, isByCommand, recovery, events, expected) => {
     const absent = { nodes: ['n2'], isByCommand }
     const { outcome, cause } = outcomeJson(
@@ -259,7 +283,7 @@ test.each([
 ])('a run without faults and with %s names no last fault', (_title, recovery) => {
   for (const evidence of [[], [{ planned: effective.planned }]])
     expect(summaryText(judge(plan, workloads.register, left({ evidence, recovery })))).toContain(
-      '15 s after the main phase',
+      'after a main phase without faults and a wait of 15 s',
     )
 })
 

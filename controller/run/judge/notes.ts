@@ -32,7 +32,7 @@ export function segmentNotes({ world }: Plan, failures: readonly Failure[]): str
   const how = [...(world?.splitsSegments ? ['split'] : []), ...(world?.mergesSegments ? ['merged'] : [])]
   if (how.length === 0) return []
   return [
-    `the simulated network ${how.join(' and ')} TCP segments between the nodes, so a \`data\` event need not be one whole message`,
+    `the simulated network ${how.join(' and ')} TCP segments between the nodes, so one read from a socket need not be one whole message`,
   ]
 }
 
@@ -165,7 +165,7 @@ export function shortenedNotes(
   if (shortened === undefined) return []
   // The plan's clock stands still during liveness checks, and all other times of a report are on the history's clock.
   const percent = Math.floor(planTimeUs(shortened.timeUs, livenessResults) / (10 * durationMs))
-  const when = `at ${moment(shortened.timeUs)}${scenarios?.endsMain ? '' : `, after ${percent} % of their planned work`}`
+  const when = `at ${moment(shortened.timeUs)}${scenarios?.endsMain ? '' : `, after ${percent} % of its planned time`}`
   const advice = shortened.isPlanned ? '' : '. To test for longer, use a campaign of several runs'
-  return [`the clients stopped ${when}, because ${shortened.reason}${advice}`]
+  return [`the main phase ended ${when}, because ${shortened.reason}${advice}`]
 }

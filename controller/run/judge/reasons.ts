@@ -258,7 +258,8 @@ export function vacuousReasons(
   }
   const { served, seconds } = servedUnderFaults(evidence, result)
   if (seconds >= fewestFaultSeconds && served < seconds * fewServedShare) {
-    const text = `from the first to the last fault, the system served requests in only ${served} of ${seconds} seconds`
+    const others = result.livenessResults?.length ? ' outside of liveness checks' : ''
+    const text = `from the first to the last fault, the system served requests in only ${served} of ${seconds} seconds${others}`
     return [reasonFor('vacuous', text, 'the system was down')]
   }
   if (evidence.length === 0 && plan.scenarios?.list.some(({ steps }) => steps.some(({ step }) => step === 'begin'))) {

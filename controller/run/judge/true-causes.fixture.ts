@@ -149,7 +149,7 @@ const forms: readonly (readonly [string, Check])[] = [
     (parts, reader) => usOf(parts[1]) >= reader.failedUs - 500 && isLoss(parts, { ...reader, failedUs: Infinity }),
   ],
   [
-    'The writes had already stopped at TIME, before faultline took nodes away to check that',
+    'The last write before this stall succeeded at TIME',
     ([time], { run: { history, outcome } }) => {
       const check = outcome.examinations?.find(({ absences }) => absences.some(({ servedBy }) => !servedBy))
       const untilUs = check?.absences.at(-1)?.toUs ?? 0

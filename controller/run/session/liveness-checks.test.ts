@@ -314,7 +314,7 @@ describe('a node that needs long to catch up', () => {
     const plan: Partial<Plan> = { faults: restart([catchUp]), end: hasOpenRecovery ? { recovery: 'open' } : {} }
     const { evidence, history, outcome } = runModel({ model: slow(Infinity), plan })
     const seconds = outcome.recovery!.boundMs / 1000
-    expect(summaryText(outcome)).toContain(`${seconds} s after the last fault, some nodes`)
+    expect(summaryText(outcome)).toContain(`after the last fault and a wait of ${seconds} s, some nodes`)
     // The final reads begin one second after the recovery.
     const readUs = history.find(({ timeUs }) => timeUs > 5e6)!.timeUs
     expect((readUs - 1e6 - evidence[0]!.endedUs!) / 1e6 - seconds).toBeCloseTo(0.5, 0)

@@ -45,7 +45,7 @@ test('a shortened run heals its faults, recovers, reads all keys and is valid', 
   const { outcome, notes } = judge(run.plan, workloads.register, result)
   expect(outcome).toBe('valid')
   expect(notes[0]).toMatch(
-    /^the clients stopped at 3\.9\d\d s, after 6 % of their planned work, because the history was full/,
+    /^the main phase ended at 3\.9\d\d s, after 6 % of its planned time, because the history was full/,
   )
 })
 

@@ -1,11 +1,14 @@
-/** Describes a failure before its simulation has been repeated. The final reads may give it another name. */
+/**
+ * Describes a failure before its simulation has been repeated. It has no name yet, because only later reads tell a stale read
+ * from a lost write.
+ */
 
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import { moment } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
-import { summaryText } from '../../../results/headline/words.ts'
+import { headlineOf } from '../../../results/headline/headline.ts'
 import { matchedOperations } from '../../../results/store/operations.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
@@ -17,8 +20,6 @@ import type { FirstFailure } from '../session/violations.ts'
 
 /** The simulation waits for the explanation, so a key with more events gets none. */
 const mostEvents = 2000
-/** A value counts as lost if no later read has it. So far, there are no later reads. */
-const lost = 'lost acknowledged write'
 
 export function earlyFailureText(
   { key, reason, timeUs }: FirstFailure,
@@ -30,13 +31,13 @@ export function earlyFailureText(
   const events = history.filter((event) => event.key === key)
   const verdict = model && events.length <= mostEvents ? decideKeyValue(model, events) : undefined
   const anomaly = verdict && withDamagedValues(verdict, matchedOperations(events), payloads).failures?.[0]?.anomaly
-  const text = anomaly?.class === lost ? `stale read or ${anomaly.sentence}` : (anomaly?.sentence ?? reason)
-  return announcement(`failed at ${moment(timeUs)}`, text)
+  // The failure was noticed at this time, and may be older.
+  return announcement(`failed by ${moment(timeUs)}`, anomaly?.description ?? anomaly?.sentence ?? reason)
 }
 
 /** For a failure that only the judge sees, such as a stall. Its repetition may take long. */
 export function judgedFailureText(outcome: Outcome): string {
-  return announcement('failed', readable(summaryText(outcome), 300))
+  return announcement('failed', readable(headlineOf(outcome).example, 300))
 }
 
 function announcement(head: string, text: string): string {

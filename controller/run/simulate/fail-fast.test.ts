@@ -80,7 +80,7 @@ test('a plan that ends at its violation heals the faults and does the final read
   expect([outcome.outcome, outcome.isInterrupted, frozen]).toEqual(['illegal', undefined, undefined])
   expect(recovery?.servedMs).toBeDefined()
   expect(seconds).toBeLessThan((await runSimulated(buggy)).seconds)
-  expect(outcome.notes).toContainEqual(expect.stringMatching(/^the clients stopped .* had become illegal$/))
+  expect(outcome.notes).toContainEqual(expect.stringMatching(/^the main phase ended .* had become illegal$/))
 })
 
 test('a plan that ends at a broken rule stops at the second leader of a term', async () => {

@@ -61,7 +61,7 @@ test.each(['run --system', 'campaign --seeds 1 --system'])(
 test('a run without a broken rule has its whole time', async () => {
   const words = 'run --system ./rivals.yaml --faults none --time 5 --set allLead=false'.split(' ')
   const { exitCode, stdout } = await launch(words, { cwd: project(rivals) })
-  expect([exitCode, stdout.includes('the clients stopped')]).toEqual([0, false])
+  expect([exitCode, stdout.includes('the main phase ended')]).toEqual([0, false])
 })
 
 test.each(['run --seed plain-1', 'campaign --seeds 2 --jobs 2 --workloads log'])(

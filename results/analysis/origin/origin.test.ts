@@ -120,7 +120,7 @@ test('a stall that began before its liveness check says so, and quotes the logs'
     },
   )
   expect({ ...explain({ origin }), clues: origin.clues }).toMatchObject({
-    why: 'The writes had already stopped at 1.000 s, before faultline took nodes away to check that.',
+    why: 'The last write before this stall succeeded at 1.000 s.',
     clues: { errors: [{ node: 'n2', count: 3, text: 'vote denied in term 21' }] },
   })
 })

@@ -57,6 +57,8 @@ export interface RunRecords extends Inside {
   readonly isolation?: string | undefined
   /** The simulated network has split or merged the TCP segments between the nodes. */
   readonly hasCutSegments?: boolean
+  /** The nodes are real processes, so the tester has learned of their disk hits, lines and deaths only afterwards. */
+  readonly isSeenLate?: boolean
   /** Absent if the clients wrote numbers. */
   readonly payloads?: PayloadFacts | undefined
   /** The first invariant that broke. In `Records`, that of the failure takes its place. */

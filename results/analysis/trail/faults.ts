@@ -1,13 +1,12 @@
 /** Lists the faults that had hit the nodes of a failure by its end. */
 import { type FaultEvidence, isStillActive } from '../../../nemesis/plan/plan.ts'
 import { diskHarmOf, traitsOf, usesControl } from '../../../nemesis/registry.ts'
-import type { FaultList, ListedFault, Trail } from '../../store/trail.ts'
+import type { FaultList, ListedFault, Subject, Trail } from '../../store/trail.ts'
 import type { Records } from '../records/records.ts'
 import { printable } from './evidence/quote.ts'
-import { pathText } from './evidence/rows.ts'
-import { concernedIn, endOf, firstHitsOf } from './lives.ts'
+import { concernedIn, endOf } from './lives.ts'
 
-const faultsAtMost = 10
+export const faultsAtMost = 10
 const lastingAtMost = 4
 
 /**
@@ -16,11 +15,7 @@ const lastingAtMost = 4
  */
 export function faultListOf(trail: Trail, records: Records): FaultList | undefined {
   const toUs = endOf(records)
-  const nodes = concernedIn(trail[0], records)
-  const latestFirst = records.faults
-    .filter((fault) => (fault.beganUs ?? Infinity) <= toUs && mayHaveHit(fault, nodes))
-    .sort((a, b) => (a.beganUs ?? 0) - (b.beganUs ?? 0))
-    .reverse()
+  const latestFirst = faultsBehind(trail[0], records).reverse()
   if (trail.length === 0 || latestFirst.length === 0) return undefined
   const timesUs = trail.flatMap((view) => [
     ...view.rows.flatMap(({ timeUs, type }) => (type === 'event' ? [] : timeUs)),
@@ -35,8 +30,15 @@ export function faultListOf(trail: Trail, records: Records): FaultList | undefin
     toUs,
     total: latestFirst.length,
     faults: latestFirst.flatMap((fault) => (chosen.includes(fault) ? listed(fault, toUs) : [])).reverse(),
-    hits: firstHitsOf(records).map((hit) => ({ ...hit, file: pathText(hit.file) })),
   }
+}
+
+/** In order of time. `first` is the first view of the trail. */
+export function faultsBehind(first: Subject | undefined, records: Records): FaultEvidence[] {
+  const [toUs, nodes] = [endOf(records), concernedIn(first, records)]
+  return records.faults
+    .filter((fault) => (fault.beganUs ?? Infinity) <= toUs && mayHaveHit(fault, nodes))
+    .sort((a, b) => (a.beganUs ?? 0) - (b.beganUs ?? 0))
 }
 
 /** The proof of an effect often comes only with the end of a fault. A change of members concerns all nodes. */

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { addSecret } from '../../../cluster/base/secrets.ts'
 import type { DiskHit } from '../../../cluster/interfaces/disk.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import { instantAt, type TracedCall } from '../../../cluster/interfaces/tape.ts'
+import { type DiskStep, instantAt, type TracedCall } from '../../../cluster/interfaces/tape.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import { faultLines, trailLines } from '../../headline/trail.ts'
 import { hitText } from '../../store/describe-event.ts'
@@ -45,11 +45,13 @@ interface Given {
   readonly log?: readonly [second: number, text: string][]
   readonly faults?: readonly FaultEvidence[]
   readonly traced?: readonly TracedCall[]
+  readonly disk?: readonly DiskStep[]
+  readonly isSeenLate?: boolean
 }
 
 /** n1 crashes after 20 s, in a run without messages. */
 function screenOf(events: readonly SystemEvent[], given: Given = {}) {
-  const { log = [], faults = [evidence(1, 'disk', 'full')], traced } = given
+  const { log = [], faults = [evidence(1, 'disk', 'full')], traced, disk, isSeenLate = false } = given
   const all = [...start(0, 'n1'), ...start(0, 'n2'), ...events, death(20, 'n1', false)]
   const records = recordsOf(
     { type: 'crash', timesUs: [20e6] },
@@ -57,6 +59,7 @@ function screenOf(events: readonly SystemEvent[], given: Given = {}) {
       events: all.sort((a, b) => a.timeUs - b.timeUs),
       operations: [],
       faults,
+      isSeenLate,
       logLines: () => log.map(([second, text]) => ({ node: 'n1', timeUs: second * 1e6, text })),
       tape: () => ({
         messages: [],
@@ -65,6 +68,7 @@ function screenOf(events: readonly SystemEvent[], given: Given = {}) {
         keep: () => undefined,
         exchangeOf: () => undefined,
         traced,
+        disk,
       }),
     },
   )
@@ -113,7 +117,43 @@ test('the events that have no room are counted in the last line', () => {
   expect([...counts].reduce((sum, [, more]) => sum + Number(more) + 3, shown.length)).toBe(30)
 })
 
-test('the list has each fault that hit before the failure, and the first hit of a disk', () => {
+test('a node dies before it starts in the same microsecond', () => {
+  const file = { node: 'n1', path: 'wal', inode: 1 }
+  const disk: DiskStep[] = [
+    { type: 'create', ...file, at: instantAt(1e6) },
+    { type: 'state', cause: 'start', node: 'n1', at: instantAt(4e6), files: [{ ...file, bytes: Buffer.alloc(0) }] },
+    { type: 'read', ...file, at: instantAt(4e6) },
+  ]
+  expect(screenOf([death(4, 'n1'), ...start(4, 'n1')], { disk }).rows.slice(-3)).toEqual([
+    '4.000  n1 dies (exit 1)',
+    '4.000  n1 starts, and reads wal (0 bytes)',
+    '20.000  n1 crashes',
+  ])
+})
+
+test('a call that keeps failing has two rows, and the last line counts the others', () => {
+  expect(screenOf(fault(2, 'n1', failed, failed, failed, failed)).rows).toEqual([
+    '2.000  n1 gets EIO from the rename of vote.new',
+    '2.003  n1 gets EIO from the rename of vote.new',
+    '20.000  n1 crashes',
+    'Between these rows, n1 had a disk fault at 2.001, 2.002.',
+  ])
+})
+
+test('on real processes, the time of a hit, a line or a death is only a bound', () => {
+  const events = [...fault(2, 'n1', failed, failed, failed), ...restarts('n1', 5)]
+  expect(screenOf(events, { log: [[2.1, 'EIO']], isSeenLate: true }).rows).toEqual([
+    'by 2.000  n1 gets EIO from the rename of vote.new',
+    'by 2.002  n1 gets EIO from the rename of vote.new',
+    'by 2.100  n1 logs: EIO',
+    'by 5.000  n1 dies (exit 1)',
+    '5.500  n1 starts',
+    'by 20.000  n1 crashes',
+    'Between these rows, n1 had a disk fault by 2.001.',
+  ])
+})
+
+test('the list has each fault that hit before the failure', () => {
   const { effect: _effect, ...idle } = evidence(3, 'partition', 'isolate-one')
   const faults = [
     evidence(1.8, 'disk', 'full'),
@@ -125,7 +165,6 @@ test('the list has each fault that hit before the failure, and the first hit of 
   expect(screenOf(fault(2, 'n1', short, failed), { faults }).faults).toEqual([
     'Faults until 20.000:',
     '1.800 to 2.300  disk: n1; it hit',
-    '2.000           n1 fills its disk with the write of 98 bytes at 64 of wal, and keeps 9 of them',
     '5.000 to 5.500  kill: n1',
     '19.800 on       membership: n1; removed n2',
   ])

@@ -24,7 +24,7 @@ const hitsAtMost = 3
 const changesAtMost = 3
 const rowsAtMost = 18
 
-/** `omitted` are the events that had no room. Those nearest to another row have a row. */
+/** `omitted` are the repeated hits, and the events that had no room. Those nearest to another row have a row. */
 export function withLives(views: readonly Fitted[], data: RunData): { views: Fitted[]; omitted: Row[] } {
   const shown = views.flatMap(({ rows }) => rows.map(({ row }) => row))
   const toUs = Math.max(endOf(data), ...shown.map(({ timeUs }) => timeUs))
@@ -36,7 +36,7 @@ export function withLives(views: readonly Fitted[], data: RunData): { views: Fit
   const hits = firstHitsOf(data)
   const failed = failedNodes(data)
   const origins = [
-    ...hits.flatMap((hit) => lives.find(({ row }) => row.type === 'disk-hit' && isSameHit(row, hit)) ?? []),
+    ...hits.flatMap((hit) => lives.find(({ row }) => shows(row, hit)) ?? []),
     ...failed.flatMap(
       (node) => lives.findLast((each) => isDeath(each) && each.row.node === node && each.at.timeUs < toUs) ?? [],
     ),
@@ -64,7 +64,8 @@ export function withLives(views: readonly Fitted[], data: RunData): { views: Fit
     ...between,
   ])
   const missing = [...ranked].filter(({ row }) => !shown.some((each) => shows(each, row)))
-  const chosen = new Set(missing.slice(0, rowsAtMost))
+  const repeated = new Set(repeatedHits(lives)).difference(new Set(fixed))
+  const chosen = new Set(missing.filter((each) => !repeated.has(each)).slice(0, rowsAtMost))
   const added = Map.groupBy(
     [...lives, ...sequels].filter((each) => chosen.has(each)),
     (each) => viewFor(each, views, followsOrigin(each)),
@@ -75,7 +76,7 @@ export function withLives(views: readonly Fitted[], data: RunData): { views: Fit
       ...view,
       rows: [...view.rows.filter((each) => !isReplaced(each)), ...(added.get(view) ?? [])],
     })),
-    omitted: missing.slice(rowsAtMost).map(({ row }) => row),
+    omitted: missing.flatMap((each) => (chosen.has(each) ? [] : each.row)),
   }
 }
 
@@ -93,7 +94,7 @@ export function concernedIn(first: Subject | undefined, { nodes }: Records): rea
  * The first hit of each of the last disk faults, in order of time. If the node that failed had such a fault, the other nodes
  * do not count. A power cut counts only without a disk fault, and only if it lost data.
  */
-export function firstHitsOf(records: Records): Hit[] {
+function firstHitsOf(records: Records): Hit[] {
   const { crashed, disks, events } = records
   const [failed, toUs] = [failedNodes(records), endOf(records)]
   const all = events.filter((event) => event.type === 'disk-hit').filter((hit) => hit.timeUs <= toUs && hasHarmed(hit))
@@ -127,20 +128,22 @@ function isNews(row: Row, toUs: number, { dead }: Records): boolean {
   return row.timeUs < toUs && ofNode(dead, row.node).some(({ fromUs }) => fromUs <= row.timeUs)
 }
 
+/** A broken disk fails the same call again and again. Only the first and the last of those get a row. */
+function repeatedHits(lives: readonly Placed[]): Placed[] {
+  const kinds = Map.groupBy(lives, ({ row }) => row.type === 'disk-hit' && row.call && row.node + row.effect + row.call)
+  return [...kinds].flatMap(([kind, same]) => (kind ? same.slice(1, -1) : []))
+}
+
 function beginningOf(subject: Subject): number[] {
   if (subject.type === 'value') return [subject.write.timeUs]
   return subject.type === 'request' ? [subject.fromUs] : []
-}
-
-function isSameHit(row: Hit, hit: Hit): boolean {
-  return row.node === hit.node && row.timeUs === hit.timeUs && row.effect === hit.effect
 }
 
 /** Whether a row of a view already has the fact of another row. */
 function shows(row: Row, other: Row): boolean {
   const kindOf = (each: Row): string => {
     if (each.type === 'event') return each.event.type === 'node-started' ? 'start' : JSON.stringify(each.event)
-    return each.type === 'call' ? `${each.call} ${each.path}` : each.type
+    return each.type === 'call' ? `${each.call} ${each.path}` : each.type === 'disk-hit' ? each.effect : each.type
   }
   return row.node === other.node && row.timeUs === other.timeUs && kindOf(row) === kindOf(other)
 }

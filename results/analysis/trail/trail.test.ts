@@ -51,6 +51,7 @@ function trailWith(
   const core = [3000, 5000].map((callUs) => ({ process: callUs, callUs }))
   const timeline = {
     events: [],
+    faults: [],
     disks: [],
     responses: [],
     dead: [],

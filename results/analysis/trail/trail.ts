@@ -17,6 +17,7 @@ import { printable } from './evidence/quote.ts'
 import { reloadRows } from './evidence/reloads.ts'
 import { type Draft, eventRows, isDeath, type Placed } from './evidence/rows.ts'
 import { type Service, serviceOf } from './evidence/service.ts'
+import { faultsAtMost, faultsBehind } from './faults.ts'
 import { type Fitted, withLives } from './lives.ts'
 import { requestView } from './request.ts'
 import { ruleView } from './rule.ts'
@@ -24,15 +25,22 @@ import { stallView } from './stall.ts'
 import { stormView } from './storm.ts'
 import { timeOf, valueView } from './value/value.ts'
 
+/** What a screen of 40 lines leaves for the faults, the views and the lives of the nodes. */
+const linesWithFaults = 24
+
 /** Empty for a run that will not be stored, which has no tape. */
 export function trailOf(records: Records): Trail {
   const tape = records.tape?.()
   if (tape === undefined) return []
   const data = { ...records, messages: new Messages(tape) }
   const isRecorded = tape.messages.length > 0 || tape.disk !== undefined
-  const merged = withLives(fitted(isRecorded ? viewsOf(data) : unrecordedViews(data)), data)
+  const drafts = isRecorded ? viewsOf(data) : unrecordedViews(data)
+  const whole = withLives(fitted(drafts, 0), data)
+  const lines = whole.views.reduce((sum, { subject, rows }) => sum + linesOf(subject) + rows.length, 0)
+  const excess = lines + Math.min(faultsAtMost, faultsBehind(drafts[0]?.subject, data).length) - linesWithFaults
+  const merged = excess > 0 ? withLives(fitted(drafts, excess), data) : whole
   const views = merged.views
-    .map(({ subject, rows }) => ({ ...subject, rows: inOrder(rows) }))
+    .map(({ subject, rows }) => ({ ...subject, rows: inOrder(rows, data) }))
     .filter(({ type, rows }) => rows.length > 0 || type === 'value' || type === 'request' || type === 'unrecorded')
   const interludes = interludesOf(views, merged.omitted, data)
   const trail: Trail = interludes.length > 0 ? [...views, { type: 'between', interludes, rows: [] }] : views
@@ -43,7 +51,7 @@ export function trailOf(records: Records): Trail {
     const message = typeof each === 'object' && 'messageId' in each && data.messages.withId(each.messageId)
     if (message) tape.keep(message)
   }
-  return trail
+  return data.isSeenLate ? trail.map((view) => ({ ...view, isSeenLate: true })) : trail
 }
 
 function viewsOf(data: RunData): Draft[] {
@@ -120,18 +128,16 @@ function unrecordedViews(data: RunData): Draft[] {
   ]
 }
 
-/** The views take turns to add their next row, until the screen is full. No fact is shown twice. */
-function fitted(drafts: readonly Draft[]): Fitted[] {
+/**
+ * The views take turns to add their next row, until the screen is full. No fact is shown twice. They give up `excess` rows
+ * for faults and lives, but at most half of their room.
+ */
+function fitted(drafts: readonly Draft[], excess: number): Fitted[] {
   // One line is for the events between the rows.
   const room = trailLinesAtMost - 1 - drafts.reduce((sum, { subject }) => sum + linesOf(subject), 0)
   // A large cluster has long tables.
-  if (room < 0)
-    return fitted(
-      drafts.toSpliced(
-        drafts.findLastIndex(({ subject }) => subject.type === 'value'),
-        1,
-      ),
-    )
+  const lastTable = drafts.findLastIndex(({ subject }) => subject.type === 'value')
+  if (room < 0) return fitted(drafts.toSpliced(lastTable, 1), excess)
   const views = drafts.map(({ subject, rows }) => ({
     subject,
     left: rows.filter((each) => each !== undefined),
@@ -142,7 +148,7 @@ function fitted(drafts: readonly Draft[]): Fitted[] {
     size = seen.size
     for (const { left, shown } of views) {
       const next = left.find(({ row }) => !seen.has(identityOf(row)))
-      if (next === undefined || seen.size >= room) continue
+      if (next === undefined || seen.size >= Math.max(room - excess, room / 2)) continue
       seen.add(identityOf(next.row))
       shown.push(next)
     }
@@ -150,10 +156,15 @@ function fitted(drafts: readonly Draft[]): Fitted[] {
   return views.map(({ subject, shown }) => ({ subject, rows: shown }))
 }
 
-/** A fault changes the files of a node after its death. */
-function inOrder(rows: readonly Placed[]): Row[] {
-  const rankOf = ({ row }: Placed): number => ['disk-hit', 'log', 'event', 'damage'].indexOf(row.type)
-  return rows.toSorted((a, b) => compare(a.at, b.at) || rankOf(a) - rankOf(b)).map(({ row }) => row)
+/** A node may die, have its files changed and start again in one microsecond. Only the start has an order on the tape. */
+function inOrder(rows: readonly Placed[], { dead }: RunData): Row[] {
+  const rankOf = ({ row }: Placed): number => ['disk-hit', 'log', 'event', 'damage', 'start'].indexOf(row.type)
+  const instantOf = ({ at, row: { node, timeUs } }: Placed): Placed['at'] => {
+    const restarts = dead.some((each) => each.node === node && each.fromUs === timeUs && each.toUs === timeUs)
+    const start = rows.find(({ row }) => row.type === 'start' && row.node === node && row.timeUs === timeUs)
+    return restarts && start && compare(at, after(timeUs)) === 0 ? start.at : at
+  }
+  return rows.toSorted((a, b) => compare(instantOf(a), instantOf(b)) || rankOf(a) - rankOf(b)).map(({ row }) => row)
 }
 
 function linesOf(subject: Subject): number {

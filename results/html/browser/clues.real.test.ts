@@ -22,7 +22,7 @@ describe.skipIf(browserPath === undefined)(`the first screen of a report${missin
       await page.goto(report)
       await reportReady(page)
       expect(await page.textContent('#cause')).toMatch(
-        /^Facts\. From .* appends after entry \d+, and n\d kept refusing them\./,
+        /^Facts\. Between .* appends after entry \d+, and n\d kept refusing them\./,
       )
       const box = await page.locator('#outcome .trail').boundingBox()
       expect(box!.y + box!.height).toBeLessThan(700)

@@ -189,7 +189,7 @@ test('an anomaly without a core is still explained', () => {
 test('the page of a stuck run says that the system did not recover after the last heal', () => {
   const text = textOf(reportHtml(stuckRun()))
   expect(text).toContain('■ stuck')
-  expect(text).toContain('After the last heal, the system did not recover within 10 s.')
+  expect(text).toContain('After the main phase, the system did not recover within 10 s.')
   expect(text).toContain('No operation succeeded after the end of f6 pause.')
 })
 

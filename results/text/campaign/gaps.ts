@@ -17,7 +17,7 @@ import {
   testNames,
   withoutStrikes,
 } from '../../analysis/coverage/suite-rows.ts'
-import { count, plural } from '../../format/figures.ts'
+import { count, list, plural } from '../../format/figures.ts'
 import { quoted } from '../../format/shell.ts'
 import { fatalText } from '../../headline/payloads.ts'
 import { hostGap } from '../host-gap.ts'
@@ -97,7 +97,6 @@ export function uncheckedRulesOf({ coverage, situations: coveragePoints = [] }: 
   return isRaft ? messageRules.filter((rule) => !coverage?.checkedRules?.includes(rule)) : undefined
 }
 
-const list = new Intl.ListFormat('en-GB')
 const alternatives = new Intl.ListFormat('en-GB', { type: 'disjunction' })
 
 /** For a gap that `singleNode` includes. */

@@ -22,7 +22,7 @@ test('the text of an illegal run shows outcome, anomaly, statistics and the comm
     ops       2,926 ok, 27 failed, 42 indeterminate, on 6 keys
     outage    at most 417 ms without a successful operation, starting at 23.599 s
     faults    6 planned, 5 begun, 4 took effect; had no effect: f4 pause; skipped: f5 (raft-kv has no control over the delay of links)
-    recovery  After the last heal, requests were served within 312 ms, and every node had caught up after 1.24 s. After the end of a fault, the next operation succeeded within 118 ms.
+    recovery  After the main phase, requests were served within 312 ms, and every node had caught up after 1.24 s. After the end of a fault, the next operation succeeded within 118 ms.
     checker   illegal, in 41 ms
 
     report  /runs/20260131-142503-register-raft-kv-1729/report.html
@@ -58,7 +58,7 @@ test('the text of a valid run says what was proved and which faults took effect'
     ops       2,931 ok, 27 failed, 42 indeterminate, on 6 keys
     outage    at most 417 ms without a successful operation, starting at 23.599 s
     faults    6 planned, 5 begun, 4 took effect; had no effect: f4 pause; skipped: f5 (raft-kv has no control over the delay of links)
-    recovery  After the last heal, requests were served within 312 ms, and every node had caught up after 1.24 s. After the end of a fault, the next operation succeeded within 118 ms.
+    recovery  After the main phase, requests were served within 312 ms, and every node had caught up after 1.24 s. After the end of a fault, the next operation succeeded within 118 ms.
     checker   valid, in 41 ms
 
     report  /runs/20260131-142503-register-raft-kv-1729/report.html

@@ -273,9 +273,8 @@ function recoveryText({ outcome, evidence, operations }: LoadedRun): string {
   const all = recoveries(operations, evidence, outcome?.examinations)
   const never = all.filter(({ nextOkUs }) => nextOkUs === undefined).map(({ id, fault }) => `${id} ${fault}`)
   const times = all.flatMap(({ endedUs, nextOkUs }) => (nextOkUs === undefined ? [] : [nextOkUs - endedUs]))
-  const since = evidence.some(({ beganUs }) => beganUs !== undefined) ? 'the last heal' : 'the main phase'
   return [
-    outcome?.recovery === undefined ? [] : recoverySentence(outcome.recovery, since, outcome.nodes),
+    outcome?.recovery === undefined ? [] : recoverySentence(outcome.recovery, outcome.nodes),
     times.length === 0
       ? []
       : `After the end of a fault, the next operation succeeded within ${duration(Math.max(...times))}.`,
@@ -286,14 +285,14 @@ function recoveryText({ outcome, evidence, operations }: LoadedRun): string {
 }
 
 /** How soon the system recovered. */
-function recoverySentence(recovery: Recovery, since: string, statuses: Outcome['nodes'] = []): string {
+function recoverySentence(recovery: Recovery, statuses: Outcome['nodes'] = []): string {
   const { servedMs, caughtUpMs, behind, boundMs, hung, stillServed } = recovery
   const bound = duration(boundMs * 1000)
   if (servedMs === undefined) {
     const others = stillServed ? ` ${stillServedText(stillServed)}.` : ''
-    return `After ${since}, the system did not recover within ${bound}.${others}`
+    return `After the main phase, the system did not recover within ${bound}.${others}`
   }
-  const served = `After ${since}, requests were served within ${duration(servedMs * 1000)}`
+  const served = `After the main phase, requests were served within ${duration(servedMs * 1000)}`
   if (hung && behind.length === 0)
     return `${served}, but ${hung.nodes.join(', ')} no longer ${hung.refusals ? 'served any' : 'responded'}.`
   if (caughtUpMs !== undefined && statuses.length > 0 && statuses.every(({ applied }) => applied <= 0))

@@ -68,7 +68,7 @@ export class Budget implements Meter<Process> {
     callbacksByNode.set(node, callbacks)
     const excess = callbacks - allowed
     if (excess <= 0) return
-    const caller = callerText('at')
+    const caller = callerText()
     if (caller === '' && excess < callbacksForLine) return
     callbacksByNode.delete(node)
     self.options.onRunaway?.({

@@ -103,6 +103,14 @@ describe('messages from timers', () => {
     ])
   })
 
+  test('are quoted as an example, unless they are requests of HTTP', () => {
+    const { allowed, runaways, send } = cluster()
+    allowed((at) => send({ bytes: Buffer.from(`{"id":${at}}`) }))
+    expect(runaways).toMatchObject([
+      { what: expect.stringMatching(/^kept sending messages like `\{"id":\d+}` to n2\. The/) },
+    ])
+  })
+
   test('may all be answered at once after a fault has held them back', () => {
     const { allowed, send, wait } = cluster(0.1)
     const held = Array.from({ length: 1000 }, () => {

@@ -209,7 +209,7 @@ export class MessageBudget {
     const storm = this.#storm ?? new Storm(nowUs)
     this.#storm = storm
     this.#spent += amount
-    storm.add(message, reason, { nowUs, isSerious: this.#spent > this.#credit / 2 })
+    storm.add(message, reason, nowUs)
     if (this.#spent <= this.#credit) return
     this.#refill(Number.POSITIVE_INFINITY)
     if (storm.reason !== 'chained' || this.#options.calm.isReached) return storm.report(this.#limitText(storm.reason))

@@ -56,7 +56,7 @@ export class Retries {
   #note(self: Process, what: string, remedy: string): void {
     const key = `${what} ${remedy}`
     if (!this.notes.has(key))
-      this.notes.set(key, `${self.machine.id} repeated ${what} in a loop${callerText('at')}, ${remedy}`)
+      this.notes.set(key, `${self.machine.id} repeated ${what} in a loop${callerText()}, ${remedy}`)
   }
 }
 

@@ -3,7 +3,6 @@
 import type { Link } from '../../../interfaces/controls.ts'
 import { readable } from '../../../machine/processes/program-output.ts'
 import type { Process } from '../guest/process.ts'
-import { callerText } from '../guest/user-frames.ts'
 import { figure } from './figure.ts'
 
 /** A write to a socket, or an attempt to connect, which has no bytes. */
@@ -26,8 +25,6 @@ interface Kind {
   readonly text: string
   /** A request of HTTP says more than its body, and a request says more than a response or a connection. */
   readonly rank: number
-  /** Absent while the storm is harmless. */
-  caller?: string
   /** A restarted node is a new process. */
   sender: Process
   count: number
@@ -52,8 +49,7 @@ export class Storm {
     return forwarded > chained + frequent ? 'forwarded' : chained > frequent ? 'chained' : 'frequent'
   }
 
-  /** Correct stores have many small storms, so only a serious one is worth the time of a stack trace. */
-  add(message: Message, reason: Reason, { nowUs, isSerious }: { nowUs: number; isSerious: boolean }): void {
+  add(message: Message, reason: Reason, nowUs: number): void {
     const { link, sender } = message
     this.#counts[reason]++
     this.#untilUs = nowUs
@@ -65,7 +61,6 @@ export class Storm {
     if (kind === undefined) return
     kind.sender = sender
     kind.count++
-    if (isSerious) kind.caller ??= callerText('from')
   }
 
   /** `n1 kept sending … to n2`. */
@@ -106,8 +101,8 @@ export class Storm {
   }
 }
 
-function sending({ caller = '', link, text }: Kind): string {
-  return `kept sending ${text} to ${link.to === link.from ? 'itself' : link.to}${caller}`
+function sending({ link, text }: Kind): string {
+  return `kept sending ${text} to ${link.to === link.from ? 'itself' : link.to}`
 }
 
 function described({ bytes, isOpener, path }: Message): Pick<Kind, 'text' | 'rank'> {
@@ -116,8 +111,10 @@ function described({ bytes, isOpener, path }: Message): Pick<Kind, 'text' | 'ran
   const isHttp2 = start.startsWith('\0') || start.startsWith('PRI * HTTP/2')
   const request = isOpener ? (/^[A-Z]+ \/[^\s?]*/.exec(start)?.[0] ?? (isHttp2 ? path : undefined)) : undefined
   const shown = readable(request ?? start.replace(/[^ -~]+/g, ' ').trim(), 100)
+  // The messages of one kind may differ in their numbers and their ends.
+  const quoted = `${request === undefined ? 'messages like ' : ''}\`${shown}\``
   return {
-    text: shown === '' ? 'a binary message' : `\`${shown}\``,
+    text: shown === '' ? 'a binary message' : quoted,
     rank: Number(isOpener) + Number(request !== undefined),
   }
 }

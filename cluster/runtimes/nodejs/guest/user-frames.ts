@@ -77,10 +77,10 @@ export function sourceFrame(position: Position): Frame | undefined {
   return original && frameAt(original)
 }
 
-/** The innermost line of the program's own code, after a space and the preposition. Empty if that is not on the stack. */
-export function callerText(preposition: string): string {
+/** The innermost line of the program's own code, as ` at FRAME`. Empty if that is not on the stack. */
+export function callerText(): string {
   const frame = stack().find(({ file }) => !isInPackage(file))
-  return frame === undefined ? '' : ` ${preposition} ${frameText(frame)}`
+  return frame === undefined ? '' : ` at ${frameText(frame)}`
 }
 
 function frameAt({ name, file, line }: Position): Frame {

@@ -68,7 +68,7 @@ interface Line {
 
 const maxLines = 25
 /** With the faults, the trail and the code of the first finding. */
-const maxLinesOfFailure = 60
+const maxLinesOfFailure = 40
 /** With the line that begins a campaign, a pass has twelve. */
 const maxLinesOfPass = 11
 const maxBlindSpots = 3

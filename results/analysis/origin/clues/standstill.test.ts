@@ -86,26 +86,26 @@ function explained(lagging: string | undefined, send: Round, healthy = healthyRa
 
 test.each<[string, Round]>([
   [
-    'From 10.000 s to 29.900 s, n1 sent n3 200 snapshots up to entry 150, and n3 kept refusing them.',
+    'Between 10.000 s and 29.900 s, n1 sent n3 200 snapshots up to entry 150, and n3 kept refusing them.',
     (t) => t.call('n1', 'n3', snapshot, no),
   ],
   [
-    'From 10.000 s to 29.900 s, n1 sent n3 200 snapshots up to entry 150, and n3 kept accepting them.',
+    'Between 10.000 s and 29.900 s, n1 sent n3 200 snapshots up to entry 150, and n3 kept accepting them.',
     (t) => t.call('n1', 'n3', snapshot, yes),
   ],
   [
-    'From 10.000 s to 29.900 s, n1 sent n3 200 appends after entry 90, and n3 kept refusing them.',
+    'Between 10.000 s and 29.900 s, n1 sent n3 200 appends after entry 90, and n3 kept refusing them.',
     (t) => {
       t.send('n1', 'n3', { type: 'Append', ...append(90, 2, 100) })
       t.send('n3', 'n1', { type: 'AppendResp', ...no })
     },
   ],
   [
-    'From 10.000 s to 29.900 s, n1 sent n3 200 appends after entry 100, and n3 kept accepting them.',
+    'Between 10.000 s and 29.900 s, n1 sent n3 200 appends after entry 100, and n3 kept accepting them.',
     (t) => t.call('n1', 'n3', append(100, 5, 100), yes),
   ],
   [
-    'From 10.000 s to 29.900 s, n1 sent n3 200 appends after entry 100, which got no reply.',
+    'Between 10.000 s and 29.900 s, n1 sent n3 200 appends after entry 100, which got no reply.',
     (t) => t.call('n1', 'n3', append(100, 5, 100)),
   ],
   [
@@ -124,7 +124,7 @@ test.each<[string, Round]>([
     () => undefined,
   ],
   [
-    'From 10.000 s to 29.900 s, n1 sent n3 200 `/transfer` messages, and n3 kept refusing them.',
+    'Between 10.000 s and 29.900 s, n1 sent n3 200 `/transfer` messages, and n3 kept refusing them.',
     (t) => {
       t.call('n1', 'n3', append(100, 0, 100), yes)
       t.call('n1', 'n3', { blob: 'x' }, { ok: false }, '/transfer')
@@ -144,29 +144,29 @@ test.each<[string, Round]>([
 
 test.each<[string, Round]>([
   [
-    'From 10.000 s to 29.900 s, n2 sent n3 200 pre-vote requests, which were granted, but no election followed.',
+    'Between 10.000 s and 29.900 s, n2 sent n3 200 pre-vote requests, which were granted, but no election followed.',
     (t) => t.call('n2', 'n3', ballot(2, { preVote: true }), granted(2)),
   ],
   [
-    'From 10.000 s to 29.900 s, n2 sent n3 200 vote requests, which were granted, but no recognized append followed.',
+    'Between 10.000 s and 29.900 s, n2 sent n3 200 vote requests, which were granted, but no recognized append followed.',
     (t, round) => {
       t.call('n2', 'n3', ballot(round), granted(round))
       t.call('n2', 'n1', ballot(round), granted(round, false))
     },
   ],
   [
-    'From 10.000 s to 29.900 s, n2 and n3 sent each other 400 vote requests, and kept refusing them.',
+    'Between 10.000 s and 29.900 s, n2 and n3 sent each other 400 vote requests, and kept refusing them.',
     (t, round) => {
       t.call('n2', 'n3', ballot(round), granted(round, false))
       t.call('n3', 'n2', ballot(round), granted(round, false))
     },
   ],
   [
-    'From 10.000 s to 29.900 s, n2 sent n3 200 vote requests, and n3 kept refusing them, while n3 asked for no votes.',
+    'Between 10.000 s and 29.900 s, n2 sent n3 200 vote requests, and n3 kept refusing them, while n3 asked for no votes.',
     (t, round) => t.call('n2', 'n3', ballot(round), granted(round, false)),
   ],
   [
-    'From 10.000 s to 29.900 s, n2 sent n3 200 vote requests, and no leader lasted: the term rose from 200 to 299 in the second half.',
+    'Between 10.000 s and 29.900 s, n2 sent n3 200 vote requests, and no leader lasted: the term rose from 200 to 299 in the second half.',
     (t, round) => {
       t.call('n2', 'n3', ballot(round), granted(round))
       t.call('n2', 'n3', append(100, 0, 100, round), { term: round, success: true })
@@ -198,7 +198,7 @@ test('a candidate that reports its victories is not said to lose its elections',
   }
   const campaigns: Round = (t, round) => t.call('n2', 'n3', ballot(round), granted(round))
   expect(explained(undefined, campaigns, healthyRaft, [won]).why).toMatch(
-    /^From 10.000 s to 29.900 s, n2 sent n3 200 vote requests, and n2 won elections, but then sent no recognized append\./,
+    /^Between 10.000 s and 29.900 s, n2 sent n3 200 vote requests, and n2 won elections, but then sent no recognized append\./,
   )
 })
 
@@ -240,7 +240,7 @@ const healthyBackups: Round = (t, round) => {
 
 test.each<[string, Round]>([
   [
-    'From 10.000 s to 29.900 s, n1 sent n3 200 `/copy` messages, and n3 kept responding with errors.',
+    'Between 10.000 s and 29.900 s, n1 sent n3 200 `/copy` messages, and n3 kept responding with errors.',
     (t) => t.call('n1', 'n3', { round: 100 }, { error: 'gap' }, '/copy'),
   ],
   ['After 9.900 s, n3 got no `/copy` message, which had been frequent before.', () => undefined],
@@ -264,7 +264,7 @@ test('a stall is explained by its messages, although the history and the events 
   const recovery = { behind: [], boundMs: 20_000 }
   const observed = { operations: [], events, faults: [], recovery, traffic: traffic.recorder.traffic(0) }
   const { why } = explain({ origin: originOf({ type: 'recovery', timesUs: [] }, observed) })
-  expect(why).toContain('From 10.000 s to 29.900 s, n1 sent n3 200 snapshots')
+  expect(why).toContain('Between 10.000 s and 29.900 s, n1 sent n3 200 snapshots')
 })
 
 test('a loop quotes one exchange, which is stored and opens the diagram, and the log line that began with it', () => {

@@ -57,7 +57,7 @@ function strikeOf(event: SystemEvent, records: Records): Strike | undefined {
 }
 
 function ofHit(hit: Hit, records: Records): Strike {
-  const strike = { ...hit, file: printable(hit.file, 200) }
+  const strike = { ...hit, file: printable(hit.file, 200), ...(records.isSeenLate && { isSeenLate: true as const }) }
   const call = records.stacks?.ofHit(hit)
   if (call === undefined) return strike
   const { order, ...seen } = call
