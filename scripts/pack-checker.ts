@@ -2,7 +2,7 @@
  * Packs porcupine-ts for the npm registry: `npm run pack:checker -- [--out DIRECTORY]`. The workspace runs from
  * TypeScript, but the package contains JavaScript with type declarations.
  */
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -13,24 +13,21 @@ const source = join(import.meta.dirname, '..', 'checker')
 
 /** Returns the path of the tarball. */
 export async function packChecker(directory: string): Promise<string> {
-  const stage = mkdtempSync(join(tmpdir(), 'porcupine-ts-'))
-  try {
-    const { exports, bin } = sourceManifest()
-    await compile({
-      source,
-      exports: Object.values(exports),
-      commands: Object.values(bin),
-      dist: join(stage, 'dist'),
-    })
-    for (const file of ['README.md', 'LICENSE', 'CHANGELOG.md']) cpSync(join(source, file), join(stage, file))
-    writeFileSync(join(stage, 'package.json'), `${JSON.stringify(packedManifest(), undefined, 2)}\n`)
-    mkdirSync(directory, { recursive: true })
-    const destination = resolve(directory)
-    const { stdout } = await $({ cwd: stage })`npm pack --silent --ignore-scripts --pack-destination ${destination}`
-    return join(destination, stdout.trim())
-  } finally {
-    rmSync(stage, { recursive: true, force: true })
-  }
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'porcupine-ts-'))
+  const stage = temporary.path
+  const { exports, bin } = sourceManifest()
+  await compile({
+    source,
+    exports: Object.values(exports),
+    commands: Object.values(bin),
+    dist: join(stage, 'dist'),
+  })
+  for (const file of ['README.md', 'LICENSE', 'CHANGELOG.md']) cpSync(join(source, file), join(stage, file))
+  writeFileSync(join(stage, 'package.json'), `${JSON.stringify(packedManifest(), undefined, 2)}\n`)
+  mkdirSync(directory, { recursive: true })
+  const destination = resolve(directory)
+  const { stdout } = await $({ cwd: stage })`npm pack --silent --ignore-scripts --pack-destination ${destination}`
+  return join(destination, stdout.trim())
 }
 
 interface Manifest {

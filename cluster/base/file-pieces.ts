@@ -1,6 +1,8 @@
 /** Reads files that may be too long for one string (512 MB): histories, traces and logs. */
+
 import { constants } from 'node:buffer'
-import { closeSync, openSync, readSync } from 'node:fs'
+import { readSync } from 'node:fs'
+import { openedFile } from './open-file.ts'
 
 const chunkBytes = 1 << 16
 
@@ -11,24 +13,20 @@ const chunkBytes = 1 << 16
  * loses some of its text after that length.
  */
 export function* filePieces(path: string, maxLength = Number.POSITIVE_INFINITY): Generator<string> {
-  const file = openSync(path, 'r')
-  try {
-    const buffer = Buffer.allocUnsafe(chunkBytes)
-    const decoder = new TextDecoder()
-    let unfinished = ''
-    for (let length = readSync(file, buffer); length > 0; length = readSync(file, buffer)) {
-      const text = decoder.decode(buffer.subarray(0, length), { stream: true })
-      if (unfinished.length + text.length > constants.MAX_STRING_LENGTH)
-        throw new RangeError(`${path} has a line of more than 512 MB`)
-      const end = text.lastIndexOf('\n') + 1
-      if (end > 0) yield unfinished + text.slice(0, end)
-      if (end > 0) unfinished = text.slice(end)
-      else if (unfinished.length < maxLength) unfinished += text
-    }
-    yield unfinished + decoder.decode()
-  } finally {
-    closeSync(file)
+  using file = openedFile(path)
+  const buffer = Buffer.allocUnsafe(chunkBytes)
+  const decoder = new TextDecoder()
+  let unfinished = ''
+  for (let length = readSync(file.fd, buffer); length > 0; length = readSync(file.fd, buffer)) {
+    const text = decoder.decode(buffer.subarray(0, length), { stream: true })
+    if (unfinished.length + text.length > constants.MAX_STRING_LENGTH)
+      throw new RangeError(`${path} has a line of more than 512 MB`)
+    const end = text.lastIndexOf('\n') + 1
+    if (end > 0) yield unfinished + text.slice(0, end)
+    if (end > 0) unfinished = text.slice(end)
+    else if (unfinished.length < maxLength) unfinished += text
   }
+  yield unfinished + decoder.decode()
 }
 
 /** Returns the lines of a file, as `split('\n')` would. Of a line that is longer than `maxLength`, only the beginning. */

@@ -1,5 +1,7 @@
 /** Reads the small files that users write: definitions, plans, reproducers and known issues. */
-import { closeSync, openSync, readSync } from 'node:fs'
+
+import { readSync } from 'node:fs'
+import { openedFile } from './open-file.ts'
 
 export interface TextOptions {
   /** The class of the errors. */
@@ -28,18 +30,14 @@ export function readText(path: string, { Refusal = Error, maxMegabytes = 64 }: T
 
 /** A pipe or a device has no size, and may never end. */
 function firstBytes(path: string, count: number): Buffer {
-  const fd = openSync(path, 'r')
-  try {
-    const chunks: Buffer[] = []
-    for (let length = 0; length < count;) {
-      const chunk = Buffer.allocUnsafe(1 << 16)
-      const read = readSync(fd, chunk)
-      if (read === 0) break
-      chunks.push(chunk.subarray(0, read))
-      length += read
-    }
-    return Buffer.concat(chunks)
-  } finally {
-    closeSync(fd)
+  using file = openedFile(path)
+  const chunks: Buffer[] = []
+  for (let length = 0; length < count;) {
+    const chunk = Buffer.allocUnsafe(1 << 16)
+    const read = readSync(file.fd, chunk)
+    if (read === 0) break
+    chunks.push(chunk.subarray(0, read))
+    length += read
   }
+  return Buffer.concat(chunks)
 }

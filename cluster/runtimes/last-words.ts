@@ -1,7 +1,9 @@
 /** Reads what a node wrote to its log before it exited. */
-import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
+
+import { fstatSync, readSync, statSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 import { type LastError, lastErrorIn } from '../base/last-error.ts'
+import { openedFile } from '../base/open-file.ts'
 import { masked } from '../base/secrets.ts'
 import type { Death } from '../interfaces/crashes.ts'
 import type { Exit } from '../machine/processes/children.ts'
@@ -37,20 +39,17 @@ export function lastWordsIn(lines: readonly string[], { exitCode, signal }: Exit
 
 /** Empty if the log cannot be read, because the death must still be reported. */
 export function linesOf(path: string, startBytes: number): string[] {
-  let file: number | undefined
   try {
-    file = openSync(path, 'r')
-    const { size } = fstatSync(file)
+    using file = openedFile(path)
+    const { size } = fstatSync(file.fd)
     const buffer = Buffer.alloc(Math.max(0, Math.min(maxBytes, size - startBytes)))
-    readSync(file, buffer, 0, buffer.length, size - buffer.length)
+    readSync(file.fd, buffer, 0, buffer.length, size - buffer.length)
     const text = masked(stripVTControlCharacters(buffer.toString())).trimEnd()
     // The first line of a long log is incomplete, and may begin within a secret.
     const lines = text === '' ? [] : text.split(/\r?\n/).slice(buffer.length === maxBytes ? 1 : 0)
     return lines.map((line) => (line.length > maxLineLength ? `${line.slice(0, maxLineLength)}…` : line))
   } catch {
     return []
-  } finally {
-    if (file !== undefined) closeSync(file)
   }
 }
 

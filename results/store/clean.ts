@@ -2,13 +2,12 @@
  * Makes the files that nodes and commands have written fit to be shared. It masks secrets in them, and removes sockets and
  * FIFOs, which archivers refuse or wait for. Symbolic links are never followed.
  */
+
 import { spawn } from 'node:child_process'
 import {
   chmodSync,
-  closeSync,
   copyFileSync,
   lstatSync,
-  openSync,
   readdirSync,
   readlinkSync,
   readSync,
@@ -19,6 +18,7 @@ import {
 } from 'node:fs'
 import { basename, isAbsolute, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { openedFile } from '../../cluster/base/open-file.ts'
 import { knownSecrets, maskedBytes, watchSecrets } from '../../cluster/base/secrets.ts'
 import { reasonOf } from './disk.ts'
 
@@ -98,10 +98,6 @@ function maskFile(path: string, { mode, nlink, size }: Stats): void {
 }
 
 function withFile(path: string, flags: string, use: (file: number) => number): number {
-  const file = openSync(path, flags)
-  try {
-    return use(file)
-  } finally {
-    closeSync(file)
-  }
+  using file = openedFile(path, flags)
+  return use(file.fd)
 }

@@ -1,6 +1,8 @@
 /** Writes to disk: errors, locks, and files that grow line by line. */
+
 import { appendFileSync, type BigIntStats, closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
 import { tryLock } from '../../cluster/base/lock.ts'
+import { openedFile } from '../../cluster/base/open-file.ts'
 
 /** A run's directory could not be written. This is a failure of the environment, not of the system under test. */
 export class StoreError extends Error {
@@ -83,12 +85,8 @@ export function endsWithinLine(path: string): boolean {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
   if (size === 0) return false
   const last = Buffer.alloc(1)
-  const file = openSync(path, 'r')
-  try {
-    readSync(file, last, 0, 1, size - 1)
-  } finally {
-    closeSync(file)
-  }
+  using file = openedFile(path)
+  readSync(file.fd, last, 0, 1, size - 1)
   return last.toString() !== '\n'
 }
 

@@ -3,9 +3,11 @@
  * a crash. Nodes write to their logs directly, so that a busy tester never blocks them. While they run, the middle of a
  * long log therefore becomes a hole in the file, which cannot lose a concurrent write. Afterwards it is cut out.
  */
-import { appendFileSync, closeSync, lstatSync, openSync, readdirSync, readSync, truncateSync } from 'node:fs'
+
+import { appendFileSync, lstatSync, readdirSync, readSync, truncateSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { execa } from '../../cluster/base/lazy-packages.ts'
+import { openedFile } from '../../cluster/base/open-file.ts'
 import { maskedBytes } from '../../cluster/base/secrets.ts'
 import { orphanGuard } from '../../cluster/machine/processes/children.ts'
 import { reasonOf } from './disk.ts'
@@ -97,12 +99,8 @@ function cut({ path, bytes }: LongLog, { headBytes, tailBytes }: LogLimit): void
 
 function maskedRange(path: string, start: number, end: number): Buffer {
   const buffer = Buffer.alloc(end - start)
-  const file = openSync(path, 'r')
-  try {
-    readSync(file, buffer, 0, buffer.length, start)
-  } finally {
-    closeSync(file)
-  }
+  using file = openedFile(path)
+  readSync(file.fd, buffer, 0, buffer.length, start)
   // `cleanRun` masks all that does not touch a cut.
   maskedBytes(buffer.subarray(0, 2 * marginBytes)).copy(buffer)
   return buffer

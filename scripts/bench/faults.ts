@@ -2,7 +2,7 @@
  * Measures what a fault costs on real processes, alone or beside another checkout: `npm run bench:faults -- --help`.
  * Only faults that took effect count.
  */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command } from 'commander'
@@ -71,24 +71,21 @@ function print(name: string, parts: readonly Measured[]): number {
 }
 
 async function measure(checkout: string, system: string, seed: number): Promise<Measured> {
-  const scratch = mkdtempSync(join(tmpdir(), 'bench-'))
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'bench-'))
+  const scratch = temporary.path
   const faultline = [resolve(checkout, launcher)]
   const common = ['--system', system, '--root', join(scratch, 'runs')]
-  try {
-    if (campaign !== undefined) {
-      const args = ['campaign', ...common, '--for', `${campaign / 1000}s`, '--name', 'bench']
-      const limit = { timeout: campaign + lastRunMs, killSignal: 'SIGINT', forceKillAfterDelay: false } as const
-      await execa(process.execPath, [...faultline, ...args], { reject: false, ...limit })
-      return campaignIn(join(scratch, 'campaigns/bench'))
-    }
-    const args = ['run', ...common, '--no-changes', '--seed', seedText({ number: seed, isVaried: true })]
-    const seconds = await testerSeconds([...faultline, ...args])
-    const [name = ''] = readdirSync(join(scratch, 'runs')).filter((each) => /^\d/.test(each))
-    const { faults, outcome } = jsonIn<Outcome>(join(scratch, 'runs', name, 'outcome.json'))
-    return { faults: faults.tookEffect, seconds, outcomes: [outcome] }
-  } finally {
-    rmSync(scratch, { recursive: true })
+  if (campaign !== undefined) {
+    const args = ['campaign', ...common, '--for', `${campaign / 1000}s`, '--name', 'bench']
+    const limit = { timeout: campaign + lastRunMs, killSignal: 'SIGINT', forceKillAfterDelay: false } as const
+    await execa(process.execPath, [...faultline, ...args], { reject: false, ...limit })
+    return campaignIn(join(scratch, 'campaigns/bench'))
   }
+  const args = ['run', ...common, '--no-changes', '--seed', seedText({ number: seed, isVaried: true })]
+  const seconds = await testerSeconds([...faultline, ...args])
+  const [name = ''] = readdirSync(join(scratch, 'runs')).filter((each) => /^\d/.test(each))
+  const { faults, outcome } = jsonIn<Outcome>(join(scratch, 'runs', name, 'outcome.json'))
+  return { faults: faults.tookEffect, seconds, outcomes: [outcome] }
 }
 
 /** The time is that in which any of its runs was in progress. The search for reproducers is left out. */

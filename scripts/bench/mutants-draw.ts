@@ -1,7 +1,7 @@
 /** Moves the held-out mutants to the tuning set, and draws new ones. It prints none: `node scripts/bench/mutants-draw.ts SEED`. */
 
 import assert from 'node:assert'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { definition } from '../../calibration/false-fixes/project.ts'
@@ -35,15 +35,12 @@ const [seed] = process.argv.slice(2)
 assert(seed !== undefined, 'expected a seed')
 const known = sets.flatMap(mutantsOf)
 
-const root = mkdtempSync(join(tmpdir(), 'faultline-mutants-'))
-try {
-  const drawn: Mutant[] = []
-  for (const share of shares) drawn.push(...(await draw(share, [...known, ...drawn])))
-  save('tuning', known)
-  save('held-out', drawn)
-} finally {
-  rmSync(root, { recursive: true })
-}
+using temporary = mkdtempDisposableSync(join(tmpdir(), 'faultline-mutants-'))
+const root = temporary.path
+const drawn: Mutant[] = []
+for (const share of shares) drawn.push(...(await draw(share, [...known, ...drawn])))
+save('tuning', known)
+save('held-out', drawn)
 
 function save(set: SetName, mutants: readonly Mutant[]): void {
   writeFileSync(fileOf(set), `${JSON.stringify(mutants, null, 2)}\n`)

@@ -1,6 +1,6 @@
 /** Gives each mechanical mutant a default campaign, through the command line of any checkout: `npm run bench:mutants -- --help`. */
 import assert from 'node:assert/strict'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command } from 'commander'
@@ -35,16 +35,13 @@ const program = new Command('npm run bench:mutants --')
 const options = program.opts<Options>()
 const chosen = program.args.flatMap(mutantsNamed).filter(({ harmless }) => !(options.harmful && harmless))
 
-const scratch = mkdtempSync(join(tmpdir(), 'faultline-bench-'))
-try {
-  const failed: Mutant[] = []
-  console.log('| mutant | judged | failure | CPU s |\n|---|---|---|---|')
-  for (const mutant of chosen) if (await fails(mutant)) failed.push(mutant)
-  for (const [judgement, same] of Map.groupBy(chosen, judgementOf))
-    console.log(`\n${judgement}: ${same.filter((each) => failed.includes(each)).length} of ${same.length} failed`)
-} finally {
-  rmSync(scratch, { recursive: true })
-}
+using temporary = mkdtempDisposableSync(join(tmpdir(), 'faultline-bench-'))
+const scratch = temporary.path
+const failed: Mutant[] = []
+console.log('| mutant | judged | failure | CPU s |\n|---|---|---|---|')
+for (const mutant of chosen) if (await fails(mutant)) failed.push(mutant)
+for (const [judgement, same] of Map.groupBy(chosen, judgementOf))
+  console.log(`\n${judgement}: ${same.filter((each) => failed.includes(each)).length} of ${same.length} failed`)
 
 function mutantsNamed(word: string): Mutant[] {
   const named = sets.flatMap((set) => mutantsOf(set).filter(({ name }) => word === set || word === name))

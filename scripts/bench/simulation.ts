@@ -2,7 +2,7 @@
  * Measures how many simulated seconds `faultline simulate` does in a second of processor time, alone or beside another
  * checkout: `npm run bench:simulation -- --help`. The time is that of the whole process, with its start, threads and children.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command } from 'commander'
@@ -48,16 +48,13 @@ if (beside !== undefined && !existsSync(join(beside, launcher))) {
   program.error(`--beside expects a folder that contains ${launcher}, but ${beside} does not.`)
 }
 
-const scratch = mkdtempSync(join(tmpdir(), 'bench-'))
-try {
-  const rows = system === undefined ? usualRows : [{ name: system, system, runs: system === 'raft-kv' ? 100 : 10 }]
-  for (const row of rows) {
-    const lacksGo = row.name === 'Go' && which.sync('go', { nothrow: true }) === null
-    const result = lacksGo ? 'not measured (needs go)' : await medianOf({ ...row, runs: runs ?? row.runs })
-    console.log(`${row.name}: ${result}`)
-  }
-} finally {
-  rmSync(scratch, { recursive: true })
+using temporary = mkdtempDisposableSync(join(tmpdir(), 'bench-'))
+const scratch = temporary.path
+const rows = system === undefined ? usualRows : [{ name: system, system, runs: system === 'raft-kv' ? 100 : 10 }]
+for (const row of rows) {
+  const lacksGo = row.name === 'Go' && which.sync('go', { nothrow: true }) === null
+  const result = lacksGo ? 'not measured (needs go)' : await medianOf({ ...row, runs: runs ?? row.runs })
+  console.log(`${row.name}: ${result}`)
 }
 
 async function medianOf(row: Row): Promise<string> {

@@ -1,5 +1,5 @@
 /** Measures how often `verify` calls an unfixed bug fixed, and a true fix: `npm run bench:verify -- --help`. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
@@ -103,17 +103,14 @@ const program = new Command('npm run bench:verify --')
   .parse()
 const { cases: casesEach, only, real, release, projects, shrinkFor, verifyFor } = program.opts<Options>()
 
-const root = mkdtempSync(join(tmpdir(), 'faultline-bench-'))
-try {
-  const isChosen = (part: string): boolean => only === undefined || only === part
-  const dirs = { release: resolve(release ?? join(import.meta.dirname, '../..')), projects: resolve(projects ?? root) }
-  if (isChosen('bugs')) console.log(`${tableOf(await casesOfBugs())}\n`)
-  if (isChosen('edits')) console.log(`${await editsTable(root, casesEach)}\n`)
-  if (isChosen('false-fixes'))
-    console.log(await falseFixesTable(program.args, { ...dirs, isReal: real, shrinkFor, verifyFor }))
-} finally {
-  rmSync(root, { recursive: true })
-}
+using temporary = mkdtempDisposableSync(join(tmpdir(), 'faultline-bench-'))
+const root = temporary.path
+const isChosen = (part: string): boolean => only === undefined || only === part
+const dirs = { release: resolve(release ?? join(import.meta.dirname, '../..')), projects: resolve(projects ?? root) }
+if (isChosen('bugs')) console.log(`${tableOf(await casesOfBugs())}\n`)
+if (isChosen('edits')) console.log(`${await editsTable(root, casesEach)}\n`)
+if (isChosen('false-fixes'))
+  console.log(await falseFixesTable(program.args, { ...dirs, isReal: real, shrinkFor, verifyFor }))
 
 async function casesOfBugs(): Promise<Case[]> {
   const cases: Case[] = []

@@ -1,16 +1,8 @@
 /** Decides one waiting system call of a node. Its paths are resolved as that process sees them. */
-import {
-  accessSync,
-  closeSync,
-  constants,
-  existsSync,
-  lstatSync,
-  openSync,
-  readFileSync,
-  readlinkSync,
-  readSync,
-} from 'node:fs'
+
+import { accessSync, constants, existsSync, lstatSync, readFileSync, readlinkSync, readSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { openedFile } from '../../base/open-file.ts'
 import { atNoFollow, calls, type Effect, type Operand, writingFlags } from './calls.ts'
 import { mayChange, type WriteRule } from './write-rule.ts'
 
@@ -187,12 +179,8 @@ function memoryAt(pid: number, address: bigint): Buffer {
 }
 
 function withOpen<Result>(path: string | Buffer, flags: number, use: (fd: number) => Result): Result {
-  const fd = openSync(path, flags)
-  try {
-    return use(fd)
-  } finally {
-    closeSync(fd)
-  }
+  using file = openedFile(path, flags)
+  return use(file.fd)
 }
 
 /** The path under which this process reaches a file of another one. */

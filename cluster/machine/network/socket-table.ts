@@ -2,7 +2,9 @@
  * Reads the kernel's tables of TCP sockets. To list the connections of any network, the kernel walks through a hash table
  * of the whole machine, which takes milliseconds. Checks that poll must therefore read as little as possible.
  */
-import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs'
+
+import { readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs'
+import { openedFile } from '../../base/open-file.ts'
 import type { Address } from './messages.ts'
 
 type Pid = number | 'self'
@@ -84,19 +86,15 @@ const chunk = Buffer.alloc(2048)
 
 /** The table begins with the listening sockets, so it is read only up to the first connection. */
 function readListeners(path: string): Socket[] {
-  const fd = unlessMissing(() => openSync(path, 'r'))
-  if (fd === undefined) return []
-  try {
-    let text = ''
-    for (;;) {
-      const length = readSync(fd, chunk)
-      text += chunk.toString('latin1', 0, length)
-      const sockets = socketsIn(text)
-      const listeners = sockets.filter((socket) => socket.isListening)
-      if (length === 0 || listeners.length < sockets.length) return listeners
-    }
-  } finally {
-    closeSync(fd)
+  using file = unlessMissing(() => openedFile(path))
+  if (file === undefined) return []
+  let text = ''
+  for (;;) {
+    const length = readSync(file.fd, chunk)
+    text += chunk.toString('latin1', 0, length)
+    const sockets = socketsIn(text)
+    const listeners = sockets.filter((socket) => socket.isListening)
+    if (length === 0 || listeners.length < sockets.length) return listeners
   }
 }
 

@@ -2,11 +2,13 @@
  * Child processes that end with their controller: their stdin closes when it dies. If setpriv is available, the kernel
  * also kills them, even paused ones. Each child has its own session, so that Ctrl-C stops only the controller.
  */
+
 import { closeSync, openSync, readSync, statSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { execa, execaSync } from '../../base/lazy-packages.ts'
+import { openedFile } from '../../base/open-file.ts'
 import { masked } from '../../base/secrets.ts'
 import { isStopped, processTree } from './process-tree.ts'
 import { lineSplitter, readable } from './program-output.ts'
@@ -125,19 +127,15 @@ function readAllLines(stream: Readable, onLine: (line: string) => void): void {
 
 /** The last lines of a log, for an error message. */
 export function tailOf(file: string, bytes = 2000): string {
-  const fd = openSync(file, 'a+')
-  try {
-    const buffer = Buffer.alloc(bytes + 65_536) // A secret that is cut in two would not be masked.
-    const count = readSync(fd, buffer, 0, buffer.length, Math.max(0, statSync(file).size - buffer.length))
-    return readable(
-      masked(buffer.toString('utf8', 0, count))
-        .slice(-bytes)
-        .trim(),
-      bytes,
-    )
-  } finally {
-    closeSync(fd)
-  }
+  using log = openedFile(file, 'a+')
+  const buffer = Buffer.alloc(bytes + 65_536) // A secret that is cut in two would not be masked.
+  const count = readSync(log.fd, buffer, 0, buffer.length, Math.max(0, statSync(file).size - buffer.length))
+  return readable(
+    masked(buffer.toString('utf8', 0, count))
+      .slice(-bytes)
+      .trim(),
+    bytes,
+  )
 }
 
 let setprivWorks: boolean | undefined

@@ -1,9 +1,11 @@
 /** Runs the commands of a user that break and repair the nodes of a running cluster. */
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
+
+import { mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { quote } from 'shlex'
 import { execa } from '../../base/lazy-packages.ts'
+import { openedFile } from '../../base/open-file.ts'
 import { fillEnvironment } from '../../base/placeholders.ts'
 import { masked } from '../../base/secrets.ts'
 import { UsageError } from '../../base/usage.ts'
@@ -39,37 +41,32 @@ export async function runCommand(
   }
   const [file = '', ...words] = [...orphanGuard(), ...filled]
   // Not a pipe: a server that the command leaves in the background would keep it open, and die when it is closed.
-  const outputDirectory = mkdtempSync(join(tmpdir(), 'faultline-command-'))
-  const path = join(outputDirectory, 'output')
-  const output = openSync(path, 'a')
-  try {
-    // In its own session, so that its processes can be found, and Ctrl-C does not interrupt it.
-    const stdio = ['ignore', output as 9, output as 9] as const // execa's types allow only low descriptors.
-    const child = execa(file, words, { cwd: directory, detached: true, reject: false, stdio })
-    // execa's `timeout` would kill the command first, and its children in other sessions could no longer be found.
-    let isLate = false
-    const kill = (): void => {
-      for (const pid of processTree(child.pid === undefined ? [] : [child.pid])) signalTo(pid, 'SIGKILL')
-    }
-    const timer = setTimeout(() => {
-      isLate = true
-      kill()
-    }, limitMs)
-    abort?.addEventListener('abort', kill)
-    const { exitCode, failed, originalMessage, signal } = await child
-    clearTimeout(timer)
-    abort?.removeEventListener('abort', kill)
-    const text = masked(readFileSync(path, 'utf8'))
-    const exited = exitCode === undefined ? `could not be run: ${originalMessage}` : `exited with code ${exitCode}`
-    const ended = signal === undefined ? exited : `was killed by ${signal}`
-    const how = isLate ? `did not exit within ${limitMs / 1000} s` : ended
-    const why = failed && text.trim() !== '' ? `: ${text.trim().slice(-500)}` : ''
-    const isMissing = !isLate && signal === undefined && [undefined, 126, 127].includes(exitCode)
-    return { isOk: !failed, text: readable(`${shown(command)} ${how}${why}`), output: text, isMissing }
-  } finally {
-    closeSync(output)
-    rmSync(outputDirectory, { recursive: true, force: true })
+  using outputDirectory = mkdtempDisposableSync(join(tmpdir(), 'faultline-command-'))
+  const path = join(outputDirectory.path, 'output')
+  using output = openedFile(path, 'a')
+  // In its own session, so that its processes can be found, and Ctrl-C does not interrupt it.
+  const stdio = ['ignore', output.fd as 9, output.fd as 9] as const // execa's types allow only low descriptors.
+  const child = execa(file, words, { cwd: directory, detached: true, reject: false, stdio })
+  // execa's `timeout` would kill the command first, and its children in other sessions could no longer be found.
+  let isLate = false
+  const kill = (): void => {
+    for (const pid of processTree(child.pid === undefined ? [] : [child.pid])) signalTo(pid, 'SIGKILL')
   }
+  const timer = setTimeout(() => {
+    isLate = true
+    kill()
+  }, limitMs)
+  abort?.addEventListener('abort', kill)
+  const { exitCode, failed, originalMessage, signal } = await child
+  clearTimeout(timer)
+  abort?.removeEventListener('abort', kill)
+  const text = masked(readFileSync(path, 'utf8'))
+  const exited = exitCode === undefined ? `could not be run: ${originalMessage}` : `exited with code ${exitCode}`
+  const ended = signal === undefined ? exited : `was killed by ${signal}`
+  const how = isLate ? `did not exit within ${limitMs / 1000} s` : ended
+  const why = failed && text.trim() !== '' ? `: ${text.trim().slice(-500)}` : ''
+  const isMissing = !isLate && signal === undefined && [undefined, 126, 127].includes(exitCode)
+  return { isOk: !failed, text: readable(`${shown(command)} ${how}${why}`), output: text, isMissing }
 }
 
 /** A command as one would type it. */

@@ -2,23 +2,15 @@
  * The faults of running clusters that have not ended. Each is written down before it begins, with the command that ends
  * it, so that it ends even if the tester or its machine dies.
  */
+
 import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, fsyncSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { makeDirectory } from '../../base/make-directory.ts'
+import { openedFile } from '../../base/open-file.ts'
 import { UsageError } from '../../base/usage.ts'
 import { userDirectory } from '../../base/user-directories.ts'
 import { fieldsOf } from '../../machine/processes/process-tree.ts'
@@ -61,12 +53,8 @@ export function writeDown(fault: OpenFault): () => void {
   makeDirectory(stateDirectory('faults'))
   const path = join(stateDirectory('faults'), `${processName(process.pid)} ${randomUUID()}.json`)
   writeFileSync(path, JSON.stringify(fault), { flag: 'wx', mode: 0o600, flush: true })
-  const directory = openSync(stateDirectory('faults'), 'r')
-  try {
-    fsyncSync(directory)
-  } finally {
-    closeSync(directory)
-  }
+  using directory = openedFile(stateDirectory('faults'))
+  fsyncSync(directory.fd)
   return () => rmSync(path, { force: true })
 }
 

@@ -1,6 +1,8 @@
 /** Finds the program that the command of a node runs. */
-import { closeSync, openSync, readSync, realpathSync } from 'node:fs'
+
+import { readSync, realpathSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
+import { openedFile } from '../../base/open-file.ts'
 import { words } from '../../definitions/command-words.ts'
 import type { NodeCommand } from '../../definitions/project/node-start.ts'
 import { SimulationRefused } from '../../interfaces/runtime.ts'
@@ -75,15 +77,12 @@ function withoutWrappers(command: readonly string[]): { env: Record<string, stri
 
 /** The file behind an executable that begins with `#!/usr/bin/env node`. */
 function nodeScript(path: string): string | undefined {
-  let file: number | undefined
   try {
-    file = openSync(path, 'r')
+    using file = openedFile(path)
     const head = Buffer.alloc(100)
-    readSync(file, head)
+    readSync(file.fd, head)
     return /^#!.*[/ ]node\r?\n/.test(head.toString()) ? realpathSync(path) : undefined
   } catch {
     return undefined
-  } finally {
-    if (file !== undefined) closeSync(file)
   }
 }

@@ -52,7 +52,7 @@ export async function work(queue: Queue, options: WorkOptions): Promise<void> {
         continue
       }
       const runs = unpack<PlannedRun[]>(job.data.runs)
-      const timer = setInterval(() => void boss.touch(name, job.id).catch(() => undefined), touchEveryMs)
+      using _timer = setInterval(() => void boss.touch(name, job.id).catch(() => undefined), touchEveryMs)
       try {
         onWork?.(runs)
         const result = await resultOf(runs, threads, job.data.campaign === own?.campaign ? own.root : undefined, signal)
@@ -68,8 +68,6 @@ export async function work(queue: Queue, options: WorkOptions): Promise<void> {
         const why = error instanceof UsageError ? error.usage : { message: String(error) }
         await queue.ask(() => boss.fail(name, job.id, pack(why)), signal)
         throw error
-      } finally {
-        clearInterval(timer)
       }
     }
   } finally {

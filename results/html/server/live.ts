@@ -2,9 +2,11 @@
  * Follows a running run by reading its growing files. Each read continues where the last one ended. Damaged lines are
  * skipped, as nothing here affects the verdict.
  */
-import { closeSync, lstatSync, openSync, readSync, statSync } from 'node:fs'
+
+import { lstatSync, readSync, statSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'
 import { join } from 'node:path'
+import { openedFile } from '../../../cluster/base/open-file.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { timelineOf } from '../../analysis/timeline/timeline.ts'
 import { describeEvent, describeRole, nodeOf } from '../../store/describe-event.ts'
@@ -160,16 +162,12 @@ class Tail {
     const path = join(this.#dir, this.#file)
     const stats = lstatSync(path, { throwIfNoEntry: false })
     if (stats?.isFile() !== true) return true // Links are not followed.
-    const descriptor = openSync(path, 'r')
-    try {
-      const bytes = Buffer.alloc(Math.min(readBytes, Math.max(0, stats.size - this.#at)))
-      const read = readSync(descriptor, bytes, 0, bytes.length, this.#at)
-      this.#at += read
-      this.#lines(Buffer.concat([this.#incomplete, bytes.subarray(0, read)]))
-      return this.#at >= stats.size
-    } finally {
-      closeSync(descriptor)
-    }
+    using file = openedFile(path)
+    const bytes = Buffer.alloc(Math.min(readBytes, Math.max(0, stats.size - this.#at)))
+    const read = readSync(file.fd, bytes, 0, bytes.length, this.#at)
+    this.#at += read
+    this.#lines(Buffer.concat([this.#incomplete, bytes.subarray(0, read)]))
+    return this.#at >= stats.size
   }
 
   #lines(bytes: Buffer): void {

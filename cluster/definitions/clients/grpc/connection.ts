@@ -123,14 +123,13 @@ export class GrpcConnection {
 /** Whether `HOST:PORT` responds to gRPC's standard health check. Any status counts, also `UNIMPLEMENTED`. */
 export async function servesGrpc(address: string): Promise<boolean> {
   const connection = new GrpcConnection(`http://${address}`)
-  const timer = setTimeout(() => connection.close(), 2000)
+  using _timer = setTimeout(() => connection.close(), 2000)
   try {
     await connection.call({ path: '/grpc.health.v1.Health/Check', message: Buffer.alloc(0) }).next()
     return true
   } catch (error) {
     return error instanceof GrpcError
   } finally {
-    clearTimeout(timer)
     connection.close()
   }
 }

@@ -1,5 +1,7 @@
 /** Finds out whether a write to a real file needs space on the disk. */
-import { closeSync, openSync, readSync, type Stats, statfsSync, statSync } from 'node:fs'
+
+import { readSync, type Stats, statfsSync, statSync } from 'node:fs'
+import { openedFile } from '../../../base/open-file.ts'
 import { type Call, descriptorsIn, writeOf } from './calls.ts'
 import { type OpenFile, openFileOf } from './proc-files.ts'
 import { unlessGone } from './threads.ts'
@@ -73,15 +75,11 @@ export function isSparse({ blocks, size }: Stats): boolean {
 }
 
 function hasOnlyZeros(path: string, { at, bytes }: { readonly at: number; readonly bytes: number }): boolean {
-  const fd = unlessGone(() => openSync(path, 'r'))
-  if (fd === undefined) return false
-  try {
-    const content = Buffer.alloc(bytes)
-    readSync(fd, content, 0, bytes, at)
-    return content.every((byte) => byte === 0)
-  } finally {
-    closeSync(fd)
-  }
+  using file = unlessGone(() => openedFile(path))
+  if (file === undefined) return false
+  const content = Buffer.alloc(bytes)
+  readSync(file.fd, content, 0, bytes, at)
+  return content.every((byte) => byte === 0)
 }
 
 /** Reads `sendfile(TARGET, …` and `copy_file_range(SOURCE, OFFSET, TARGET, OFFSET, COUNT`. `splice` has the second form. */
