@@ -2,8 +2,10 @@
 
 import { relative } from 'node:path'
 import { styleText } from 'node:util'
+import { Help } from 'commander'
 import { wasPrinted } from '../../cluster/base/warnings.ts'
 import { outcomeWord } from '../../results/format/figures.ts'
+import { prose, type TextLine } from '../../results/format/lines.ts'
 import { framesOf } from '../../results/headline/code.ts'
 import { explanationOf } from '../../results/headline/headline.ts'
 import { mainPlace } from '../../results/headline/places.ts'
@@ -21,6 +23,8 @@ export interface ProgressLine {
 }
 
 const toneColours = { good: 'green', bad: 'red', warn: 'yellow' } as const
+/** Wraps words as in the help, but also in narrow columns. */
+const wrapper = Object.assign(new Help(), { minWidthToWrap: 1 })
 const terminalMs = 1_000
 const firstPlainMs = 10_000
 /** Shorter than the silence before a heartbeat, which says less. */
@@ -68,7 +72,7 @@ export function coloured(
   const paragraphs = report.flatMap(withoutPrintedWarnings)
   if (!isTerminal) return `${paragraphs.map(paragraphText).join('\n\n')}\n`
   const textsOf = (wanted: Paragraph['role']): string[] =>
-    paragraphs.filter(({ role }) => role === wanted).map((paragraph) => wrapped(paragraphText(paragraph)))
+    paragraphs.filter(({ role }) => role === wanted).map(({ lines }) => lines.map((line) => wrapped(line)).join('\n'))
   return [
     ...[...textsOf('statistics'), ...textsOf('notes')].map((text) => styleText('dim', text)),
     ...textsOf('evidence'),
@@ -100,26 +104,16 @@ function withoutPrintedWarnings({ role, lines: all }: Paragraph): Paragraph[] {
   return lines.length === 0 ? [] : [{ role: lines.some(({ warning }) => warning) ? 'evidence' : role, lines }]
 }
 
-/** Breaks long lines between words. Drawings, and commands that are copied, stay whole. */
-export function wrapped(text: string, width = process.stdout.columns ?? Number.POSITIVE_INFINITY): string {
-  const isWhole = (line: string): boolean =>
-    line.length <= width || /│|^\s*(repeat|report|reproducer|shrink|npx|payloads:) /.test(line)
-  const wrap = (line: string): string => {
-    // The text goes on below its begin, after a label, a time or a sign.
-    const [start = ''] = /^ *([\w.-]+ {2,}|\W )?/.exec(line) ?? []
-    const lines = [start]
-    for (const word of line.slice(start.length).split(' ')) {
-      const last = lines.at(-1) ?? ''
-      if (last.length <= start.length) lines.splice(-1, 1, last + word)
-      else if (last.length + 1 + word.length <= width) lines.splice(-1, 1, `${last} ${word}`)
-      else lines.push(' '.repeat(start.length) + word)
-    }
-    return lines.join('\n')
+/** Breaks a line between its words, unless it is whole. A string is prose. */
+export function wrapped(line: TextLine | string, width = process.stdout.columns || Number.POSITIVE_INFINITY): string {
+  const { text, indent, isWhole } = typeof line === 'string' ? prose(line) : line
+  const rowsOf = (part: string): string => {
+    if (isWhole || part.length <= width) return part
+    const column = indent ?? part.length - part.trimStart().length
+    const rows = wrapper.boxWrap(part.slice(column), width - column)
+    return part.slice(0, column) + rows.replaceAll('\n', `\n${' '.repeat(column)}`)
   }
-  return text
-    .split('\n')
-    .map((line) => (isWhole(line) ? line : wrap(line)))
-    .join('\n')
+  return text.split('\n').map(rowsOf).join('\n')
 }
 
 export function isOnGitHub(): boolean {

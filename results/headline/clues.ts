@@ -3,6 +3,7 @@
 import type { QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { Range } from '../../cluster/messages/record/flows.ts'
 import { count, list, moment, plural, shortened, timestamp } from '../format/figures.ts'
+import type { TextLine } from '../format/lines.ts'
 import type {
   Clues,
   Handling,
@@ -41,8 +42,7 @@ export function handlingSentence(handling: Handling): string {
 }
 
 /** A line below the cause. The page links a quoted message to the diagram. */
-export interface ClueLine {
-  readonly text: string
+export interface ClueLine extends TextLine {
   readonly messageId?: number | undefined
 }
 

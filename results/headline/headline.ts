@@ -4,6 +4,7 @@
  */
 
 import { asSentence, count, moment, plural, shortened } from '../format/figures.ts'
+import { indented, prose, type TextLine } from '../format/lines.ts'
 import type { Counts } from '../store/counts.ts'
 import { type Failure, failureIn } from '../store/failure.ts'
 import { isOnlyStale, type Origin } from '../store/origin.ts'
@@ -55,7 +56,7 @@ export function headlineOf(outcome: Outcome | undefined, id?: string): Headline 
     ...(isCircumstantial && { isCircumstantial }),
     ...(failure?.test && { test: failure.test }),
     faults: faultLines(clues?.faults),
-    clues: [...clueLines(clues), ...needLines(failure, outcome).map((text) => ({ text }))],
+    clues: [...clueLines(clues), ...needLines(failure, outcome)],
     advice: adviceOf({ clues, rule: failure?.invariant?.rule, readings: outcome?.readings }),
     trail: clues?.trail ?? [],
     output: log ? [...output, logHeading(log.node), ...log.logEnd.split('\n')] : output,
@@ -82,11 +83,11 @@ function shownWords(subject: Outcome | Failure, counts: Counts | undefined): Wor
 }
 
 /** What repetitions of the plan have shown about its disk faults and its payloads. */
-function needLines(failure: Failure | undefined, outcome: Outcome | undefined): string[] {
+function needLines(failure: Failure | undefined, outcome: Outcome | undefined): TextLine[] {
   const { diskNeed, payloadNeed } = failure ?? {}
   const result = diskNeed?.passesWithout ? 'passes' : 'also fails'
   const ofDisk = diskNeed ? [`The same plan ${result} without its disk faults (${diskNeed.faults.join(', ')}).`] : []
-  return [...ofDisk, ...(payloadNeed ? payloadLines(payloadNeed, outcome?.reproducer) : [])]
+  return [...ofDisk.map(prose), ...(payloadNeed ? payloadLines(payloadNeed, outcome?.reproducer) : [])]
 }
 
 const warningTitles: Readonly<Record<Warning['kind'], string>> = {
@@ -123,9 +124,12 @@ export function warningText(warning: Warning): string {
 }
 
 /** The lines of a headline between its title and its trail. */
-export function linesBelowTitle({ test, faults, example, cause, clues, advice, output }: Headline): string[] {
-  const details = [example, cause, ...clues.map(({ text }) => `  ${text}`), ...advice, ...output]
-  return [...testLines(test), ...faults, ...details].filter((line) => line !== '')
+export function linesBelowTitle({ test, faults, example, cause, clues, advice, output }: Headline): TextLine[] {
+  return [
+    ...[...testLines(test), ...faults, example, cause].map(prose),
+    ...clues.map(indented),
+    ...[...advice, ...output].map(prose),
+  ].filter(({ text }) => text !== '')
 }
 
 /** The field `example` of a summary. The sentence that introduces a log stays in its first line. */

@@ -1,4 +1,5 @@
 /** Names the payloads of a failure on its first screen, and says which line of the definition limits them. */
+
 import {
   type FatalSample,
   type PayloadKind,
@@ -6,10 +7,11 @@ import {
   payloadNouns,
 } from '../../cluster/interfaces/payloads.ts'
 import { count } from '../format/figures.ts'
+import { prose, type TextLine, whole } from '../format/lines.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { confirmedKinds, limitWithout, type PayloadNeed } from '../store/payload-need.ts'
 
-export function payloadLines(payloadNeed: PayloadNeed, reproducer?: Outcome['reproducer']): string[] {
+export function payloadLines(payloadNeed: PayloadNeed, reproducer?: Outcome['reproducer']): TextLine[] {
   const { definition, failsWith, written } = payloadNeed
   const { fatal = [] } = written
   const experiments = reproducer?.experiments.filter((each) => each.type === 'without-payloads') ?? []
@@ -25,7 +27,7 @@ export function payloadLines(payloadNeed: PayloadNeed, reproducer?: Outcome['rep
     ...(isConfirmed && !failsWith && !withNumbers ? [] : [needSentence(payloadNeed, kinds, withNumbers !== undefined)]),
   ]
   const limit = kinds.length > 0 || isConfirmed ? limitWithout(kinds, written) : 'none'
-  return [...sentences, ...limitLines({ definition, limit, hasLimit: written.limit !== undefined })]
+  return [...sentences.map(prose), ...limitLines({ definition, limit, hasLimit: written.limit !== undefined })]
 }
 
 /** A clause such as `n1 exited after a write of 200 bytes`. */
@@ -43,7 +45,7 @@ interface LimitAdvice {
 }
 
 /** A sentence, and the line to paste. */
-export function limitLines({ definition, hasLimit, limit }: LimitAdvice): string[] {
+export function limitLines({ definition, hasLimit, limit }: LimitAdvice): TextLine[] {
   const isYaml = /\.ya?ml$/i.test(definition)
   const word = (text: string): string => (isYaml ? text : `'${text}'`)
   const { maxBytes, without } = limit === 'none' ? {} : limit
@@ -51,8 +53,8 @@ export function limitLines({ definition, hasLimit, limit }: LimitAdvice): string
   const value = limit === 'none' ? word(limit) : `{ ${fields.flat().join(', ')} }`
   const action = hasLimit ? `replace the field payloads of ${definition} with` : `add this line to ${definition}`
   return [
-    `If the store need not take ${limit === 'none' ? 'strings' : 'such values'}, ${action}:`,
-    `payloads: ${value}${isYaml ? '' : ','}`,
+    prose(`If the store need not take ${limit === 'none' ? 'strings' : 'such values'}, ${action}:`),
+    whole(`payloads: ${value}${isYaml ? '' : ','}`),
   ]
 }
 

@@ -3,6 +3,7 @@
 import type { MemberState } from '../../cluster/interfaces/members.ts'
 import { ruleNamed } from '../../cluster/messages/audit/rules/rules.ts'
 import { count, duration, plural, inSeconds as time } from '../format/figures.ts'
+import { hanging, prose, type TextLine, whole } from '../format/lines.ts'
 import { hitText } from '../store/describe-event.ts'
 import type {
   CallRow,
@@ -50,13 +51,20 @@ export function shownTrail(trail: Trail): ShownView[] {
 }
 
 export function trailLines(trail: Trail): string[] {
+  return trailLayout(trail).map(({ text }) => text)
+}
+
+/** The same lines, for a terminal that wraps them. */
+export function trailLayout(trail: Trail): TextLine[] {
   return shownTrail(trail).flatMap(({ heading, table, rows }) => {
     const widthOf = (column: number): number => Math.max(...table.map((cells) => cells[column]?.text.length ?? 0))
     const timeWidth = Math.max(...rows.map((row) => row.time.length))
     return [
-      heading,
-      ...table.map((cells) => `  ${cells.map(({ text }, at) => text.padEnd(widthOf(at))).join('  ')}`.trimEnd()),
-      ...rows.map((row) => `  ${row.time.padStart(timeWidth)}  ${row.text}${row.source && `  [${row.source}]`}`),
+      prose(heading),
+      ...table.map((cells) => whole(`  ${cells.map(({ text }, at) => text.padEnd(widthOf(at))).join('  ')}`.trimEnd())),
+      ...rows.map((row) =>
+        hanging(`  ${row.time.padStart(timeWidth)}  `, `${row.text}${row.source && `  [${row.source}]`}`),
+      ),
     ]
   })
 }

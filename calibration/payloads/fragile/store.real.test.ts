@@ -38,7 +38,7 @@ test.for([
   '%s values that make a node %s fail the run, until its line limits them',
   async ([on, effect, name, line]) => {
     const run = await runSimulated(planWith(on, effect))
-    const lines = payloadLines(run.outcome.failures[0]!.payloadNeed!)
+    const lines = payloadLines(run.outcome.failures[0]!.payloadNeed!).map(({ text }) => text)
     expect([run.outcome.outcome, lines.at(-1)]).toEqual([name, line])
     expect(lines.join(' ')).not.toContain('passes with numbers')
     const limited = planWith(on, effect, definitionWith(line))
@@ -50,7 +50,7 @@ test.for([
 
 test('a failure that the probe cannot see says which kind it needs', async () => {
   const { outcome } = await simulateToStore(planWith('quotes', 'forget'))
-  expect(payloadLines(outcome.failures[0]!.payloadNeed!)).toEqual([
+  expect(payloadLines(outcome.failures[0]!.payloadNeed!).map(({ text }) => text)).toEqual([
     expect.stringMatching(/^The same plan passes with numbers\. .*\(kind quotes\)\.$/),
     expect.stringContaining('kv.yaml'),
     'payloads: { without: [quotes] }',

@@ -44,6 +44,10 @@ export async function tryPayloads(
   if (confirmedKinds(accepted).length === 0) return accepted
   const limit = limitWithout([], { ...accepted, ...(payloads?.limit && { limit: payloads.limit }) })
   const advice = { limit, definition: plan.system.name, hasLimit: payloads?.limit !== undefined }
-  checklist.note(limitLines(advice).join('\n  '))
+  checklist.note(
+    limitLines(advice)
+      .map(({ text }) => text)
+      .join('\n  '),
+  )
   return accepted
 }

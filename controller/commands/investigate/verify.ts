@@ -23,7 +23,7 @@ import type { Answer } from '../../investigate/verify/next.ts'
 import type { Assignments } from '../../investigate/verify/options.ts'
 import { reproducerNamed } from '../../investigate/verify/reproducer-file.ts'
 import { setAside } from '../../investigate/verify/set-aside.ts'
-import { progressText, setFlags, stepText, tryText, verificationText } from '../../investigate/verify/text.ts'
+import { progressText, setFlags, stepText, tryText, verificationLines } from '../../investigate/verify/text.ts'
 import { Verifier } from '../../investigate/verify/verifier.ts'
 import { nearbyCount, usualVerifyMs, type VerifyOptions, verify } from '../../investigate/verify/verify.ts'
 import { verifyResultOf } from '../../library/verify.ts'
@@ -31,6 +31,7 @@ import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { showProgress, wrapped } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { withJson } from '../../terminal/json-output.ts'
+import { printStep } from '../next-step.ts'
 import { addYes, duration, jobsOption, jsonOption, setOption, timeLeft } from '../options.ts'
 import { storeVerification } from '../store-findings.ts'
 import { commandFor, fixStep, isOpen, needsFix, stepAfter } from './verify-advice.ts'
@@ -76,7 +77,7 @@ export function verifyCommand(runner: Runner = {}): Command {
       const { answer, facts, step } = await (given === undefined
         ? verifyOpen(asked, forMs)
         : verifyNamed(given, asked, forMs ?? usualVerifyMs))
-      if (step) console.log(`${wrapped(visible(`${step.purpose}:`))}\n  ${visible(step.command)}`)
+      if (step) printStep(step)
       return { answer, exitCode: answers[answer].exitCode, ...facts, next: step ? [step] : [] }
     })
     process.exitCode = exitCode
@@ -225,10 +226,10 @@ async function verifyOne(
       if (mode === 'real') print(tryText(made, now))
     },
   }).finally(progress?.stop)
-  const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
-  console.log(
-    ['', styleText(answers[verification.answer].colour, first), ...lines.map((line) => wrapped(line))].join('\n'),
+  const [first = '', ...lines] = verificationLines(reproducer, verification).map((line) =>
+    wrapped({ ...line, text: visible(line.text) }),
   )
+  console.log(['', styleText(answers[verification.answer].colour, first), ...lines].join('\n'))
   const others = isFromFile ? [] : await storeVerification(root, reproducer, verification)
   // `latest` has moved on by now.
   const name = given === 'latest' && planFile ? join(planFile, '..') : given

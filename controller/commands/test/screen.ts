@@ -1,4 +1,5 @@
 /** The lines of `faultline test` about its suite and its earlier findings. The page has all that they leave out. */
+
 import { join } from 'node:path'
 import { styleText } from 'node:util'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
@@ -17,6 +18,7 @@ import {
 import { type FindingRow, issueText, seenText, shownDir } from '../../../results/findings/rows.ts'
 import { count, plural, shortened } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
+import { whole } from '../../../results/format/lines.ts'
 import { siteFiles } from '../../../results/html/campaign/files.ts'
 import { files } from '../../../results/store/run.ts'
 import { hintText } from '../../../results/text/campaign/hints.ts'
@@ -25,7 +27,7 @@ import type { Closing } from '../../campaign/campaign.ts'
 import type { Standing } from '../../campaign/reruns/standings.ts'
 import type { Covered } from '../../campaign/test-result.ts'
 import { wrapped } from '../../terminal/display.ts'
-import { historyOf, labelled, type View } from '../run/screen/closing.ts'
+import { historyOf, labelled, labelledLine, type View } from '../run/screen/closing.ts'
 
 /** What the runs of the command have shown. */
 export interface Tested {
@@ -110,7 +112,7 @@ export function unreachedLines(tests: readonly TestRow[]): string[] {
     test.kind === 'scenario' ? testTitle(test) : ['finding', 'nodes'].includes(test.kind) ? [] : nameIn(test.name),
   )
   return [
-    ...byReason(unreached).map((text) => wrapped(visible(labelled('not reached', text)))),
+    ...byReason(unreached).map((text) => wrapped(labelledLine('not reached', visible(text)))),
     ...(names.length === 0
       ? []
       : [
@@ -124,12 +126,12 @@ export function unreachedLines(tests: readonly TestRow[]): string[] {
 
 export function standingLine({ finding, status, text }: Standing): string {
   const colour = status === 'fails' ? 'red' : status === 'passes' ? 'green' : 'yellow'
-  return styleText(colour, wrapped(visible(labelled('finding', `${finding} ${text}`))))
+  return styleText(colour, wrapped(labelledLine('finding', visible(`${finding} ${text}`))))
 }
 
 function factsOf(row: FindingRow): ReturnType<View['factsOf']> {
   const dir = shownDir(row)
-  return { ...historyOf(row), report: dir && join(dir, files.page) }
+  return { ...historyOf(row), report: dir && whole(join(dir, files.page)) }
 }
 
 /** One text for each reason. The user's scenarios come first, and then the most frequent reasons. */

@@ -1,7 +1,9 @@
 /** Words the steps and the answer of `verify`, for the terminal and the library. */
+
 import { failoverBoundMs } from '../../../nemesis/liveness/bound.ts'
 import { failureIdOf } from '../../../results/findings/failures.ts'
 import { count, plural } from '../../../results/format/figures.ts'
+import { hanging, prose, type TextLine, whole } from '../../../results/format/lines.ts'
 import { quoted } from '../../../results/format/shell.ts'
 import { explanationOf, headlineOf } from '../../../results/headline/headline.ts'
 import { rateOf } from '../ledger/counts.ts'
@@ -51,10 +53,16 @@ export function setFlags(options: Assignments): string {
 }
 
 /** A row without a text is left out. */
-type Row = readonly [label: string, text: string | false | undefined]
+type Row = readonly [label: string, text: string | false | undefined, layout?: Pick<TextLine, 'isWhole'>]
+
+export function verificationText(reproducer: Reproducer, verification: Verification): string {
+  return verificationLines(reproducer, verification)
+    .map(({ text }) => text)
+    .join('\n')
+}
 
 /** The first line begins with the answer. The next ones say what to do, or what a `fixed` rests on. */
-export function verificationText(reproducer: Reproducer, verification: Verification): string {
+export function verificationLines(reproducer: Reproducer, verification: Verification): TextLine[] {
   const { answer, changes, codeFingerprint, failure, hasMoved, made, needed, others, passes, rate } = verification
   const { finding, isFromFile } = reproducer
   const fields = changedFields(reproducer)
@@ -73,11 +81,11 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
       ([reason, { length }]): Row => ['not counted', `${reason} (${count(length)})`],
     ),
     ['code', codeFingerprint === undefined && !isFromFile && 'unknown, so only the passes of this command count'],
-    ['options', setFlags(changes)],
+    ['options', setFlags(changes), { isWhole: true }],
     ['changed', fields.length > 0 && `the definition, in ${fields.join(', ')}`],
     ['reproducer', hasMoved && 'passes, but another plan fails'],
     ['failure', failure && explanationOf(failure.outcome, failureIdOf(finding, failure))],
-    ['run', failure?.run.dir],
+    ['run', failure?.run.dir, { isWhole: true }],
     ...[...others].flatMap(([signature, { finished, reason }]): Row[] => {
       const found = finished.run.failures.find((each) => each.signature === signature)
       const { title, example, cause } = headlineOf(finished.outcome, found?.headline?.failureId)
@@ -85,13 +93,16 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
     }),
   ]
   return [
-    `${answer}: ${finding.signature}`,
-    ...adviceFor(reproducer, verification).map((line) => `  ${line}`),
-    '',
-    ...rows.flatMap(([label, text]) =>
-      text ? `  ${label.padEnd(11)}  ${text.replaceAll('\n', `\n${' '.repeat(15)}`)}` : [],
+    whole(`${answer}: ${finding.signature}`),
+    ...adviceFor(reproducer, verification).flatMap((text) => `  ${text}`.split('\n').map(prose)),
+    prose(''),
+    ...rows.flatMap(([label, text, layout]) =>
+      (text ? text.split('\n') : []).map((part, at) => ({
+        ...hanging(`  ${(at === 0 ? label : '').padEnd(11)}  `, part),
+        ...layout,
+      })),
     ),
-  ].join('\n')
+  ]
 }
 
 function adviceFor(reproducer: Reproducer, verification: Verification): string[] {

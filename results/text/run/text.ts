@@ -8,11 +8,12 @@ import { isStillActive, tookEffect } from '../../../nemesis/plan/plan.ts'
 import { upgradeOf } from '../../analysis/timeline/versions.ts'
 import { count, duration, moment, outcomeWord, plural, share, shortened } from '../../format/figures.ts'
 import { escapeWorkflowCommands, visible } from '../../format/html.ts'
+import { hanging, prose, type TextLine, whole } from '../../format/lines.ts'
 import { quoted } from '../../format/shell.ts'
 import { stillServedText } from '../../headline/facts.ts'
 import { failureLines } from '../../headline/failure-list.ts'
 import { headlineOf, linesBelowTitle } from '../../headline/headline.ts'
-import { trailLines } from '../../headline/trail.ts'
+import { trailLayout } from '../../headline/trail.ts'
 import { upgradeText } from '../../headline/versions.ts'
 import { countsOf, type FaultCounts } from '../../store/counts.ts'
 import { failureIn } from '../../store/failure.ts'
@@ -34,7 +35,7 @@ const resultWidth = 12
 export interface Paragraph {
   readonly role: 'headline' | 'trail' | 'evidence' | 'statistics' | 'notes' | 'commands'
   /** `warning` is the warning of the setup that a line repeats. `isBackground`: the line says nothing about the failure itself. */
-  readonly lines: readonly { readonly text: string; readonly warning?: string; readonly isBackground?: boolean }[]
+  readonly lines: readonly (TextLine & { readonly warning?: string; readonly isBackground?: boolean })[]
 }
 
 export interface TextReport {
@@ -53,17 +54,23 @@ export function textReportOf(run: LoadedRun, id?: string): TextReport {
   const [failure, headline] = [failureIn(outcome, id), headlineOf(outcome, id)]
   // After an error of the setup, the list of failures has the sentence of this anomaly.
   const { anomaly } = failure ?? outcome?.failures[0] ?? {}
-  const line = (text: string) => ({ text: escapeWorkflowCommands(visible(text)) })
-  const paragraph = (role: Paragraph['role'], texts: readonly string[]): Paragraph => ({ role, lines: texts.map(line) })
+  const safe = (each: TextLine): TextLine => ({ ...each, text: escapeWorkflowCommands(visible(each.text)) })
+  const line = (text: string): TextLine => safe(prose(text))
+  const paragraph = (role: Paragraph['role'], lines: readonly TextLine[]): Paragraph => ({
+    role,
+    lines: lines.map(safe),
+  })
   const hints = hintLines(outcome ?? {}).slice(1)
   const weaker = anomaly?.weaker ? [{ ...line(anomaly.weaker.text), isBackground: true }] : []
   const evidence = [
     violationLines(outcome ?? {}, failure)
       .slice(1)
       .map(line),
-    coreLanes(anomaly?.core ?? []).map(line),
+    coreLanes(anomaly?.core ?? [])
+      .map(whole)
+      .map(safe),
     responseLines(anomaly?.core ?? []).map(line),
-    [...(anomaly ? proofLines(anomaly) : []).map(line), ...weaker],
+    [...(anomaly ? proofLines(anomaly) : []).map(safe), ...weaker],
     experimentLines(outcome).map(line),
     failureLines(outcome, id).map(line),
     (hasFailed(run) ? [] : hints).map(line),
@@ -75,21 +82,21 @@ export function textReportOf(run: LoadedRun, id?: string): TextReport {
   }))
   const all: Paragraph[] = [
     paragraph('headline', [
-      `${outcomeWord((failure ?? outcome)?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`,
+      prose(`${outcomeWord((failure ?? outcome)?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`),
       ...linesBelowTitle(headline),
     ]),
-    paragraph('trail', trailLines(headline.trail)),
+    paragraph('trail', trailLayout(headline.trail)),
     ...evidence.map((lines): Paragraph => ({ role: 'evidence', lines })),
     paragraph(
       'statistics',
-      factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
+      factsOf(run).map(([name, text]) => hanging(`${name.padEnd(9)} `, text)),
     ),
     // The headline of a failure has the hints that belong to it.
     { role: 'notes', lines: hasFailed(run) ? hints.map((text) => ({ ...line(text), isBackground: true })) : [] },
     { role: 'notes', lines: notes },
     paragraph('commands', [
-      `report  ${join(run.dir, 'report.html')}`,
-      `repeat  ${run.environment.repeat}`,
+      whole(`report  ${join(run.dir, 'report.html')}`),
+      whole(`repeat  ${run.environment.repeat}`),
       ...(hasFailed(run) && !run.plan.inline ? shrinkLines(run) : []),
     ]),
   ]
@@ -101,11 +108,11 @@ export function paragraphText({ lines }: Paragraph): string {
   return lines.map(({ text }) => text).join('\n')
 }
 
-function shrinkLines({ dir, environment, outcome }: LoadedRun): string[] {
+function shrinkLines({ dir, environment, outcome }: LoadedRun): TextLine[] {
   const isNeeded = !environment.keepsCode && outcome?.reproducer === undefined
   return [
-    `shrink  npx faultline shrink ${quoted(dir)}`,
-    ...(isNeeded ? ['        You can fix the bug without it. It only saves verify some tries.'] : []),
+    whole(`shrink  npx faultline shrink ${quoted(dir)}`),
+    ...(isNeeded ? [prose('        You can fix the bug without it. It only saves verify some tries.')] : []),
   ]
 }
 
@@ -120,15 +127,15 @@ function experimentLines(outcome: Outcome | undefined): string[] {
 }
 
 /** The steps of the proof, as on the page. */
-function proofLines({ confirmed, core, proof }: Anomaly): string[] {
-  const searched = confirmed ? ['An exhaustive search of all orders confirms the anomaly.'] : []
+function proofLines({ confirmed, core, proof }: Anomaly): TextLine[] {
+  const searched = confirmed ? [prose('An exhaustive search of all orders confirms the anomaly.')] : []
   if (proof === undefined) return searched
   const names = core.toSorted((a, b) => a.callUs - b.callUs).map((op) => `${actorOf(op)} ${op.text}: `)
   const steps = proof.map(({ depth, kind, op, text }) => {
     const sign = kind === 'placed' ? '·' : kind === 'seen' ? '…' : '✕'
-    return `  ${'  '.repeat(depth)}${sign} ${kind === 'seen' ? '' : (names[op] ?? '')}${text}`
+    return hanging(`  ${'  '.repeat(depth)}${sign} `, `${kind === 'seen' ? '' : (names[op] ?? '')}${text}`)
   })
-  return ['Why no order is valid:', ...steps, ...searched]
+  return [prose('Why no order is valid:'), ...steps, ...searched]
 }
 
 /** One line for each op on a time axis: `├──┤` from call to answer, `├──…?` for an op without an answer. */

@@ -25,8 +25,9 @@ import {
 } from '../../../../results/findings/rows.ts'
 import { count, plural, shortened } from '../../../../results/format/figures.ts'
 import { visible } from '../../../../results/format/html.ts'
+import { hanging, indented, prose, type TextLine, whole } from '../../../../results/format/lines.ts'
 import { testLines } from '../../../../results/headline/exposing-test.ts'
-import { trailLines } from '../../../../results/headline/trail.ts'
+import { trailLayout } from '../../../../results/headline/trail.ts'
 import { siteFiles } from '../../../../results/html/campaign/files.ts'
 import { briefBlindSpotLines } from '../../../../results/text/campaign/blind-spots.ts'
 import { tallyText } from '../../../../results/text/campaign/campaign-markdown.ts'
@@ -44,7 +45,7 @@ import { wrapped } from '../../../terminal/display.ts'
 /** The parts of the screen that a command chooses. */
 export interface View {
   /** The labelled lines below the description of a finding. */
-  readonly factsOf: (row: FindingRow) => Readonly<Record<string, string | undefined>>
+  readonly factsOf: (row: FindingRow) => Readonly<Record<string, string | TextLine | undefined>>
   /** The number of findings that are described in full. Default: as many as fit. */
   readonly detailed?: number
   /** Says how to continue a campaign that has runs left. */
@@ -106,9 +107,9 @@ export function campaignView({ dir, root, summary }: Closing): View {
     factsOf: (row) => ({
       symptoms: otherTexts(row).length > 0 ? undefined : symptomsText(row),
       ...historyOf(row),
-      newest: row.newestDir,
-      reproducer: row.dir && `${row.dir}: ${exampleText(row)}`,
-      repeat: row.repeat,
+      newest: row.newestDir && whole(row.newestDir),
+      reproducer: row.dir && whole(`${row.dir}: ${exampleText(row)}`),
+      repeat: row.repeat && whole(row.repeat),
     }),
     note: unstored && `${unstored}; to get one, run its command from ${join(dir, summaryFiles.markdown)}`,
     next: first ? nextSteps(first, root).slice(0, 1) : stillOpen ? nextSteps(stillOpen, root) : [],
@@ -116,7 +117,7 @@ export function campaignView({ dir, root, summary }: Closing): View {
 }
 
 /** The facts about a finding that come from other campaigns and from its issues. */
-export function historyOf(row: FindingRow): ReturnType<View['factsOf']> {
+export function historyOf(row: FindingRow): Readonly<Record<string, string | undefined>> {
   return {
     issue: row.listedIssue ? undefined : relatedIssueText(row),
     back: backText(row),
@@ -174,7 +175,7 @@ function linesWithFindings(closing: Screen, layout: Layout): Line[] {
   ]
   const room = maxLines - layout.heightOf([...head, ...foot])
   const shown = [...open, ...closed.slice(0, maxClosed)]
-  const bodyWith = (listed: number, detailed: number, evidence: readonly string[] = []): Line[] => [
+  const bodyWith = (listed: number, detailed: number, evidence: readonly TextLine[] = []): Line[] => [
     { text: '' },
     ...(kindsText(findings) === '' ? [] : [{ text: layout.oneLine(kindsText(findings)) }]),
     ...shown
@@ -197,9 +198,9 @@ function linesWithFindings(closing: Screen, layout: Layout): Line[] {
 /**
  * The trail, the code, and the end of a crashed node's log, as far as they have room. The trail is never cut.
  */
-function evidenceLines(row: FindingRow, { showsCode }: View, room: number): string[] {
+function evidenceLines(row: FindingRow, { showsCode }: View, room: number): TextLine[] {
   const { faults, output, trail: views } = headlineOfRow(row)
-  const trail = trailLines(views)
+  const trail = trailLayout(views)
   const clues = cluesOf(row)
   const left = Math.max(0, room - faults.length - trail.length)
   const code = printedCode(shownDir(row), clues, showsCode, left)
@@ -208,7 +209,7 @@ function evidenceLines(row: FindingRow, { showsCode }: View, room: number): stri
   const log = row.outcome === 'harness' || clues?.sources[0] || logRoom < 4 ? [] : output
   const head = Math.ceil(logRoom / 2)
   const shownLog = log.length <= logRoom ? log : [...log.slice(0, head), '…', ...log.slice(head + 1 - logRoom)]
-  return [...trail, ...code, ...shownLog]
+  return [...trail, ...code.map(whole), ...shownLog.map(prose)]
 }
 
 function mostThatFit(total: number, fits: (count: number) => boolean): number {
@@ -242,7 +243,7 @@ class Layout {
     return this.isTerminal ? shortened(line, length) : line
   }
 
-  paragraph(text: string): Line[] {
+  paragraph(text: TextLine | string): Line[] {
     return wrapped(text, this.#columns)
       .split('\n')
       .map((line) => ({ text: line }))
@@ -361,31 +362,29 @@ function hintLines({ hints = [] }: CampaignSummary, layout: Layout, hasOpen: boo
   ]
 }
 
-function firstOf(label: string, texts: readonly string[], most: number): string[] {
+function firstOf(label: string, texts: readonly string[], most: number): TextLine[] {
   const more = texts.length > most ? [`and ${texts.length - most} more on the page`] : []
-  return [...texts.slice(0, most), ...more].map((text, at) => labelled(at === 0 ? label : '', text))
+  return [...texts.slice(0, most), ...more].map((text, at) => labelledLine(at === 0 ? label : '', text))
 }
 
 function detailLines(
   row: FindingRow,
   layout: Layout,
-  { evidence, factsOf }: View & { evidence: readonly string[] },
+  { evidence, factsOf }: View & { evidence: readonly TextLine[] },
 ): Line[] {
   const others = otherTexts(row)
   const { advice, cause, clues, example, faults, test } = headlineOfRow(row)
   return [
-    findingTitle(row),
-    ...testLines(test),
-    ...(evidence.length > 0 ? faults : []),
+    ...[findingTitle(row), ...testLines(test), ...(evidence.length > 0 ? faults : [])].map(prose),
     // The output of a program is the whole error of a setup.
     ...(row.outcome === 'harness'
-      ? [layout.cut(detailsOf(row), detailsLength)]
-      : [layout.cut(`${example} ${cause}`.trim(), detailsLength), ...clues.map(({ text }) => text)]),
-    ...(evidence.length > 0 ? advice : []),
-    ...evidence.map((line) => `  ${line}`),
+      ? [prose(layout.cut(detailsOf(row), detailsLength))]
+      : [prose(layout.cut(`${example} ${cause}`.trim(), detailsLength)), ...clues]),
+    ...(evidence.length > 0 ? advice.map(prose) : []),
+    ...evidence.map(indented),
     ...firstOf('also', others, layout.isTerminal ? maxOthers : others.length),
-    ...Object.entries(factsOf(row)).flatMap(([label, text]) => (text ? labelled(label, text) : [])),
-  ].flatMap((text) => layout.paragraph(`  ${text}`))
+    ...Object.entries(factsOf(row)).flatMap(([label, text]) => (text ? labelledLine(label, text) : [])),
+  ].flatMap((line) => layout.paragraph(indented(line)))
 }
 
 function omittedLines(rows: readonly FindingRow[], summary: CampaignSummary): Line[] {
@@ -398,5 +397,11 @@ export function stepLines(steps: readonly NextStep[] = []): string[] {
 }
 
 export function labelled(label: string, text: string): string {
-  return `${label.padEnd('reproducer '.length)} ${text}`
+  return labelledLine(label, text).text
+}
+
+/** The same for a line that may be wrapped. A string is prose. */
+export function labelledLine(label: string, content: TextLine | string): TextLine {
+  const line = typeof content === 'string' ? prose(content) : content
+  return { ...line, ...hanging(`${label.padEnd('reproducer '.length)} `, line.text) }
 }

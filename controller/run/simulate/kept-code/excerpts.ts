@@ -2,11 +2,13 @@
  * Shows the kept code of a run. Anyone may have written a run, so its paths are never opened. They only select among the
  * modules of one archive in this machine's cache.
  */
+
 import { existsSync } from 'node:fs'
 import { dirname, relative } from 'node:path'
 import { masked } from '../../../../cluster/base/secrets.ts'
 import { storedRun } from '../../../../results/findings/shown-run.ts'
 import { visible } from '../../../../results/format/html.ts'
+import { whole } from '../../../../results/format/lines.ts'
 import { type CodeOf, codeLines } from '../../../../results/headline/code.ts'
 import { mainPlace } from '../../../../results/headline/places.ts'
 import type { Clues } from '../../../../results/store/clues.ts'
@@ -44,5 +46,5 @@ export function withCode(
   { dir, paragraphs }: { dir: string; paragraphs: readonly Paragraph[] },
   clues: Clues | undefined,
 ): Paragraph[] {
-  return [...paragraphs, { role: 'trail', lines: printedCode(dir, clues).map((text) => ({ text })) }]
+  return [...paragraphs, { role: 'trail', lines: printedCode(dir, clues).map(whole) }]
 }
