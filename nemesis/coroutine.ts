@@ -1,4 +1,5 @@
 /** Runs code that yields what it waits for. Such code needs no promises, so a simulation controls all its steps. */
+import assert from 'node:assert/strict'
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
 
 /** A wait of `ms`. It ends early if `until` holds when the coroutine is woken. */
@@ -39,6 +40,7 @@ export class Coroutine {
   }
 
   #resume(): void {
+    assert(!this.#isStopped, 'a stopped coroutine was resumed')
     this.#until = undefined
     const { done, value } = this.#code.next()
     if (done || this.#isStopped) return

@@ -3,6 +3,7 @@
  * nor the calm time after it, and faults overlap as planned. It also stands still during liveness checks, and may run slower
  * for a slow system. Otherwise it is the tester's clock.
  */
+import assert from 'node:assert/strict'
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
 
 interface Timer {
@@ -45,6 +46,7 @@ export class PlanClock {
     this.#holds++
     for (const timer of this.#timers) timer.cancel()
     return () => {
+      assert(this.#holds > 0, 'the clock of the plan was released twice')
       if (--this.#holds > 0) return
       this.#releasedUs = this.#clock.monotonicUs()
       for (const timer of this.#timers) this.#arm(timer, Math.max(0, timer.dueUs - this.#heldAtUs))
@@ -60,6 +62,7 @@ export class PlanClock {
 
   #arm(timer: Timer, delayUs: number): void {
     timer.cancel = this.#clock.after(delayUs * this.#pace, () => {
+      assert(this.#holds === 0, 'a timer of the plan has fired while its clock stood still')
       this.#timers.delete(timer)
       timer.run()
     })

@@ -1,4 +1,5 @@
 /** Performs the liveness checks of a run, one at a time. It records what the system did, and the judge decides what that means. */
+import assert from 'node:assert/strict'
 import type { Cancel } from '../../cluster/base/clock.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { membersOf, votersOf } from '../../cluster/interfaces/system.ts'
@@ -79,6 +80,7 @@ export class LivenessChecker {
   }
 
   #begin(code: (liveness: ActiveLivenessCheck) => Waiting, done?: () => void): void {
+    assert(this.#active === undefined, 'two liveness checks overlap')
     const liveness = new ActiveLivenessCheck(`x${this.results.length + 1}`, this.#context)
     const end = (): void => {
       this.abandon()

@@ -124,7 +124,10 @@ export class History {
     const [invocation, invoked, process] = [this.#open[client], this.#invoked[client], this.process(client)]
     assert(invocation !== undefined, `client ${client} has no op open`)
     this.#open[client] = undefined
+    let isOpen = true
     return (reply, response) => {
+      assert(isOpen, 'an op was completed twice')
+      isOpen = false
       const node = reply.type === 'ok' ? reply.node : undefined
       const event = this.#record({ client, process }, node === undefined ? invocation : { ...invocation, node }, reply)
       if (reply.type !== 'ok') this.responses.contacts.set(event.index, reply.contact)

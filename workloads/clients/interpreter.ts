@@ -128,6 +128,7 @@ class Interpreter implements Interpretation {
   }
 
   #takeOp(client: Client): void {
+    assert(client.state === 'scheduled' || client.state === 'pending', 'a client that is busy or done takes an op')
     if (this.#silences.size > 0) {
       client.state = 'pending'
       return

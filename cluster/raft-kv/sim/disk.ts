@@ -4,6 +4,7 @@
  * unsynced data. `docs/disks.md` has its faults.
  */
 
+import assert from 'node:assert/strict'
 import type { Random } from '../../base/random.ts'
 import { boundedHits, type DiskHit } from '../../interfaces/disk.ts'
 import type { Disk } from '../../interfaces/program/env.ts'
@@ -223,7 +224,8 @@ export class SimDisk {
   #finish(operation: Operation, enter: Enter): void {
     const incarnation = this.#incarnation
     const { bytes, name, what } = operation
-    this.#queue.shift()
+    const oldest = this.#queue.shift()
+    assert(this.#isRunning && oldest?.operation === operation, 'a disk operation has ended out of turn')
     this.#isRunning = false
     this.#onOperation?.(`disk ${what}`)
     const struck = this.faults.strike(this.#callOf(operation))

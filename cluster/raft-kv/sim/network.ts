@@ -3,6 +3,7 @@
  * link holds frames; healing resets a connection that was made during the cut, as the link proxies of `machine/network/` do.
  */
 
+import assert from 'node:assert/strict'
 import type { Random } from '../../base/random.ts'
 import type { Link, LinkWeather } from '../../interfaces/controls.ts'
 import type { Unreachable } from '../../interfaces/system.ts'
@@ -133,7 +134,8 @@ export class SimLink {
     const inFlight = this.#inFlight
     inFlight.push(frame)
     this.#scheduler.after(arrivalUs - nowUs, () => {
-      inFlight.shift()
+      const oldest = inFlight.shift()
+      assert(oldest === frame, 'a link has reordered its frames')
       if (inFlight === this.#inFlight) this.#arrive(frame)
     })
   }

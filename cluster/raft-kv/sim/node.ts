@@ -3,6 +3,7 @@
  * wait until it is resumed.
  */
 
+import assert from 'node:assert/strict'
 import type { Random } from '../../base/random.ts'
 import type { CrashPoint } from '../../interfaces/controls.ts'
 import type { DiskHit } from '../../interfaces/disk.ts'
@@ -112,13 +113,14 @@ export class SimNode {
     return this.#isPaused
   }
 
-  /** A wiped node must not start before `join`, as it would found the cluster again. */
+  /** A wiped node must not start before `join`, as it would bootstrap the cluster again. */
   get isWiped(): boolean {
     return this.#isWiped
   }
 
   /** Deletes all files of the dead node. */
   wipe(): void {
+    assert(!this.#isAlive, 'a running node is wiped')
     this.#trace?.('wipe')
     this.#isWiped = true
     this.disk.wipe()
@@ -131,6 +133,7 @@ export class SimNode {
 
   start(): void {
     if (this.#isAlive) return
+    assert(!this.#isPaused && this.#deferred.length === 0, 'a pause has outlasted the death of its node')
     this.#isAlive = true
     const incarnation = ++this.#incarnation
     this.#trace?.('start')

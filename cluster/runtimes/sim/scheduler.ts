@@ -2,6 +2,7 @@
  * Virtual time: runs events in the order of their times, and those of equal times in the order in which they were planned.
  * Times are whole microseconds, so that equal seeds give equal runs.
  */
+import assert from 'node:assert/strict'
 import type { Cancel, Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 
@@ -53,6 +54,7 @@ export class Scheduler implements Clock {
   step(): boolean {
     const event = this.#head.next
     if (!event) return false
+    assert(event.atUs >= this.#nowUs, 'virtual time would go back')
     unlink(event)
     this.#nowUs = event.atUs
     this.#events++

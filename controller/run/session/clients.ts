@@ -1,4 +1,5 @@
 /** The clients of a session. They run one generator after another, and record all operations in one history. */
+import assert from 'node:assert/strict'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../../../cluster/base/clock.ts'
 import { setDeadline } from '../../../cluster/base/clock.ts'
@@ -102,6 +103,7 @@ export class Clients {
 
   /** Calls `done` when all operations of this work have ended. */
   run({ generator, opTimeoutMs, limitMs, needsMoreTime, prefersLeader }: Work, done: () => void): void {
+    assert(this.#interpreter === undefined, 'the clients are still running an earlier generator')
     const { plan, ...options } = this.#options
     const ended = (): void => {
       this.#cancelDeadline()

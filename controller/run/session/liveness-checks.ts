@@ -186,6 +186,7 @@ export class LivenessChecks {
     this.#nextWatchUs = nowUs + 1000 * Math.max(watchMs, Math.round(waitedMs / 16))
     if (this.#openStall() === undefined) return
     // Not synchronously, because a client has called this. A fault may begin or end meanwhile.
+    this.#cancelWatch()
     this.#cancelWatch = this.#options.clock.after(0, () => {
       const stall = this.#openStall()
       if (stall) this.#livenessChecker.prolong(stall.majority, stall.fromUs)

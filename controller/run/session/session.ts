@@ -3,6 +3,7 @@
  * and in simulation, as it uses only the given clock and system, and callbacks instead of promises.
  */
 
+import assert from 'node:assert/strict'
 import type { Cancel } from '../../../cluster/base/clock.ts'
 import { type Random, seededRandom } from '../../../cluster/base/random.ts'
 import { CrashAtStart } from '../../../cluster/interfaces/crashes.ts'
@@ -28,6 +29,16 @@ import { requestStatuses, resultOf, trafficSince } from './result.ts'
 import { recoveryMsOf } from './slow-operations.ts'
 import type { Phase, SessionOptions, SessionState } from './state.ts'
 import { type FirstFailure, Violations } from './violations.ts'
+
+/** The phases that may follow each phase. The system recovers a second time after a sweep. */
+const nextPhases: Readonly<Record<Exclude<Phase, 'over'>, readonly Phase[]>> = {
+  start: ['start', 'main', 'over'],
+  main: ['recover', 'over'],
+  recover: ['final', 'liveness', 'over'],
+  final: ['sweep', 'liveness', 'over'],
+  sweep: ['recover', 'liveness', 'over'],
+  liveness: ['over'],
+}
 
 export class Session {
   readonly leaders = new LeaderTracker()
@@ -369,7 +380,11 @@ export class Session {
   }
 
   #enter(phase: Phase): void {
-    if (this.phase === 'main')
+    const from = this.phase
+    // The timers of an aborted simulation still run while it closes. They must not reopen the session.
+    if (from === 'over') return
+    assert(nextPhases[from].includes(phase), `the phase ${phase} cannot follow ${from}`)
+    if (from === 'main')
       this.#traffic = trafficSince(this.#messagesBefore, this.#options.system, this.history?.events ?? [])
     this.#state.phase = phase
     this.#state.wait = phase === 'start' ? { what: 'start', sinceUs: this.#state.startUs } : undefined

@@ -3,6 +3,7 @@
  * as a majority needs. Those have missed the last term, so a node that has not led yet wins the election. In the last round,
  * a restarted node leads.
  */
+import assert from 'node:assert/strict'
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
 import { membersOf, type NodeId, votersOf } from '../../../cluster/interfaces/system.ts'
 import type { RunWait } from '../../../nemesis/recovery/run-wait.ts'
@@ -51,7 +52,9 @@ export function sweep(options: SweepOptions, { down, led, rounds }: Progress = {
   const victims = haveAllLed ? [leader] : [...led, leader]
   const away = [...new Set([...down, ...victims])]
   for (const node of victims) crash.kill(node)
-  for (const node of away.splice(0, away.length - ((voters.length - 1) >> 1))) crash.restart(node)
+  const minority = Math.floor((voters.length - 1) / 2)
+  for (const node of away.splice(0, away.length - minority)) crash.restart(node)
+  assert(2 * away.length < voters.length, 'the sweep has left no majority')
   const waitFor = (what: RunWait['what']): void => {
     options.state.wait = { what, sinceUs: options.clock.monotonicUs(), limitMs: finalMs }
   }

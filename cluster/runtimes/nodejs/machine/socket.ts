@@ -3,6 +3,7 @@
  * segments may be split and merged, and each connection may have its own delay.
  */
 
+import assert from 'node:assert/strict'
 import { isAscii } from 'node:buffer'
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
@@ -101,6 +102,9 @@ export class Socket {
   readonly #received: Segment[] = []
   /** When the last segment that was sent arrives. */
   #arrivalUs = 0
+  /** The numbers of the last segment that was transmitted, and of the last one that has arrived. */
+  #lastTransmitted = 0
+  #lastArrived = 0
   #hasEnded = false
   #isClosed = false
 
@@ -136,6 +140,7 @@ export class Socket {
     const segment = this.#take()
     if (typeof segment === 'object') {
       this.peer.unreadBytes -= segment.length
+      assert(this.peer.unreadBytes >= 0, 'a socket has read more bytes than its peer has sent')
       this.peer.onDrained?.()
     }
     return segment
@@ -244,7 +249,10 @@ export class Socket {
 
   #transmitSegment(segment: Segment): void {
     if (this.#path.held) this.#path.blocked.add(this)
+    const number = ++this.#lastTransmitted
     this.transmit(() => {
+      assert(number > this.#lastArrived, 'TCP has reordered or duplicated a segment')
+      this.#lastArrived = number
       const { clock, onSegment, random } = this.#path.options
       const { peer } = this
       if (peer.#isStranded) return
