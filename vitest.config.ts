@@ -75,7 +75,7 @@ export default defineConfig(({ mode }) => {
   const all = testFiles()
   const quick = new Set(quickFiles())
   const files = mode === 'quick' ? all.filter(({ path }) => quick.has(path)) : all
-  // The few real tests of `npm test` are short, and wait for conditions, so they need no turn of their own.
+  // The few real tests of `npm test` are short, and wait for conditions, so they need no separate turn.
   const byProject = Map.groupBy(files, ({ project }) =>
     mode === 'quick' && project === 'clusters' ? 'computing' : project,
   )

@@ -47,7 +47,7 @@ export const basicFaults = { partition, kill, pause, power, weather, clock, disk
 /** Varied plans that change the cluster draw these, if they draw `kill`. */
 export const restartFaults = { restart, upgrade }
 
-/** These change a cluster as an operator does. Only some varied plans draw them. */
+/** These faults change a cluster as an operator does. Only some varied plans draw them. */
 export const changes = { membership, 'move-leader': moveLeader, wipe }
 
 /** What the fault of this name declares. An own fault declares nothing, also if it has replaced a built-in one. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 
 export interface ShellCommand {
   readonly command: string
-  /** That of a comment such as `# exits with 1`, and otherwise 0. */
+  /** The exit code of a comment such as `# exits with 1`, and otherwise 0. */
   readonly exitCode: number
 }
 

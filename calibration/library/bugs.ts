@@ -199,7 +199,7 @@ export const heldOutBugs = {
   },
 } as const satisfies Record<string, Bug>
 
-/** These need a change of members, a transfer of leadership, a shutdown or a wipe. Run them with `--set members`. */
+/** These bugs need a change of members, a transfer of leadership, a shutdown or a wipe. Run them with `--set members`. */
 export const memberBugs = {
   'uncommitted-members-in-snapshot': {
     mistake: 'a snapshot stores the newest configuration, so a truncation cannot bring the previous one back',
@@ -255,7 +255,7 @@ export const furtherMemberBugs = {
   },
 } as const satisfies Record<string, Bug>
 
-/** These need a particular load. Run them with `load.yaml`, as the README describes. */
+/** These bugs need a particular load. Run them with `load.yaml`, as the README describes. */
 export const loadBugs = {
   'new-leader-sends-whole-log': {
     mistake: 'a new leader sends its whole log in one request, which followers refuse above 1,000 entries',

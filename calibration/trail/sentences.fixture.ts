@@ -46,7 +46,7 @@ export async function recorded(plan: Plan): Promise<Recorded> {
   return { run, messages, disk, moments }
 }
 
-/** Those of all failures of the run. */
+/** The sentences of all failures of the run. */
 export function sentencesOf(seen: Recorded): string[] {
   return [...new Set(seen.run.outcome.failures.flatMap((failure) => sentencesAbout(failure, seen)))]
 }

@@ -159,7 +159,7 @@ export function objectCheckInput(
   const failed = (isWanted?: (completion: HistoryEvent) => boolean) => failedIn(events, strict.codec, isWanted)
   const model = (isolation && strict.withIsolation?.(isolation, failed)) ?? strict.withRules?.(logRules) ?? strict
   refuseOtherFunctions(name, model.functions, events)
-  /** That of the operation whose output is decoded next. */
+  /** The invocation of the operation whose output is decoded next. */
   let invocation: RecordedOp | undefined
   const ofProcesses = decodedOperations(events, {
     input(op) {

@@ -29,7 +29,7 @@ export function check<S, I, O>(
   history: readonly Operation<I, O>[] | readonly CallOrReturn<I, O>[],
   options?: CheckOptions,
 ): CheckResult<Operation<I, O>> {
-  const result = checkInClientOrder(model, history as readonly Operation<I, O>[], options) // It takes both forms.
+  const result = checkInClientOrder(model, history as readonly Operation<I, O>[], options) // This function takes both forms.
   if (result.verdict === 'valid') return withCaveats(model, result)
   const illegal = result.partitions.find(({ verdict }) => verdict === 'illegal')
   if (illegal === undefined || illegal.core || illegal.unconfirmedCore || model.removable === undefined) return result

@@ -36,7 +36,7 @@ export interface Diagnosis<Op> extends Minimized<Op> {
   readonly arrows?: readonly Arrow[] | undefined
   /** The core and the other operations that the text mentions, as recorded, in the order of their calls. */
   readonly shown: readonly Op[]
-  /** Those of `shown` that the text is about. The core may need others, such as earlier writes of the same value. */
+  /** The operations of `shown` that the text is about. The core may need others, such as earlier writes of the same value. */
   readonly mentioned: readonly Op[]
   /** The ids of the failed operations that the text mentions. No partition has them, but `examine` adds them to `shown`. */
   readonly failedIds?: readonly number[]

@@ -39,7 +39,7 @@ export interface CheckHistoryOptions extends Pick<ExamineOptions, 'longestExamin
    * written.
    */
   readonly failedCasObserves?: boolean
-  /** These two limit the check of the whole history. Without them, each batch of keys has the default budget. */
+  /** These two options limit the check of the whole history. Without them, each batch of keys has the default budget. */
   readonly maxConfigurations?: number | undefined
   readonly timeLimitMs?: number | undefined
   /** Whether to leave out the cause. Finding it often takes longer than the check. */

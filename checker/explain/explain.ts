@@ -108,7 +108,7 @@ const anomalies: readonly Anomaly[] = [
   divergingReads,
 ]
 
-/** These only count changes, so they are named if the whole history shows nothing clearer. */
+/** These anomalies only count changes, so they are named if the whole history shows nothing clearer. */
 const miscounts: readonly Anomaly[] = [appliedAgain, tooManyWithoutFailed, tooFewVersions]
 
 /** In a longer history, only the core is searched. */

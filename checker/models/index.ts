@@ -51,7 +51,7 @@ export function isStoreName(name: string): boolean {
 export interface ModelTraits {
   /** Operations with different keys never influence each other, so a long history can be checked in batches of keys. */
   readonly hasIndependentKeys: boolean
-  /** It checks rules, and takes `LogRules`. One of its operations can cover several keys. */
+  /** The model checks rules, and takes `LogRules`. One of its operations can cover several keys. */
   readonly hasRules: boolean
   /** A history is only valid with reads that follow all writes. */
   readonly needsFinalReads: boolean

@@ -66,7 +66,7 @@ export interface KnownBug {
   readonly reproduction: RunSettings
   /** The scenarios that show it. They replace faults at fixed times, unless the faults are given. */
   readonly scenarios?: readonly string[]
-  /** It needs clients that retry, in sessions that expire after this many log entries. */
+  /** The bug needs clients that retry, in sessions that expire after this many log entries. */
   readonly sessionTtl?: number
 }
 

@@ -99,7 +99,7 @@ export interface ListedMember {
   readonly id: string | number
   /** The name of its node (`n3`), or one of that node's addresses, with or without a scheme. */
   readonly node: string
-  /** It is not a full member yet. `promote` makes it one, or else the system must do so by itself. Default: false. */
+  /** The node is not a full member yet. `promote` makes it one, or else the system must do so by itself. Default: false. */
   readonly isLearner?: boolean
 }
 
@@ -184,7 +184,7 @@ export interface SystemDefinition<Client = unknown> {
     readonly version?: SystemDefinition['version']
   }
   /**
-   * Whether each node may be a host of its own, in namespaces. Default: true. Write false if the nodes need a server that
+   * Whether each node may be its own host, in namespaces. Default: true. Write false if the nodes need a server that
    * they cannot reach from there: one on another machine or, if the ports have numbers, on this one.
    */
   readonly hosts?: boolean

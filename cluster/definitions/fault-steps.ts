@@ -78,7 +78,7 @@ async function perform<Client>(
   steps: Steps<Client>,
 ): Promise<string> {
   if ('send' in step) return textOf(await context.withClient(node, step.send, steps.timeoutMs))
-  const { runCommand } = await import('../machine/processes/run-command.ts') // It loads execa.
+  const { runCommand } = await import('../machine/processes/run-command.ts') // Importing it loads execa.
   context.signal.throwIfAborted()
   const command = commandFor(step.command, node)
   const { isMissing, isOk, output, text } = await runCommand(

@@ -88,7 +88,7 @@ export interface NodeViewOptions {
   /** The ports of the proxies. */
   readonly shared: NodePorts
   readonly options: DefinedNode['options']
-  /** Whether each node has a network of its own. Default: false. */
+  /** Whether each node has its own network. Default: false. */
   readonly areHosts?: boolean
   /** Default: all nodes are members, and have bootstrapped the cluster. */
   readonly roster?: Roster

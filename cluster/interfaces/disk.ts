@@ -67,7 +67,7 @@ export interface DiskHit {
   readonly file: string
   /** Absent if the fault changed the file of a dead node. */
   readonly call?: 'open' | 'read' | 'write' | 'truncate' | 'sync' | 'rename' | 'remove'
-  /** These three are absent where they do not apply, or the runtime does not know them. */
+  /** These three fields are absent where they do not apply, or the runtime does not know them. */
   readonly offset?: number
   readonly askedBytes?: number
   readonly keptBytes?: number

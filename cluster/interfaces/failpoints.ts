@@ -9,7 +9,7 @@ export const failpointCalls = ['open', 'read', 'write', 'truncate', 'sync', 'ren
 /** A role is what the node has last reported. `node`: the store does not report its leaders. */
 export const failpointRoles = ['leader', 'non-leader', 'starting', 'node'] as const
 
-/** It names no line, so a plan still finds it after an edit of the store. */
+/** A failpoint names no line, so a plan still finds it after an edit of the store. */
 export interface Failpoint {
   readonly call: (typeof failpointCalls)[number]
   /** Relative to the node's directory, which is `.` itself, or else to the project. A `*` stands for a counter or a random part, and alone for any file. */
@@ -37,7 +37,7 @@ export interface StoreCall {
   readonly call: Failpoint['call']
   readonly file: string
   readonly stack: Stack | undefined
-  /** It holds up the whole process, and not only a promise or a goroutine. */
+  /** The call holds up the whole process, and not only a promise or a goroutine. */
   readonly isBlocking: boolean
   readonly isOfDirectory: boolean
 }

@@ -91,15 +91,15 @@ export interface FaultTraits {
    * - `power loss`: the same, and it removes what the processes have not synced.
    */
   readonly harm?: 'delay' | 'separation' | 'death' | 'power loss'
-  /** It takes its nodes away from the cluster from its begin to its end, so the others must serve without them. */
+  /** The fault takes its nodes away from the cluster from its begin to its end, so the others must serve without them. */
   readonly isOutage?: boolean
   /** The states of nodes and links in the timeline show all that it does. Otherwise no stall counts while it lasts. */
   readonly isInTimeline?: boolean
-  /** It strikes when a node uses its disk, and not when it begins, so it disturbs the steps of other scenarios. */
+  /** The fault strikes when a node uses its disk, and not when it begins, so it disturbs the steps of other scenarios. */
   readonly followsDiskWork?: boolean
-  /** It kills and restarts its nodes again and again while it lasts. */
+  /** The fault kills and restarts its nodes again and again while it lasts. */
   readonly killsRepeatedly?: boolean
-  /** It only stops nodes and starts them again with all their data, so an outage after it is due to that restart. */
+  /** The fault only stops nodes and starts them again with all their data, so an outage after it is due to that restart. */
   readonly isRestart?: boolean
   /** The name of a fault that does only a part of what this one does. `shrink` tries it instead. */
   readonly milder?: string
@@ -118,7 +118,7 @@ interface FaultTargets extends FaultTraits {
   readonly summary: string
   /** All values that `Target.pick` may have, with their weights. Those of weight 0 occur only if they are chosen. */
   readonly picks: Readonly<Record<string, number>>
-  /** Those that often have no effect. The first fault of each name is not drawn with one of them. Default: none. */
+  /** The targets that often have no effect. The first fault of each name is not drawn with one of them. Default: none. */
   readonly rarePicks?: readonly string[]
   /** If a pick says only what happens: the values that `Target.at` may have, each equally likely. */
   readonly places?: readonly Place[]

@@ -8,7 +8,7 @@ export interface Member {
   /** The system's own identifier. Removals name it, so that a late request cannot hit a replacement. */
   readonly id: string
   readonly node: NodeId
-  /** It receives data, but does not vote yet. */
+  /** The member receives data, but does not vote yet. */
   readonly isLearner?: boolean
 }
 

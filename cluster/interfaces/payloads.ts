@@ -57,7 +57,7 @@ export interface AcceptedPayloads {
   readonly refused: { readonly [kind in PayloadKind]?: string }
   /** The samples that have broken the cluster of the probe, or came back changed. Runs write them too, so that they fail. Default: none. */
   readonly fatal?: readonly FatalSample[]
-  /** That of the definition. */
+  /** The limit of the definition. */
   readonly limit?: PayloadLimit
 }
 

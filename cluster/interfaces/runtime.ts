@@ -52,9 +52,9 @@ export interface RealRuntime extends Runtime {
 
 /** A runtime in virtual time. Equal setups must give equal runs. */
 export interface SimulatedRuntime extends Runtime {
-  /** It runs faults with code, as far as that only sends requests. Default: false. */
+  /** The runtime runs faults with code, as far as that only sends requests. Default: false. */
   readonly runsCode?: boolean
-  /** It only imitates the real runtime, to measure faultline itself. Nightly campaigns leave it out. Default: false. */
+  /** The runtime only imitates the real runtime, to measure faultline itself. Nightly campaigns leave it out. Default: false. */
   readonly isImitation?: boolean
   /** What campaigns draw instead of the system's `defaults` and `vary`. Simulated runs can afford extreme settings. */
   readonly search?: SearchRanges
@@ -152,7 +152,7 @@ export interface SimulatedSetup extends Setup, Observers {
 
 /** How a simulation of the user's programs ends before its plan does. */
 export interface EarlyEnding {
-  /** That of an earlier run, which this one repeats. */
+  /** The cutoff of an earlier run, which this one repeats. */
   readonly cutoff?: Cutoff | undefined
   /** Called now and then between events. If it returns true, the run is interrupted. */
   readonly isStallCostly?: () => boolean

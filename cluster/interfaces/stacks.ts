@@ -2,7 +2,7 @@
 import type { DiskHit } from './disk.ts'
 
 export interface SourceLine {
-  /** That of its function. Absent if the function is anonymous. */
+  /** The name of the line's function. Absent if the function is anonymous. */
   readonly name?: string | undefined
   readonly file: string
   readonly line: number

@@ -92,7 +92,7 @@ export type SystemEvent = { readonly timeUs: number } & (
     }
   /** The hold with this id has caught its first message. */
   | { readonly type: 'message-held'; readonly id: number; readonly link: Link; readonly message: HeldMessage }
-  /** That hold has ended. `link` is that of its first message, and `count` covers all its links. */
+  /** The hold with this id has ended. `link` is that of its first message, and `count` covers all its links. */
   | { readonly type: 'messages-released'; readonly id: number; readonly link: Link; readonly count: number }
   /** A disk was made slow or failing, or one of its bits was flipped; `where` names the file and byte of that bit. */
   | { readonly type: 'disk-broken'; readonly node: NodeId; readonly how: DiskFault; readonly where?: string }

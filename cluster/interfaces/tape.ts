@@ -67,7 +67,7 @@ export interface TapedMessage {
   readonly isDelayed?: boolean | undefined
   /** When the receiving process first read it. On real processes: when it reached the node's socket, if that is certain. */
   readonly received?: Instant | undefined
-  /** These are as in `NodeMessage`. */
+  /** The following fields are as in `NodeMessage`. */
   readonly type: string
   readonly term?: number | undefined
   readonly raft?: RaftFacts | undefined
@@ -105,7 +105,7 @@ export type FileEffect =
   | { readonly type: 'write'; readonly offset: number; readonly bytes: Uint8Array }
   | { readonly type: 'truncate'; readonly size: number }
   | { readonly type: 'rename'; readonly to: string }
-  /** It covers the writes before `began`. */
+  /** The sync covers the writes before `began`. */
   | { readonly type: 'sync'; readonly began: Instant }
   /** A call that failed with a code such as `EIO`, `ENOSPC` or `ENOENT`. */
   | { readonly type: 'error'; readonly call: string; readonly code: string }

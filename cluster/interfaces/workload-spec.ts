@@ -29,7 +29,7 @@ export interface OperationSpec {
   readonly takes?: Shape
   /** The type of its result. Another result is an anomaly once the operation has worked. Default: the result is not recorded. */
   readonly returns?: Shape
-  /** It changes nothing, so a timeout is a failure and not indeterminate. Default: false. */
+  /** The operation changes nothing, so a timeout is a failure and not indeterminate. Default: false. */
   readonly readOnly?: boolean
   /** The option that turns the operation off if it is 0. Default: a system must have this operation. */
   readonly weight?: string

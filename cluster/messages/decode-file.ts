@@ -23,7 +23,7 @@ export function loadFormats({ decode, proto, streams }: PortableFormats, directo
   }
 }
 
-/** Leaves out a `decode` that has no file of its own. */
+/** Leaves out a `decode` that is not in a separate file. */
 export function portableFormats(formats: MessageFormats = {}): PortableFormats {
   return { ...formats, decode: formats.decode && files.get(formats.decode) }
 }

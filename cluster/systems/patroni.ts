@@ -5,7 +5,7 @@ import { isolationOption, postgresProgram, postgresql } from './postgresql.ts'
 import type { Transfer } from './requests.ts'
 import { asOrdinaryUser, balances, type SqlTransaction, transact, transfer } from './sql.ts'
 
-/** PostgreSQL with Patroni, which keeps its lease in a Raft store of its own. A commit waits for a standby. */
+/** PostgreSQL with Patroni, which keeps its lease in its own Raft store. A commit waits for a standby. */
 export const patroniSystem = thirdPartySystem(
   defineSystem({
     ...postgresql,

@@ -51,7 +51,7 @@ const processes = processRuntime(blindDefinition)
 export const raftKvBlindSystem: SystemKind = {
   ...thirdPartySystem(blindDefinition),
   source: 'faultline',
-  audit: false, // It measures what clients alone can see, unless `--audit` is given.
+  audit: false, // This system measures what clients alone can see, unless `--audit` is given.
   sessions: { attempts: attemptsPerTimeout },
   // Each link is one stream of JSON lines, in which no message can overtake another.
   hasRequestFaults: false,

@@ -73,7 +73,7 @@ export class Campaign {
   readonly validExamples: ValidExamples
   readonly responses: ResponseTests
   readonly files: CampaignFiles
-  /** Those of the options, within the limit of disk space. */
+  /** Does the runs as the options say, within the limit of disk space. */
   readonly doRuns: DoRuns
   readonly doTries: DoRuns
   /** Why the simulation was given up. */

@@ -9,9 +9,9 @@ export interface Entry extends HeartbeatTraits {
   readonly common?: string
   /** Arguments that follow the name of the command, shown at the end of its help. */
   readonly examples?: readonly string[]
-  /** It has a result also after an early Ctrl-C, so it catches signals before it is loaded. */
+  /** The command has a result also after an early Ctrl-C, so it catches signals before it is loaded. */
   readonly catchesSignals?: true
-  /** It runs in `withJson`, so with `--json` it also prints its errors as an object. */
+  /** The command runs in `withJson`, so with `--json` it also prints its errors as an object. */
   readonly hasJsonErrors?: true
   load(): Promise<Command>
 }

@@ -6,9 +6,9 @@ import { isInterrupted, withDefaultSignals } from '../terminal/interrupt.ts'
 
 /** The traits of a command that decide about its heartbeat. */
 export interface HeartbeatTraits {
-  /** It is idle until it gets a request, so it has no heartbeat. */
+  /** The command is idle until it gets a request, so it has no heartbeat. */
   readonly isServer?: true
-  /** It is mostly so short that a thread would cost much of its time, so it calls `beginHeartbeat` itself. */
+  /** The command is mostly so short that a thread would cost much of its time, so it calls `beginHeartbeat` itself. */
   readonly delaysHeartbeat?: true
   /** Its standard output is meant for a file or a program, so its heartbeat goes to standard error. */
   readonly printsData?: true

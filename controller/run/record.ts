@@ -21,7 +21,7 @@ import { Session } from './session/session.ts'
 import type { Phase } from './session/state.ts'
 
 export interface Recording {
-  /** It includes the errors of the files. */
+  /** The result includes the errors of the files. */
   readonly result: SessionResult
   readonly isDiskFull: boolean
   /** When the main phase began, on the run's clock and as a date. Absent if it never did. */

@@ -55,7 +55,7 @@ export const moveLeader = defineFault({
   effect: () => undefined,
 })
 
-/** It takes place in the next liveness check: see `liveness/wipe.ts`. `idle` hits a follower while no client sends. */
+/** A wipe takes place in the next liveness check: see `liveness/wipe.ts`. `idle` hits a follower while no client sends. */
 export const wipe = defineFault({
   name: 'wipe',
   tests: { wipe: 'lost-disk' },

@@ -136,7 +136,7 @@ export class SharedControls {
       case 'diskSteps': // Each death is held as a fault: see `step-deaths.ts`.
         break
       case 'leadership':
-      case 'members': // These only send requests: see `membership/`.
+      case 'members': // These controls only send requests: see `membership/`.
         break
       default:
         action satisfies never

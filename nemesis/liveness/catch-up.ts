@@ -32,7 +32,7 @@ export function* catchUp(liveness: ActiveLivenessCheck): Waiting<boolean> {
   return true
 }
 
-/** Those of the nodes that may lack an entry which another follower has acknowledged. */
+/** The nodes that may lack an entry which another follower has acknowledged. */
 export function unconfirmedFollowers(nodes: readonly NodeId[], replication: Replication | undefined): NodeId[] {
   if (replication === undefined) return [...nodes]
   const { acknowledged, leader } = replication

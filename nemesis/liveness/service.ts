@@ -7,7 +7,7 @@ import type { Workload } from '../../workloads/definition/workload.ts'
 import type { Absence } from '../plan/liveness-check.ts'
 
 export interface Service {
-  /** It depends on the operations of the ordinary clients, which therefore cannot be silenced. */
+  /** The service depends on the operations of the ordinary clients, which therefore cannot be silenced. */
   readonly needsClients: boolean
   /** Tries these nodes until one of them serves, or the attempt is stopped. */
   ask(nodes: readonly NodeId[]): Attempt

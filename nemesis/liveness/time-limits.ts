@@ -153,7 +153,7 @@ export class TimeLimits {
     return Math.max(0, this.stallMs + backoffMs() - silentMs)
   }
 
-  /** Those of the nodes for which no wait needs to go on. The result of the run names them. */
+  /** The nodes that count as hung, so that no wait goes on for them. The result of the run names them. */
   hungAmong(nodes: readonly NodeId[]): NodeId[] {
     const hung = nodes.filter((node) => this.silenceLeftMs(node) === 0)
     this.silence?.abandon(hung)

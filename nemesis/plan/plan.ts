@@ -96,7 +96,7 @@ export interface Plan {
   readonly workload: {
     readonly name: string
     readonly options: Options
-    /** It is code of the user, even if a built-in workload has the same name. Default: false. */
+    /** The workload is code of the user, even if a built-in workload has the same name. Default: false. */
     readonly isOwn?: boolean
   }
   /** What the store has taken of the workload's payloads. A run that needs it and lacks it begins with the probe. */

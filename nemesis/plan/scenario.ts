@@ -14,11 +14,11 @@ export interface PlannedScenario {
   readonly aim?: string
   /** All faults that are still active end after the last step. */
   readonly steps: readonly Step[]
-  /** It has only the first steps of what it was drawn from. Only reports use it. */
+  /** The scenario has only the first of its usual steps. Only reports use it. */
   readonly isCutShort?: true
   /** Follows each play. Default: none. */
   readonly examination?: LivenessCheck
-  /** That liveness check is a part of the scenario, and stays in a run without long checks. Default: false. */
+  /** The liveness check is a part of the scenario, and stays in a run without long checks. Default: false. */
   readonly keepsCheck?: true
 }
 
@@ -190,7 +190,7 @@ interface WriteStep extends Written {
 
 interface ReadStep extends Written {
   readonly step: 'read'
-  /** It reads so many of the keys that were written last. Default: 1. */
+  /** The number of keys to read, beginning with the one that was written last. Default: 1. */
   readonly keys?: number
   readonly on: Label
 }
@@ -204,9 +204,9 @@ export interface Scenarios {
   readonly calmMs?: number
   /** The next scenario begins when the system has acknowledged this many writes. Default: 15. */
   readonly healthyWrites?: number
-  /** They run one after the other, and start over until the main phase ends. */
+  /** The scenarios run one after the other, and start over until the main phase ends. */
   readonly list: readonly PlannedScenario[]
-  /** They do not start over. Default: false. */
+  /** The scenarios do not start over. Default: false. */
   readonly playsOnce?: true
   /** With `playsOnce`: the main phase ends with the last one, and the plan's duration is only an estimate. Default: false. */
   readonly endsMain?: true

@@ -8,13 +8,13 @@ import type { Scenario, Script } from './script.ts'
 
 /** What the struck node does between the strike and the end of its power. */
 export type Sequel =
-  /** It may only send what it has decided. Its next write could repair the damage. */
+  /** The node may only send what it has decided. Its next write could repair the damage. */
   | 'nothing'
-  /** It is repaired or restarts, and acknowledges what it had not stored before. */
+  /** The node is repaired or restarts, and acknowledges what it had not stored before. */
   | 'catches up'
   /** The same, and then it is asked to store one more write, which cannot reach its disk. */
   | 'stalls again'
-  /** It stores further writes behind the damage, and leads. */
+  /** The node stores further writes behind the damage, and leads. */
   | 'goes on'
 
 export interface FailpointStrike {

@@ -49,7 +49,7 @@ export interface Scenario {
   readonly minNodes?: number
   /** No slow links are added to it, because its steps depend on the delay of the links. */
   readonly keepsLinks?: true
-  /** It may be the first scenario of a run with `membership`, because a majority can commit its first change. */
+  /** The scenario may be the first scenario of a run with `membership`, because a majority can commit its first change. */
   readonly mayOpen?: true
   /** No own fault and no change of the cluster overlaps its steps. */
   readonly hasNoOverlap?: true
@@ -57,7 +57,7 @@ export interface Scenario {
   readonly needsFinalRestart?: true
   /** The tasks of its liveness check, without which it shows little. Default: they are drawn. */
   readonly checks?: readonly (FaultTask['task'] | 'catch-up')[]
-  /** It does nothing without writes and reads on cue. Other scenarios then rely on the ordinary clients. */
+  /** The scenario does nothing without writes and reads on cue. Other scenarios then rely on the ordinary clients. */
   readonly needsCues?: true
   /** How the suite tests it. Default: one play, in a run with other tests. */
   readonly test?: {
@@ -70,7 +70,7 @@ export interface Scenario {
     readonly forShortCalls?: string
     /** A suite with failpoints leaves it out, because those strike the same calls, and all others too. */
     readonly isReplacedByFailpoints?: true
-    /** It does not apply to a store that sends no snapshots, or takes none. Only the test itself shows the latter. */
+    /** The test does not apply to a store that sends no snapshots, or takes none. Only the test itself shows the latter. */
     readonly needsSnapshots?: 'sent' | 'taken'
   }
   write(script: Script): void

@@ -30,7 +30,7 @@ export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
   readonly layer?: Layer
   /** The failure showed before any fault had begun. */
   readonly isBeforeFaults?: boolean
-  /** That of the example of its cause. */
+  /** The test of the example of its cause. */
   readonly test?: Failure['test']
   /** The names of its anomalies and broken rules of member lists, and `no recovery`. */
   readonly symptoms: readonly string[]
@@ -55,7 +55,7 @@ export function failuresOf(system: string, judged: Outcome): RunFailure[] {
 
 /** A kind of failure in one run. */
 export interface Kind extends Pick<RunFailure, 'signature' | 'layer' | 'alias'> {
-  /** It began after another failure that can explain it. */
+  /** The failure began after another failure that can explain it. */
   readonly isSymptom?: true
 }
 

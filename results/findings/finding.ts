@@ -142,7 +142,7 @@ export interface Sighting {
 /** A failure that may be a symptom of a finding, or a further bug. */
 export interface OtherKind {
   readonly runs: number
-  /** Those of them without the cause of the finding. */
+  /** The runs without the cause of the finding. */
   readonly alone: number
 }
 
@@ -252,7 +252,7 @@ export interface CampaignRun extends Omit<StoredHeadline, 'title' | 'cause'> {
   readonly tally?: Tally
   /** What the audit of messages did not check. Listed like `situations`. */
   readonly auditLimits?: readonly AuditLimit[]
-  /** Those of its outcome. A summary lists them once for all runs. */
+  /** The warnings of the run's outcome. A summary lists them once for all runs. */
   readonly setupWarnings?: readonly string[]
   /** As in its outcome. */
   readonly untestedInHost?: readonly HostFunction[]

@@ -55,7 +55,7 @@ function isOutcome(name: string): name is OutcomeName {
 
 /** Kinds of anomalies that have the signature of another kind, because chance decides which of the two a bug shows. */
 const sameCause: Readonly<Record<string, string>> = {
-  // It is a stale read whose newer value was seen by another operation.
+  // A non-monotonic read is a stale read whose newer value was seen by another operation.
   'non-monotonic read': 'stale read',
   // A missing entry counts as lost if the final polls happen to miss it too.
   'skipped entry': 'lost write',

@@ -90,7 +90,7 @@ export function sentencesOf(fact: Fact, trail?: Trail): string[] {
     }
     case 'last-reports':
       return reportSentences(fact)
-    // These were only near in time. They may name a finding, but explain nothing.
+    // These events were only near in time. They may name a finding, but explain nothing.
     case 'near':
     case 'fault':
       return []

@@ -31,14 +31,14 @@ export interface ReproducerFacts {
   readonly others?: readonly string[]
   /** The tries were real, and all had the seed of the plan. */
   readonly keepsSeed?: boolean
-  /** Those of the tries that had any failure. Absent if unknown. */
+  /** The tries that had any failure. Absent if unknown. */
   readonly failedTries?: readonly FailedTry[]
 }
 
 export interface FailedTry {
   readonly seed: string
   readonly failures: readonly { readonly signature: string; readonly isSymptom?: true }[]
-  /** It counts among the hits. */
+  /** The try counts among the hits. */
   readonly isHit?: true
   /** The signature under which that hit has shown the bug. Absent if unknown. */
   readonly form?: string

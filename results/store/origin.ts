@@ -230,7 +230,7 @@ export interface LastReport {
   readonly status?: Pick<NodeStatus, 'role' | 'term' | 'applied'> & { readonly commit?: number }
   /** Its last change of role, if it gave no status. */
   readonly role?: { readonly role: string; readonly term?: number; readonly timeUs: number }
-  /** That role was leader, but the node was not observed to keep it. */
+  /** The reported role was leader, but the node was not observed to keep it. */
   readonly isRoleOutdated?: true
   /** The result of the last operation that was sent to it. `error` is absent if that succeeded. */
   readonly operation?: { readonly error?: string; readonly timeUs: number }

@@ -103,13 +103,13 @@ export interface TimedOutCall {
 /** How much the audit of messages has checked. */
 export interface AuditCoverage {
   readonly messages: number
-  /** Those that were read as messages of Raft. */
+  /** The messages that were read as messages of Raft. */
   readonly understood: number
   /** By kind of message: the path of the field with each role. */
   readonly mapping: Readonly<Record<string, Readonly<Partial<Record<string, string>>>>>
   /** The rules that were off for the whole run. The notes say why, and name those that were off for a part of it. */
   readonly uncheckedRules: readonly string[]
-  /** Those notes without their times and nodes. Absent if unknown. */
+  /** The notes on what the audit could not see, without their times and nodes. Absent if unknown. */
   readonly blindSpots?: readonly string[]
   /** The same with their parts, for the summary of a campaign. Absent if there are none. */
   readonly limits?: readonly AuditLimit[]
@@ -154,7 +154,7 @@ export interface Reason extends Explainable {
   readonly cause: string
   /** A more exact title than that of its outcome. */
   readonly title?: string
-  /** It says only that a fault had no effect, or that none began. */
+  /** The reason says only that a fault had no effect, or that none began. */
   readonly isOfIdleFault?: true
   readonly setupError?: SetupError
 }
@@ -360,7 +360,7 @@ export interface RunFacts extends Pick<AuditResult, 'readings'> {
   readonly failures: readonly Failure[]
   /** The number of responses that the definition seems to misread as successes. No reported anomaly depends on them. */
   readonly misreadResponses?: number
-  /** Those notes that limit what a pass with this setup means, such as a field of the definition that is ignored. */
+  /** The notes that limit what a pass with this setup means, such as a field of the definition that is ignored. */
   readonly setupWarnings?: readonly string[]
   /** For a pass of a Raft library in the host, the optional functions that were not connected. */
   readonly untestedInHost?: readonly HostFunction[]
@@ -373,7 +373,7 @@ export interface RunFacts extends Pick<AuditResult, 'readings'> {
   readonly ignoredError?: string
   /** The names of the crashes that the definition has tolerated, each followed by its `symptoms`. */
   readonly expectedCrashes?: readonly string[]
-  /** Those notes of a simulation that a campaign lists among its hints. */
+  /** The notes of a simulation that a campaign lists among its hints. */
   readonly simulationHints?: readonly { readonly name: 'shared-file' | 'retry-loop'; readonly text: string }[]
   /** A file of the run could not be written for lack of space. */
   readonly isDiskFull?: true

@@ -50,7 +50,7 @@ export function runName({ seed, system, workload }: Plan, environment: Environme
 export function createRun(root: string, name: string, { plan, environment, repeat, keepsLatest }: RunSetup) {
   createRoot(root)
   const dir = createUniqueDirectory(resolve(root), safeName(name))
-  writeAtomically(dir, files.plan, `${JSON.stringify(plan, undefined, 2)}\n`) // It has its secrets by name.
+  writeAtomically(dir, files.plan, `${JSON.stringify(plan, undefined, 2)}\n`) // The plan has its secrets by name.
   writeJson(dir, files.environment, repeat === undefined ? environment : { ...environment, repeat: repeat(dir) })
   const [logs, nodes] = [join(dir, 'logs'), join(dir, 'nodes')]
   wrapStoreError(dir, () => [logs, nodes].map((each) => mkdirSync(each)))

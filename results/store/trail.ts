@@ -24,7 +24,7 @@ export type Subject =
   | { readonly type: 'stall'; readonly toUs: number }
   /** No other view fits the failure. */
   | { readonly type: 'lives' }
-  /** It has no rows. */
+  /** This subject has no rows. */
   | { readonly type: 'between'; readonly interludes: readonly Interlude[] }
   /** The run has no messages, so the rows are operations and the lives of their nodes. */
   | { readonly type: 'unrecorded'; readonly hasPeers: boolean }

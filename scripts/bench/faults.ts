@@ -123,7 +123,7 @@ function isTester(pid: number): boolean {
   try {
     return testerCommand.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' '))
   } catch {
-    return false // It has exited.
+    return false // The process has exited.
   }
 }
 

@@ -19,7 +19,7 @@ export default defineSystem<DefinedNode['options']>({
   summary: 'a store in the memory of the controller',
   nodes: 1,
   hosts: false,
-  retries: true, // It responds while its node is unreachable, which would be taken for a retry.
+  retries: true, // This store responds while its node is unreachable, which would be taken for a retry.
   options: { wrongRead: { summary: 'the number of a read that returns a value that was never written', default: 0 } },
   ports: { idle: 'clients' },
   start: ({ port }) => [

@@ -51,7 +51,7 @@ export interface CuedClientsOptions {
   readonly options: WorkloadOptions
   /** Ops beyond this number of open ones are not sent. */
   readonly mostOpen: number
-  /** It also holds for bulk writes. */
+  /** The limit also holds for bulk writes. */
   readonly writesPerKey?: number
   silence(): () => void
 }

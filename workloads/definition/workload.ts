@@ -22,7 +22,7 @@ export type OptionsOf<Options extends OptionSpecs> = WorkloadOptions & {
 
 type Widened<Value> = Value extends number ? number : Value extends boolean ? boolean : string
 
-/** It needs `client` or `generator`, and `model` or `check` or both. */
+/** A workload needs `client` or `generator`, and `model` or `check` or both. */
 export interface WorkloadDefinition<
   Specs extends OperationSpecs = OperationSpecs,
   Options extends OptionSpecs = OptionSpecs,

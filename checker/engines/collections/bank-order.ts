@@ -223,7 +223,7 @@ function* movesFrom({ move, latestCall, reads, transfers, early }: Position, sea
   // A move that contains the transfers of an earlier one passes the read of that move, which could come first.
   const passesRead = ({ transfers: all, read }: Move) =>
     found.some((each) => each.read !== read && each.transfers.every((transfer) => all.includes(transfer)))
-  // That does not hold for a read after which an early transfer could no longer be used.
+  // The exception is a read after which an early transfer could no longer be used.
   const passesEarly = ({ transfers: all, read }: Move) =>
     acknowledged.some((each) => !all.includes(each) && [read, ...all].some(({ call }) => each.return < call))
   for (let lateCount = 0; lateCount <= Math.min(search.maxLate, late.size); lateCount++) {

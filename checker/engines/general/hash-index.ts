@@ -4,7 +4,7 @@ import { mixed } from '../../base/data/plain-data.ts'
 /** Ends a list of entries. */
 export const noEntry = -1
 
-/** It uses typed arrays, because millions of small objects would keep the garbage collector busy. */
+/** The index uses typed arrays, because millions of small objects would keep the garbage collector busy. */
 export class HashIndex {
   size = 0
   /** The latest entry of each bucket. */

@@ -18,7 +18,7 @@ export interface Entry {
 /** The part of a poll that is about one key. */
 export interface Read extends Batch {
   readonly poll: LogOperation
-  /** It began after all writes had begun, and after all acknowledgements. */
+  /** The read began after all writes had begun, and after all acknowledgements. */
   readonly isFinal: boolean
 }
 

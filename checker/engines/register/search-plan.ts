@@ -56,7 +56,7 @@ export class Plan {
     const until = byReturn[this.#end - 1]?.return ?? infinity
     const { shown, called, used } = start
     if (shown !== undefined) {
-      // It has already taken effect, and its value is still the present one.
+      // The operation has already taken effect, and its value is still the present one.
       const now = byReturn[start.passed]?.return ?? infinity
       this.#add(shown, { ...shown, meets: none, puts: start.state, call: none, return: now }, false)
     }

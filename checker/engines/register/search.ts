@@ -90,7 +90,7 @@ import { type Draw, Plan } from './search-plan.ts'
 /** The search goes back after this many choices without progress: before it has a plan, and with a plan. */
 const firstChoiceLimit = 200
 const choiceLimit = 50
-/** It goes back by up to about this many returns. */
+/** The search goes back by up to about this many returns. */
 const returnsBack = 16
 /** After going back this often without progress, it doubles `returnsBack` and multiplies `choiceLimit` by this factor. */
 const timesAlike = 3

@@ -29,7 +29,7 @@ interface Commit {
 export interface Definition {
   /** Its state consists of all commits so far. */
   readonly model: Model<readonly Commit[], Transaction, never>
-  /** They have no times, unless the level respects real time. */
+  /** The operations have no times, unless the level respects real time. */
   readonly operations: readonly Operation<Transaction, never>[]
 }
 

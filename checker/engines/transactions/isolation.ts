@@ -69,7 +69,7 @@ function decide(model: Store, history: TxnHistory, level: IsolationLevel, limits
     // Strict serializability is linearizability. With few keys and values, the general search decides it sooner.
     const { stuck, ...found } = search(model, transactions, limits)
     explored = Math.max(explored, Math.min(found.explored, limits.budget))
-    // That search takes transactions that touch for concurrent, so its order may contradict a session.
+    // The search treats transactions whose times touch as concurrent, so its order may contradict a session.
     const isUsable =
       found.verdict !== 'valid' || rules[level].follows === 'none' || keepsSessions(transactions, found.order)
     if (isUsable && isStrict) return { ...found, ...(stuck === undefined ? {} : { stuck }), explored }

@@ -15,7 +15,7 @@ export type ConditionsFields = v.InferOutput<typeof conditions>
 export interface Condition {
   /** Whether it says which statuses it is about. */
   readonly hasStatus: boolean
-  /** Those in the body that it looks at, without filters. The whole body has the path `''`. */
+  /** The paths in the body that the condition reads, without filters. The whole body has the path `''`. */
   readonly paths: readonly string[]
   /** `context` has the values of the placeholders. */
   holds(response: Received, context: object): boolean

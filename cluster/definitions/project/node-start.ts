@@ -34,7 +34,7 @@ export interface NodeStart {
   readonly commands: Readonly<Record<string, NodeCommand>>
   /** The files of the project that the node finds in its directory, by their names there. */
   readonly files: ReadonlyMap<string, string>
-  /** These limit what a pass means. */
+  /** These warnings limit what a pass means. */
   readonly warnings: readonly string[]
 }
 

@@ -8,9 +8,9 @@ import { type Condition, conditionsOf, plainPath } from '../clients/conditions.t
 import type { FailureFields, OperationFields } from './schema.ts'
 
 export interface Answer extends Received {
-  /** It has a status from 200 to 299, the status `OK` or the exit code 0, or it is a line. */
+  /** The response has a status from 200 to 299, the status `OK` or the exit code 0, or it is a line. */
   readonly isSuccess: boolean
-  /** It is the status 404 or `NOT_FOUND`, for a request that may be about an absent key. */
+  /** The response has the status 404 or `NOT_FOUND`, for a request that may be about an absent key. */
   readonly isNotFound?: boolean
   /** Present if the body is a line of a client program. Its `type` is its status, and its `value` the default result. */
   readonly clientType?: 'ok' | 'fail' | 'info'

@@ -31,7 +31,7 @@ export interface Call {
   readonly node: DefinedNode
   /** The values of all placeholders. */
   readonly context: object
-  /** Those of them that are encoded in a URL. */
+  /** The arguments that are encoded in a URL. */
   readonly args: Arguments
 }
 
@@ -39,7 +39,7 @@ export interface Call {
 export interface Exchange extends Answer {
   /** The target of an HTTP redirect. */
   readonly location?: string | undefined
-  /** Those of an HTTP response, with names in lower case. */
+  /** The headers of an HTTP response, with names in lower case. */
   readonly headers?: HttpResponse['headers']
   /** The response as an error message. */
   describe(): string

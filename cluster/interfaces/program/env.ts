@@ -32,7 +32,7 @@ export interface Disk {
   sync(what: { readonly file: string } | 'directory', done: Done): void
 }
 
-/** A message between nodes. Each program adds fields of its own. */
+/** A message between nodes. Each program adds its own fields. */
 export interface PeerMessage {
   readonly type: string
   readonly from: NodeId

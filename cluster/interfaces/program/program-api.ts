@@ -83,7 +83,7 @@ interface Failure {
   readonly reason?: string
   /** The node that can execute the request. */
   readonly leader?: NodeId
-  /** That of an absent key. */
+  /** The version of an absent key. */
   readonly version?: number
 }
 

@@ -8,7 +8,7 @@ interface Range {
   /** What the disk has there. */
   bytes: Uint8Array
   readonly process: unknown
-  /** That process has synced the file again, and so takes the bytes for durable. */
+  /** The process whose sync failed has synced the file again, and so considers the bytes durable. */
   isLost: boolean
 }
 

@@ -94,7 +94,7 @@ export function realNetwork({ id, listen, log, peers }: NetworkOptions): RealNet
     send(to, message, address) {
       if (address !== undefined && address !== learned.get(to)) {
         learned.set(to, address)
-        outgoing.get(to)?.destroy() // It leads to the node's former address.
+        outgoing.get(to)?.destroy() // The connection leads to the node's former address.
       }
       const socket = outgoing.get(to) ?? dial(to)
       if (socket.writableLength > maxUnsentBytes) socket.destroy()

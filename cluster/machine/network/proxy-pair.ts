@@ -13,7 +13,7 @@ import { type Carried, carry, type ProxyLink, random } from './proxy-link.ts'
 import type { RecordedConnection, SocketPorts, Sockets, TrafficWriter } from './traffic.ts'
 
 export interface PairOptions {
-  /** It is paused. */
+  /** The socket is paused. */
   readonly downstream: Socket
   readonly forward: ProxyLink
   readonly backward: ProxyLink

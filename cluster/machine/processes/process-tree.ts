@@ -31,7 +31,7 @@ export function isStopped(pid: number): boolean {
   return state === 'T' || state === 't'
 }
 
-/** Those of the processes whose parent is not among them. */
+/** The processes whose parent is not among them. */
 export function topmost(pids: readonly number[]): number[] {
   return pids.filter((pid) => !pids.includes(parentOf(pid) ?? pid))
 }
@@ -90,7 +90,7 @@ function inodeOf(pid: number): number | undefined {
   try {
     return statSync(`/proc/${pid}`).ino
   } catch {
-    return undefined // It has ended, or is hidden from this user.
+    return undefined // The process has ended, or is hidden from this user.
   }
 }
 
@@ -101,7 +101,7 @@ function isOfNode(pid: number, directory: string): boolean {
     if (environment.includes(`\0${nodeVariable}=${directory}\0`)) return true
     return `${readlinkSync(`/proc/${pid}/cwd`)}/`.startsWith(`${directory}/`)
   } catch {
-    return false // It has ended, or belongs to another user.
+    return false // The process has ended, or belongs to another user.
   }
 }
 

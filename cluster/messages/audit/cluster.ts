@@ -67,7 +67,7 @@ interface OldRefusal extends Pick<Suspicion, 'quoted' | 'assumes'> {
   readonly reply: RaftMessage
   /** The appends that it may respond to. */
   readonly requests: readonly RaftMessage[]
-  /** That of the follower at the time. */
+  /** The commit index that the follower knew at the time. */
   readonly knownCommit: number
 }
 
@@ -89,7 +89,7 @@ export class Part {
   /** Its vote request was the first message of the term, and followed a known term that it had not won. */
   hasOpened = false
   hasPreVoted = false
-  /** It has accepted an append. */
+  /** The node has accepted an append. */
   hasFollowed = false
   /** The replies that it received and that may grant a vote, by voter. */
   readonly grants = new Map<NodeId, RaftMessage>()
@@ -146,9 +146,9 @@ export class Node {
   sharedWithMaker = none
   /** The highest term that it may have entered. */
   highestTerm = none
-  /** It may hold any entry at these indexes: those of snapshots, and of entries whose term is unknown. */
+  /** The node may hold any entry at these indexes: those of snapshots, and of entries whose term is unknown. */
   readonly anyEntries = new Ranges()
-  /** It may hold any entry up to this term, as it received a message that was not understood. */
+  /** The node may hold any entry up to this term, as it received a message that was not understood. */
   anyEntriesUpToTerm = none
   lastSnapshotUs = none
   /** The term of the last append or snapshot that it received. */

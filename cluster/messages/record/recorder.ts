@@ -64,7 +64,7 @@ const statusForSize = { http: 413, grpc: 8 }
 /** Hardly any server has a lower limit. */
 const largeBytes = 8_192
 
-/** It has no reference to the `WireMessage`, whose body may be large. */
+/** An entry has no reference to the `WireMessage`, whose body may be large. */
 interface Entry extends Pick<WireMessage, 'id' | 'from' | 'to' | 'sentUs'> {
   readonly isDelayed: boolean
   readonly summary: Summary

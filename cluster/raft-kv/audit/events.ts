@@ -24,7 +24,7 @@ export type RaftEvent =
       readonly snapshot: LogPosition
       readonly terms: TermRuns
       readonly member?: string
-      /** That of the snapshot, and those in the log. */
+      /** The configuration of the snapshot, and those in the log. */
       readonly configurations?: readonly Voters[]
     }
   /**

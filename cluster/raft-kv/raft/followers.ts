@@ -79,7 +79,7 @@ export class Followers {
     const caughtUp: MemberId[] = []
     for (const learner of this.#learners) {
       const round = this.#rounds.get(learner) ?? { goal, ticks: 0 }
-      // It must also answer a later heartbeat. Otherwise a dead learner would complete a round of an idle cluster.
+      // The learner must also answer a later heartbeat. Otherwise a dead learner would complete a round of an idle cluster.
       const hasEnded = learner.match >= round.goal.index && learner.round > round.goal.heartbeat
       round.ticks++
       this.#rounds.set(learner, hasEnded ? { goal, ticks: 0 } : round)

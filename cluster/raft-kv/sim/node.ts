@@ -65,7 +65,7 @@ export interface Death {
   readonly hadUnsyncedData?: true
   /** The program threw this error or refused to start, like a real child process that crashes. */
   readonly error?: Error
-  /** It was a random crash, after which the node starts again. */
+  /** The death was a random crash, after which the node starts again. */
   readonly isRandom?: boolean
 }
 

@@ -46,7 +46,7 @@ interface Entry {
   readonly hash: string
 }
 
-/** These are ignored in each project: logs, documents, tests, and the files of editors and of faultline. */
+/** These files are ignored in each project: logs, documents, tests, and the files of editors and of faultline. */
 const usualPatterns = `*.log *.log.[0-9]* *.pid *.md *.rst *.html *.pyc *.sw[op] *.tsbuildinfo *~ .git?* *[._]test.* *.spec.*
   *.fixture.* *.d.ts *.d.[cm]ts test_*.py faultline-known-issues.yaml`
 const usual = ignore().add(usualPatterns.split(/\s+/))

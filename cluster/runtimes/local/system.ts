@@ -73,7 +73,7 @@ export function processSystem(options: ProcessSystemOptions): System {
 class ProcessSystem implements System {
   readonly nodes: readonly NodeId[]
   readonly links: readonly Link[]
-  /** Those that change the cluster exist once the system has started. */
+  /** The controls that change the cluster exist once the system has started. */
   controls: Partial<Controls>
   readonly #options: ProcessSystemOptions
   readonly #directory: string

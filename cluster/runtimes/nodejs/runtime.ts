@@ -55,7 +55,7 @@ export function withSimulation<Kind extends SystemKind & { readonly definition: 
         ...(requestMapping(definition) ? {} : hiddenByTcp),
         links: cluster.nodes === 1 ? noLinks : noPeers,
         weather: cluster.nodes === 1 ? noLinks : noPeers,
-        // These three read the commands of the definition, so they wait until a fault needs them.
+        // These three getters read the commands of the definition, so they wait until a fault needs them.
         get members() {
           return changes.members ?? whyNotSimulated('members', definition, cluster)
         },

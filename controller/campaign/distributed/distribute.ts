@@ -93,7 +93,7 @@ export async function distribute(queue: Queue, options: RunsOptions): Promise<vo
       // The worker of this process keeps it alive.
       await Promise.race([sleep(lookEveryMs, undefined, { ref: false }), noticed, own])
     }
-    await own // It may have found a failure in the run that was interrupted.
+    await own // This machine may have found a failure in the run that was interrupted.
     await collect()
   } finally {
     end.abort()

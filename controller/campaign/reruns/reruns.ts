@@ -17,7 +17,7 @@ import { withLabel } from '../../planning/inputs/labels.ts'
 
 export interface RerunTarget {
   readonly finding: Finding
-  /** That of the run which describes the finding. Its plan ends with the test that has failed. */
+  /** The reproducer of the run that describes the finding. Its plan ends with the test that has failed. */
   readonly reproducer: Reproducer
   /** The code and the options of that run. */
   readonly failed: { readonly system: Plan['system']; readonly codeFingerprint: string | undefined }

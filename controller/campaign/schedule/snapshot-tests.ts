@@ -75,7 +75,7 @@ export class SnapshotTests {
     return { state: 'does not apply', why }
   }
 
-  /** Those of the open tests that wait for the result of another one. */
+  /** The open tests that wait for the result of another one. */
   waiting(open: readonly SuiteTest[]): SuiteTest[] {
     return this.#known.isUnsent ? open.filter((test) => declaredBy(test).needsSnapshots === 'sent').slice(1) : []
   }

@@ -39,7 +39,7 @@ export interface Setup {
   readonly notSimulated?: string | undefined
   /** The lines that this command has printed. Absent if it has needed no check. */
   readonly checks?: readonly CheckLine[]
-  /** That of `check-system` for these lines. */
+  /** The exit code of `check-system` for these lines. */
   readonly exitCode?: number
   /** The nodes served no request, or the probe doubts the definition, so no run would say anything. */
   readonly isBroken?: boolean

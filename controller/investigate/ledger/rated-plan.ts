@@ -21,7 +21,7 @@ export interface RatedPlan extends Totals {
   readonly isSearched?: boolean
   /** The fingerprint of the code in its run. */
   readonly codeFingerprint?: string | undefined
-  /** It is a regression test. Each failure of the system then counts, and the tries of earlier commands do not. */
+  /** The plan is a regression test. Each failure of the system then counts, and the tries of earlier commands do not. */
   readonly isFromFile?: boolean
 }
 

@@ -10,7 +10,7 @@ import type { Judgement } from './try.ts'
 
 export interface Totals {
   readonly rate?: Rate
-  /** Those of its tries that had a failure. Default: its hits had only the named one. */
+  /** The tries that had a failure. Default: its hits had only the named one. */
   readonly failedTries?: readonly FailedTry[]
 }
 

@@ -108,7 +108,7 @@ export class Attempts {
   readonly mode: Trials['mode']
   readonly endMs: number
   count = 0
-  /** Those of all loops. */
+  /** The hits of all loops. */
   hits = 0
   /** The signatures of the failures that counted as hits since `settle`. */
   readonly counted = new Set<string>()

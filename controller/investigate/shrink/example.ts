@@ -122,7 +122,7 @@ export async function realExample(run: RunWithoutHistory, sought: Sought, search
   writeOutcome(dir, withFacts(hit.outcome, facts))
   writeOriginal(dir, originalOf(run) ?? throughFailedTest(run, sought.finding))
   writeReport(dir, undefined, sought.finding)
-  linkLatest(search.trials.root, basename(dir)) // It points to the last try, which is removed.
+  linkLatest(search.trials.root, basename(dir)) // The link points to the last try, which is removed.
   return exampleOf({ ...hit, mode: 'real', dir }, sought, facts)
 }
 

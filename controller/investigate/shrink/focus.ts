@@ -32,7 +32,7 @@ export interface Candidate {
   readonly loop: Loop
   /** How likely it fails. The best guess has 1. */
   readonly weight: number
-  /** It has all faults of the plan. Its failures show where else to look. */
+  /** The candidate has all faults of the plan. Its failures show where else to look. */
   readonly isBroad?: boolean
 }
 

@@ -20,7 +20,7 @@ export function withPlayedLength(run: FailedRun): FailedRun {
 
 /** One performance of a scenario, or the timed faults that belong together. */
 export interface Play {
-  /** That of the scenario, or of the group of faults. */
+  /** The id of the scenario, or of the group of faults. */
   readonly id: string
   readonly scenario: PlannedScenario | undefined
   readonly faults: readonly PlannedFault[]

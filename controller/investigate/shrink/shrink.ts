@@ -48,7 +48,7 @@ export interface Progress {
 export interface Shrunk extends Experiments {
   /** The best run of the smallest plan. The files of a real one are kept. Absent if no try reproduced the failure. */
   readonly hit?: FinishedRun
-  /** That of the plan of `hit`, or else of the original plan. Absent if no try of that plan has ended in time. */
+  /** The rate of the plan of `hit`, or else of the original plan. Absent if no try of that plan has ended in time. */
   readonly rate?: Rate
   readonly secondsPerFailure?: number
   readonly signatures?: Pick<ReproducerFacts, 'counted' | 'others'>

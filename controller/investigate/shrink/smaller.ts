@@ -47,7 +47,7 @@ export const mainPasses: readonly Pass[] = [
 /** A lighter load makes the history easier to read, but its clients may notice the failure later. */
 export const loadPasses: readonly Pass[] = [(loop) => fewerClients(loop, [3]), (loop) => fewerOps(loop, 'keys', [2])]
 
-/** These gain little, and each may lower the rate unnoticed. Only a simulation has enough tries to tell. */
+/** These passes gain little, and each may lower the rate unnoticed. Only a simulation has enough tries to tell. */
 export const finePasses: readonly Pass[] = [
   (loop) => fewerClients(loop, [1, 2, 5]),
   (loop) => fewerOps(loop, 'keys', [1]),

@@ -23,7 +23,7 @@ export function changedFields({ definition: before, plan }: Reproducer): string[
   ]
 }
 
-/** Those of them that can hide this failure. */
+/** The changed fields that can hide this failure. */
 export function hidingFields(reproducer: Reproducer): string[] {
   const { definition: before = {}, finding, plan } = reproducer
   const layer = layerOf(reproducer) ?? layersOfOutcomes[failureNamed(finding).outcome] ?? 'recovery'

@@ -8,22 +8,22 @@ import type { FieldHashes } from '../../planning/inputs/field-hashes.ts'
 
 /** A name also covers the fields below it. */
 const always = [
-  // These only describe the system or the machine.
+  // These fields only describe the system or the machine.
   ...['$schema', 'summary', 'version', 'install', 'needs', 'packages', 'parallel', 'isolationLevels'],
-  // These make and configure the nodes, so a fix can be there.
+  // These fields make and configure the nodes, so a fix can be there.
   ...['build', 'start', 'files', 'lists', 'options', 'projectFiles', 'allowOutside', 'directory', 'ports', 'hostname'],
   ...['startsInOrder', 'steps', 'prepare', 'upgrade', 'members.start', 'members.files'],
-  // These only choose new plans. The plan of the reproducer is already stored.
+  // These fields only choose new plans. The plan of the reproducer is already stored.
   ...['defaults', 'vary', 'workload', 'nodes', 'minNodes'],
   // A try shows a crash that is now tolerated, and a rule that is now skipped.
   ...['expectedCrashes', 'audit.skip'],
 ]
 
-/** These say what the responses to clients mean, and when a cluster must serve. Crashes and broken rules do not depend on them. */
+/** These fields say what the responses to clients mean, and when a cluster must serve. Crashes and broken rules do not depend on them. */
 const ofClients = ['surelyFailed', 'clientErrors', 'isolation', 'promises', 'applied']
-/** These read the messages between nodes. Clients see a wrong response without them. */
+/** These fields read the messages between nodes. Clients see a wrong response without them. */
 const ofMessages = ['protocol', 'audit', 'messages']
-/** These limit the start of a node and its work in the simulation, which only crashes and stalls exceed. */
+/** These fields limit the start of a node and its work in the simulation, which only crashes and stalls exceed. */
 const limits = ['startTimeoutMs', 'workBudget']
 
 const byLayer: Readonly<Record<Layer, readonly string[]>> = {

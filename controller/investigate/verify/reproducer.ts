@@ -32,7 +32,7 @@ import { originalOf } from '../shrink/original.ts'
 import { soughtIn } from '../shrink/sought.ts'
 
 export interface Reproducer extends Needs, RatedPlan {
-  /** That of the failure in its run. The finding has a layer only if the failure needs faults. See `layerOf`. */
+  /** The layer of the failure in its run. The finding has a layer only if the failure needs faults. See `layerOf`. */
   readonly layer?: Layer | undefined
   readonly title: string
   /** The file of the plan, if its run is stored. */

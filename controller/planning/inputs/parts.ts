@@ -198,7 +198,7 @@ export function usualWorkloads({ listed = [], operations, usualWorkloads }: Syst
   return listed.length > 0 ? listed.map(({ name }) => name) : (usualWorkloads ?? usualWorkloadsFor(operations))
 }
 
-/** Those of the workloads that have all these options. If there are none, all of them, so that a check names the option. */
+/** The workloads that have all these options. If there are none, all of them, so that a check names the option. */
 export function workloadsWithOptions(
   kind: SystemPart,
   names: readonly string[],

@@ -31,7 +31,7 @@ interface Drawn {
   readonly profiled: readonly string[] | undefined
 }
 
-/** These need an operator's help in many correct systems, so no campaign of a third-party system draws them by itself. */
+/** These disk faults need an operator's help in many correct systems, so no campaign of a third-party system draws them by itself. */
 const diskDamage = ['full', 'error', 'flip']
 
 /** The number in the seed of `given` does not matter. The faults and scenarios that it names are required. */

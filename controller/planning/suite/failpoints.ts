@@ -23,7 +23,7 @@ export interface Way {
   /** A node that exits at the error of the first way would only do that again. */
   readonly needsSurvivor?: true
   /**
-   * It strikes the second of several calls. The first one of a burst often has a single entry, and the second one all others,
+   * This way strikes the second of several calls. The first one of a burst often has a single entry, and the second one all others,
    * so no later sync covers it. The first one of a loop often reads or removes a file that no longer matters.
    */
   readonly prefersSecond?: true
@@ -75,7 +75,7 @@ export class FailpointPlanner {
     )
   }
 
-  /** Those that the faults of the suite allow. An error comes first, since it finds the most. */
+  /** The ways of striking that the faults of the suite allow. An error comes first, since it finds the most. */
   waysAt({ failpoint: { call }, isBlocking, isOfDirectory }: Sighting): Way[] {
     const error = call === 'sync' ? 'disk:sync' : 'disk:error'
     // A name is safe without the sync of its directory, so the strikes at the call before that one have the same effect.

@@ -29,7 +29,7 @@ import { whyNoStableLeader } from './stable-leader.ts'
 export interface SuiteTest extends TestName {
   /** The scenario that plays it. A workload, a size, the long run and the stable leader have none. */
   readonly scenario?: string
-  /** That scenario, if it is one of the definition. */
+  /** The scenario of the test, if the user has written it. */
   readonly own?: Scenario
   /** Default: that of its scenario. */
   readonly setup?: TestSetup
@@ -204,7 +204,7 @@ function sizeTests({ ranges }: Basis): Candidate[] {
   return sizes.map((size) => ({ kind: 'nodes', name: String(size), sizes: [size] }))
 }
 
-/** It needs no fault, no cues and only one node. */
+/** The long run needs no fault, no cues and only one node. */
 function longRunTest({ ranges }: Basis): Candidate {
   if (ranges.isExcluded(longRun.name)) return { ...longRun, why: 'vary excludes it' }
   return { ...longRun, setup: 'long-run', sizes: preferred(usualSizes(ranges), { needs: [] }, ranges).slice(0, 1) }

@@ -25,7 +25,7 @@ export function withClearestExamples({ occurrencesOf, ...verdict }: Verdict, obs
 interface Reading {
   /** The name of its finding. */
   readonly cause: string
-  /** It blames a read at an outdated node whose role was not observed. */
+  /** The reading blames a read at an outdated node whose role was not observed. */
   readonly lacksRole: boolean
   readonly suspects: number
   readonly timeUs: number

@@ -79,7 +79,7 @@ export function absenceReasons({
   const { absent, behind, boundMs, servedMs } = recovery
   const notBack = `${waitText(boundMs, hadFault(evidence))}, ${absent.nodes.join(', ')} had not come back`
   if (!absent.isByCommand) {
-    if (behind.length > 0 || crashes.length > 0) return [] // These are failures already.
+    if (behind.length > 0 || crashes.length > 0) return [] // A lag or a crash is a failure already.
     return absent.nodes.every((node) => hasDamagedFiles(node, events))
       ? [
           reasonFor(

@@ -15,7 +15,7 @@ export interface OperationsRun {
   readonly plan: Pick<Plan, 'opTimeoutMs' | 'recoveryMs'>
   /** In the order of their invocations. */
   readonly recorded: readonly Matched[]
-  /** Those of them that may change data. */
+  /** The operations that may change data. */
   readonly changes: readonly Matched[]
   readonly evidence: readonly Pick<FaultEvidence, 'beganUs' | 'endedUs'>[]
   readonly responses?: Responses | undefined

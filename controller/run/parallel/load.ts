@@ -119,7 +119,7 @@ export class Load {
     if (isBusy || this.#atLimitMs < settleMs.rise) return limit
     if (this.#machine.freeBytes() <= spareBytes * Math.max(2, limit)) return limit
     const share = nowMs < this.#cautiousUntilMs ? cautiousShare : plannedShare
-    // It rises in steps, because the cost of a cluster varies with its plan.
+    // The limit rises in steps, because the cost of a cluster varies with its plan.
     const highest = Math.min(limit + Math.ceil(limit / 3), mostPerCore * cores)
     return Math.max(limit, Math.min(this.#recent.fitting(share * cores), highest))
   }

@@ -24,7 +24,7 @@ export interface PlannedRun {
   readonly hasAddedOptions?: boolean
   /** The titles of the tests of a suite that it plays. */
   readonly tests?: readonly string[]
-  /** It has a plan that failed before, or one near it. */
+  /** The run has a plan that failed before, or one near it. */
   readonly isRerun?: true
   readonly ending?: Ending
   /** A simulation announces its first failure when it occurs. With `end`, it runs a plan that also ends soon afterwards. */

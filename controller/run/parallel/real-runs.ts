@@ -144,7 +144,7 @@ async function inChild(planned: PlannedRun, options: RealOptions): Promise<Finis
   return response.finished
 }
 
-/** It gets the arguments of this process, which its runs store as their command. */
+/** The child gets the arguments of this process, which its runs store as their command. */
 function startChild(): ChildProcess {
   const child = fork(fileURLToPath(new URL('./real-child.ts', import.meta.url)), process.argv.slice(2), {
     execArgv: process.execArgv.filter((flag) => !flag.startsWith('--inspect')),

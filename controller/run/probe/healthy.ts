@@ -31,7 +31,7 @@ import {
 export interface ResponsesOptions extends Laboratory {
   readonly nodes: readonly NodeId[]
   readonly workload: Workload
-  /** Those that the system has. */
+  /** The operations that the system has. */
   readonly operations: readonly string[]
 }
 

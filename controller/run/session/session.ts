@@ -47,7 +47,7 @@ export class Session {
   readonly #log: EventLog
   readonly #violations: Violations
   readonly #unsubscribe: () => void
-  /** These exist from the main phase on. */
+  /** These fields exist from the main phase on. */
   #parts: SessionParts | undefined
   #checks: FinalChecks | undefined
   #failFast: FailFast | undefined

@@ -38,7 +38,7 @@ export interface SessionState {
   isInterrupted: boolean
   /** The plan ends at a violation, and one has been seen. */
   hasViolation: boolean
-  /** That violation has shortened the waits, so a missed recovery proves nothing. */
+  /** The violation has shortened the waits, so a missed recovery proves nothing. */
   hasBriefRecovery?: true
   /** What the present phase waits for, outside of liveness checks. */
   wait?: RunWait | undefined

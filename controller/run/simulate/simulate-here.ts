@@ -95,7 +95,7 @@ export interface SimulateOptions extends Observers {
   readonly keepsInterrupted?: boolean | undefined
   /** Called about twice a second during a run of the user's programs. */
   readonly onProgress?: ((progress: RunProgress) => void) | undefined
-  /** That of an earlier run of the same plan, which this one repeats exactly. */
+  /** The cutoff of an earlier run of the same plan, which this one repeats exactly. */
   readonly cutoff?: Cutoff | undefined
   /** Simulate only until `startUs` is known, or until an action on the history's clock, which needs `takesStacks`. */
   readonly locates?: Act | 'start' | undefined

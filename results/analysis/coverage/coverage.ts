@@ -38,7 +38,7 @@ export interface CoverageRow extends Omit<CoverageItem, 'picks' | 'leftOut'> {
   readonly isInExaminations?: true
   /** No run has tried it, and failures may have ended the runs too early for it. */
   readonly isCutOff?: true
-  /** It never did, and a power cut has met no data. */
+  /** The item never took effect, and a power cut has hit a node without data. */
   readonly hasNoData?: true
   /** Why it never did, and what would help. Backticks enclose code. */
   readonly advice?: string

@@ -32,7 +32,7 @@ export interface TestRow extends TestName {
   readonly run?: string
   /** For the kind `failpoint`: its place, which its other strikes share. */
   readonly failpoint?: string
-  /** It does not apply, because the strikes at failpoints do its work. */
+  /** The test does not apply, because the strikes at failpoints do its work. */
   readonly isReplaced?: true
   /** For `longRun`: the successful operations of the run with which it has passed. */
   readonly operations?: number
@@ -74,7 +74,7 @@ export function withoutStrikes(rows: readonly TestRow[]): TestRow[] {
 
 export interface FailpointCounts {
   readonly met: number
-  /** Those with at least one strike. */
+  /** The failpoints with at least one strike. */
   readonly struck: number
   readonly strikes: number
   /** The strikes that were not reached. Those at failpoints without any other strike come first. */

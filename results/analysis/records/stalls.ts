@@ -7,7 +7,7 @@ import type { Records } from './records.ts'
 export interface Stall extends Period {
   /** The nodes that were running and connected. */
   readonly nodes: readonly string[]
-  /** Those that were behind or hung. Empty if all of `nodes` failed to serve. */
+  /** The nodes that were behind or hung. Empty if all of `nodes` failed to serve. */
   readonly lagging: readonly string[]
 }
 

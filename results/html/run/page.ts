@@ -109,7 +109,7 @@ ${facts}</div>
 </section>`
 }
 
-/** It takes the place of the verdict if the address has its anchor, so that the link of a finding opens with that finding. */
+/** The panel takes the place of the verdict if the address has its anchor, so that the link of a finding opens with that finding. */
 function otherFailurePanel(run: LoadedRun, endUs: number, failure: Failure, firstId: string | undefined): Html {
   return html`<section class="panel verdict other-failure tone-${lookOf(failure.outcome).tone}" id="${anchorOf(failure.id)}">
 ${headlinePart(run, failure.id)}

@@ -11,7 +11,7 @@ export function migratedLines(stored: Fields, hasVersion: boolean): Fields[] {
   const failures = [line.result === 'failed' ? line.finding : [], others].flat().map((signature) => ({ signature }))
   const tried = { type: 'try', code: 'current', endedAt: '', failures, ...line }
   if (!isProof) return [tried]
-  // They also marked the last try of a proof, instead of writing another line.
+  // These releases also marked the last try of a proof, instead of writing another line.
   const proof = { ...tried, seed: '', result: 'neither', failures: [], isExact: true, isProof }
   return line.seed === '' ? [proof] : [tried, proof]
 }

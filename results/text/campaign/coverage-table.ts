@@ -130,7 +130,7 @@ function reached(what: string, items: readonly Item[], more = ''): TableRow[] {
 
 /** The hard cases of a Raft store, and the failpoints or disk steps of any store, each in its own row. */
 function checklist(items: readonly Item[], steps: Coverage['diskSteps'], { met, struck }: FailpointCounts): TableRow[] {
-  // Those that cannot be observed have their own row.
+  // The items that cannot be observed have their own row.
   const lines = items.flatMap(({ name, times }) =>
     times === undefined ? [] : `${times > 0 ? '✓' : '✕'} ${name} ${count(times)}`,
   )

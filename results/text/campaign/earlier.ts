@@ -107,7 +107,7 @@ function briefOf(summary: CampaignSummary): BriefCampaign {
 }
 
 export interface Compared extends BriefCampaign {
-  /** It has less than half of the usual operations or faults. */
+  /** The campaign has less than half of the usual operations or faults. */
   readonly isThin: boolean
 }
 

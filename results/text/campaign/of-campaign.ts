@@ -50,7 +50,7 @@ export interface BriefCampaign {
   readonly runs: number
   /** The number of open findings that it did not see. Absent without any. */
   readonly stillOpen?: number
-  /** It has passed a suite that flags had narrowed. */
+  /** The campaign has passed a suite that flags had narrowed. */
   readonly isNarrowed?: boolean
   /** Absent if they were not counted. */
   readonly operations?: number
@@ -119,7 +119,7 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly findings?: readonly FindingRow[]
   /** The failures of the system that it did not see, and that are neither gone nor known issues. Absent without any. */
   readonly stillOpen?: readonly Pick<FindingRow, 'signature' | 'hasSameCode'>[]
-  /** Those that would be still open, but need faults that the definition excludes. Absent without any. */
+  /** The findings that would be still open, but need faults that the definition excludes. Absent without any. */
   readonly setAside?: readonly { readonly signature: string; readonly faults: readonly string[] }[]
   /** What the runs have reached. Empty if no run has finished, and absent if it was not counted. */
   readonly situations?: readonly CoveragePointRow[]

@@ -158,7 +158,7 @@ export interface RunSummary {
   /** How to install the faultline that `repeat` needs. */
   readonly install: string
   readonly notes: readonly string[]
-  /** Those notes that limit what a pass with this setup means, such as an ignored field. Absent without any. */
+  /** The notes that limit what a pass with this setup means, such as an ignored field. Absent without any. */
   readonly setupWarnings?: readonly string[]
   readonly versions: {
     readonly faultline: string

@@ -39,7 +39,7 @@ export type Cause = Dependency | Conflict
 interface Reason {
   readonly cause?: Cause
   readonly premises?: readonly Reason[]
-  /** Those of the premises too. */
+  /** Includes the guesses of the premises. */
   readonly guesses?: readonly Guess[]
 }
 

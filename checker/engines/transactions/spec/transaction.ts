@@ -27,7 +27,7 @@ export type Transaction = Operation<TxnInput, TxnOutput>
 export type FailedTransaction = Pick<Transaction, 'id' | 'input'>
 
 export interface TxnHistory {
-  /** Those that committed or may have. Other files refer to them by their indexes. */
+  /** The transactions that committed or may have. Other files refer to them by their indexes. */
   readonly transactions: readonly Transaction[]
   /** The value of every key at the start. */
   readonly initial: Item | null

@@ -50,7 +50,7 @@ const names = Object.entries({
 } satisfies { [role in Role]?: string })
 
 export const likelyRole = remembered((name: string): Role | undefined => {
-  // These are more often responses than times.
+  // Fields with these names are more often responses than times.
   if (/^(?:response|ret|completion|returned)$/.test(name)) return 'answer'
   return names.find(([, pattern]) => new RegExp(`^(?:${pattern})$`).test(name))?.[0] as Role | undefined
 })

@@ -36,7 +36,7 @@ export class Layout implements Assigned {
     this.options = options
     this.format = formatOf(table)
     const columns = [...table.columns.values()].flatMap((column) => this.#leavesOf(column))
-    // These two show which records are operations. Other records may have any fields.
+    // These two roles show which records are operations. Other records may have any fields.
     this.#assignFirst('type', columns)
     const inner = this.#assignFirst('f', columns)
     removeSkipped(this)

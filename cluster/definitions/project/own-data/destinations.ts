@@ -19,7 +19,7 @@ export interface Destination {
 /** Each matches whole words of a name, as in `RAFT_PEER_URL`. */
 const wordIn = (words: string): RegExp => new RegExp(`_(${words})S?_`)
 const location = wordIn('DIR|DIRECTORY|FOLDER|FILE|FILENAME')
-/** These name a machine that the nodes do not connect to. */
+/** These words name a machine that the nodes do not connect to. */
 const mention = wordIn(
   'CORS|ORIGIN|ISSUER|AUDIENCE|HOMEPAGE|ALLOWED|EMAIL|DOC|CALLBACK|REDIRECT|(NO|TRUST)_PROXY|USER_AGENT|(?<!HOST_)NAME',
 )

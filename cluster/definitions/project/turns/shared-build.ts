@@ -19,7 +19,7 @@ export interface Build {
 }
 
 const mostFiles = 20_000
-/** These change while tests run. */
+/** These folders change while tests run. */
 const notSource = /\/(node_modules|\.git|results\/(runs|campaigns))$/
 /**
  * The variables that say in which terminal, login or test worker a command runs. No system call shows which variables a

@@ -81,7 +81,7 @@ function allowedPaths(project: Project, start: NodeStart): string[] {
   const pathsOf = (text: string): string[] =>
     projectsOf(project, start).map((base) => withoutLinks(resolve(base, text.replace(/^~(?=\/|$)/, home))))
   return allowOutside.flatMap((entry) => {
-    if (entry === '') return [] // It would resolve to the whole project.
+    if (entry === '') return [] // An empty entry would resolve to the whole project.
     const values = settings.flatMap(({ name, value }) => (name === entry && value ? pathIn(value) : []))
     const isSetting = /^(-|[A-Z][A-Z\d_]*$)/.test(entry)
     // The value of a variable may also be an address, so it must exist or have a slash.

@@ -118,7 +118,7 @@ function eventsOf(call: string): FileEvent[] {
   const name = call.slice(0, call.indexOf('('))
   // Other faults add their own calls to the trace.
   if (/ = -1 /.test(call) || !(syncing.includes(name) || syncing.includes(`?${name}`))) return []
-  // These may have had their effect even if they never returned.
+  // These calls may have had their effect even if they never returned.
   if (/^(rename|link)/.test(name)) return nameEvents(name, call)
   if (name === 'io_submit') return asynchronousEvents(call)
   if (name === 'mmap') return call.includes('MAP_SHARED') ? pathsIn(call).map((path) => ({ type: 'mapped', path })) : []

@@ -36,16 +36,16 @@ export interface TracerJob {
 /** `?`: the call does not exist on every kind of processor. */
 const renames = ['?rename', '?renameat', 'renameat2']
 const syncs = ['fsync', 'fdatasync']
-/** These never write to a socket. */
+/** These calls never write to a socket. */
 export const fileWrites = ['pwrite64', 'pwritev', 'pwritev2']
 const writes = ['write', 'writev', ...fileWrites]
 const opens = ['?open', 'openat']
 
-/** These copy from one descriptor to another, so the filter also matches if they send a file to a socket. */
+/** These calls copy from one descriptor to another, so the filter also matches if they send a file to a socket. */
 export const streams = ['sendfile', 'splice']
 /** Without the filter, a change of these calls would also hit messages. */
 export const socketCalls = ['read', 'readv', 'write', 'writev', ...streams]
-/** These need the disk as a write does, but no fault aims at them. */
+/** These calls need the disk as a write does, but no fault aims at them. */
 export const otherChanges = ['fallocate', 'sync_file_range']
 
 export const callsOf = {

@@ -52,7 +52,7 @@ export interface BodyHead extends Pick<RawFrame, 'exchange' | 'status' | 'encodi
 export interface Exchange {
   readonly method: string
   readonly path: string
-  /** Those of the request, as lines. */
+  /** The headers of the request, as lines. */
   readonly headers: string
   status?: number
   /** The number of messages that the opener has sent in it. */

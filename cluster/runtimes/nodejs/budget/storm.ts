@@ -11,7 +11,7 @@ export interface Message {
   readonly link: Link
   readonly isOpener: boolean
   readonly bytes?: Buffer
-  /** That of the sender's last request over HTTP/2, whose bytes do not show it. */
+  /** The path of the sender's last request over HTTP/2, whose bytes do not show it. */
   readonly path?: string | undefined
 }
 

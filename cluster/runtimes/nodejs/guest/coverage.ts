@@ -30,7 +30,7 @@ interface Script {
 
 const takes = { firstEvents: 20, growth: 1.5 }
 
-/** It must start before the first program of its process, and includes all runs since then. */
+/** The coverage must start before the first program of its process, and includes all runs since then. */
 export class FunctionCoverage {
   static active: FunctionCoverage | undefined
   readonly #session = new Inspector.Session()

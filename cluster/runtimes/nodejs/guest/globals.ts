@@ -8,7 +8,7 @@ import { type Original, ownedByProcess, perProgram, replace } from './replace.ts
 import { separateWebGlobals } from './web-globals.ts'
 
 export function separateGlobals(): void {
-  // These come first. A look at `Response` loads `undici`, which then defines its dispatcher for good.
+  // The dispatchers are separated first. Reading `Response` loads `undici`, which then defines its dispatcher for good.
   for (const version of [1, 2])
     perProgram(globalThis, Symbol.for(`undici.globalDispatcher.${version}`), () => undefined)
   separateProperties()

@@ -26,7 +26,7 @@ export function separateModules(): void {
   perProgram(loader, 'loadCache', () => new LoadCache())
   perProgram(Module, '_cache', () => Object.create(null))
   perProgram(Module, '_extensions', () => Object.assign(Object.create(null), extensions))
-  // It would write to the real disk.
+  // The cache would write to the real disk.
   replace(Module, 'enableCompileCache', () => ({ status: Module.constants.compileCacheStatus.DISABLED }))
   shareCompiledCode()
   resolveRequiresByLauncher()

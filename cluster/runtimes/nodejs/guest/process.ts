@@ -140,7 +140,7 @@ export class Process {
   causes: Cause[] = []
   /** Set by `process.setUncaughtExceptionCaptureCallback`. */
   capture: ((error: unknown) => void) | null = null
-  /** Those of `process.addUncaughtExceptionCaptureCallback`, latest first. */
+  /** The callbacks of `process.addUncaughtExceptionCaptureCallback`, latest first. */
   readonly addedCaptures: ((error: unknown) => unknown)[] = []
   /** While one of these exists, it gets the refusals of this process, and the simulation goes on. */
   readonly guards = new Set<(refusal: SimulationRefused) => void>()

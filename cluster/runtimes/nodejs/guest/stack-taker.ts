@@ -162,7 +162,7 @@ export class StackTaker implements Stacks {
     this.#deaths.getOrInsert(`${node} ${this.#clock.monotonicUs()}`, { call: this.calls.current })
   }
 
-  /** That of the code which runs now. */
+  /** The stack of the code which runs now. */
   stack(): Stack | undefined {
     return this.#frames.current()
   }

@@ -27,7 +27,7 @@ let streams: StreamBinding
 export function simulateSockets(): void {
   const loaded: string[] = Reflect.get(process, 'moduleLoadList')
   if (loaded.includes('NativeModule _http_agent')) throw new Error('node:http was loaded before the simulation')
-  unload('net') // It keeps the classes of its handles.
+  unload('net') // The module keeps the classes of its handles.
   streams = binding('stream_wrap')
   for (const [name, type, Simulated] of [
     ['tcp_wrap', 'TCP', TcpHandle] as const,

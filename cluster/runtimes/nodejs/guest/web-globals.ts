@@ -29,7 +29,7 @@ export function separateWebGlobals(): void {
   for (const owner of [builtin<object>('node:worker_threads'), globalThis])
     refuseConstructor('uses a BroadcastChannel', owner, 'BroadcastChannel')
   replace(URL, 'createObjectURL', (self) => refuse(self, 'uses URL.createObjectURL'))
-  // These would complete on another thread.
+  // These functions would complete on another thread.
   for (const name of ['compileStreaming', 'instantiateStreaming'])
     replace(Reflect.get(globalThis, 'WebAssembly'), name, (self) => refuse(self, `uses WebAssembly.${name}`))
 }

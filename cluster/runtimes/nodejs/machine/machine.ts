@@ -22,7 +22,7 @@ export interface DiskWatch {
 
 /** Connects the calls of a node with the observer of failpoints. */
 export interface FailpointWatch {
-  /** That of the code which runs now. */
+  /** The stack of the code which runs now. */
   stack(): Stack | undefined
   /** `file` is an absolute path. */
   meet(call: Omit<StoreCall, 'node'>): OfferedStrike | undefined

@@ -27,7 +27,7 @@ export interface DrawScenariosOptions extends ScriptOptions, Pacing {
   readonly deck?: readonly string[]
   /** The names of the only scenarios that are dealt, each equally often. */
   readonly only?: readonly string[] | undefined
-  /** Those of the definition. They are dealt only if `only` or `first` names them. */
+  /** The scenarios of the definition. They are dealt only if `only` or `first` names them. */
   readonly own?: OwnScenarios | undefined
   /** The scenarios that come first, in this order. The name of a fault stands for a scenario with only that fault. */
   readonly first?: readonly string[] | undefined

@@ -42,7 +42,7 @@ export function wantedFaults(
   })
 }
 
-/** Those of these faults that a run may get beside its usual ones. A list of faults rules out all of them. */
+/** Returns the faults in this list that a run may get beside its usual ones. A list of faults rules out all of them. */
 export function addable(faults: readonly string[], ranges: Ranges, workload: Workload): string[] {
   const { given, isExcluded, subject } = ranges
   if ((given.faults ?? subject.kind.vary?.faults ?? workload.faults) || keepsToDefaults(subject)) return []

@@ -17,7 +17,7 @@ import {
 import { overlap, type Period } from '../../../../results/analysis/timeline/timeline.ts'
 import type { RunPeriods } from './periods.ts'
 
-/** It lasts until its fault changes. The nodes of the majority all reach each other. */
+/** A stall lasts until its fault changes. The nodes of the majority all reach each other. */
 export interface Stall extends Majority, Period {}
 
 /** The nodes share the machine with the tester, and an election takes several turns of each. */

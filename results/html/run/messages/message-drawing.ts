@@ -97,7 +97,7 @@ function drawShape(diagram: Diagram, view: View, row: Row, at: number): Html | u
   const [from, to] = [laneOf(diagram, message.from), laneOf(diagram, message.to)]
   const hasArrived = kind === 'arrival' || kind === 'duplicate'
   const isWhole = hasArrived && !isLate(message, row.timeUs)
-  // It starts just below the last row before it was sent. A reply then visibly starts where its request has ended.
+  // The arrow starts just below the last row before it was sent. A reply then visibly starts where its request has ended.
   const before =
     Math.min(
       at,

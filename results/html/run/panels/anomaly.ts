@@ -34,7 +34,7 @@ export function failurePicture(run: LoadedRun, endUs: number, id?: string, below
     : undefined
 }
 
-/** Those up to the first one that left the cluster without service. Later faults met a cluster that was stuck already. */
+/** The faults up to the first one that left the cluster without service. Later faults met a cluster that was stuck already. */
 function lastFaultsOf(run: LoadedRun, endUs: number): Band[] {
   const bands = bandsOf(run, endUs)
   const servedUs = run.history.findLast(({ type }) => type === 'ok')?.timeUs ?? endUs

@@ -35,7 +35,7 @@ export const fileCalls = {
     writeFile(kernel, fd, kernel.memory.copy(address, length), position),
   fsync: sync('fsync'),
   fdatasync: sync('fdatasync'),
-  // It makes nothing durable.
+  // This call makes nothing durable.
   sync_file_range: ({ self }, [fd]) => succeed(calls.opened(self, fd)),
   fadvise64: ({ self }, [fd]) => succeed(calls.opened(self, fd)),
   ftruncate: (kernel, [fd, size]) =>

@@ -6,7 +6,7 @@ export interface Exports {
   readonly mem: { readonly buffer: ArrayBuffer; grow(pages: number): number }
   run(argc: number, argv: number): void
   resume(): void
-  /** These three report through the imports `frame` and `goroutine`. */
+  /** These three functions report through the imports `frame` and `goroutine`. */
   stack(): void
   goroutines(): void
   function(address: bigint): void
