@@ -96,10 +96,15 @@ test('a failover that sends writes ends soon after the election, although no cli
   const eager = [...steps.slice(0, 2), { step: 'failover', outside: ['old'], sendsWrites: true } as const]
   const director = new Director({
     scenarios: { failoverMs: 1000, healthyWrites: 1, list: [{ id: 's1', name: 'test', steps: eager }] },
-    ...{ system, clock, durationMs: 30_000, hasOddList: () => false },
+    system,
+    clock,
+    durationMs: 30_000,
+    hasOddList: () => false,
     begin: () => ({ end: () => void endedMs.push(clock.monotonicUs() / 1000), isDone: () => true }),
     cues: {
-      ...{ whyNot: undefined, silence: () => () => {}, read: () => cued },
+      whyNot: undefined,
+      silence: () => () => {},
+      read: () => cued,
       write(node) {
         if (node === system.leader()) clock.after(1, () => director.acknowledged(node))
         return cued
@@ -125,7 +130,9 @@ test.each([
   const beganUs: number[] = []
   const director = new Director({
     scenarios: { failoverMs: 1000, list: [{ id: 's1', name: 'test', steps }] },
-    ...{ system: new ScriptedSystem({ nodes, scheduler: clock }), clock, durationMs: 30_000 },
+    system: new ScriptedSystem({ nodes, scheduler: clock }),
+    clock,
+    durationMs: 30_000,
     begin() {
       beganUs.push(clock.monotonicUs())
       return { end() {}, isDone: () => true }

@@ -69,6 +69,7 @@ export function drawFaults(options: DrawFaultsOptions): PlannedFault[] {
       ...(options.without ?? []),
       ...(isRepeat ? [] : (fault.rarePicks ?? []).map((pick) => `${name}:${pick}`)),
     ]
+    // A target that the user has named replaces the drawn one, so nothing needs to be avoided.
     const picks = Object.entries(fault.picks).filter(([pick]) => fixed.pick ?? !avoided.includes(`${name}:${pick}`))
     const target = { ...drawTarget({ ...fault, picks: Object.fromEntries(picks) }, stream.fork('target')), ...fixed }
     const single = { id: `f${at + 1}`, fault: name, target, begin: slot.begin, forMs: slot.forMs }
@@ -108,12 +109,9 @@ function drawSlot(
 ): Slot | undefined {
   const gapMs = calmMs ?? Math.round(random.between(lengths.minGapMs, lengths.maxGapMs) / intensity)
   const overlaps = calmMs === undefined && choice !== previous?.choice && random.chance(Math.min(0.9, 0.3 * intensity))
-  const beginMs =
-    previous === undefined
-      ? quietStartMs
-      : overlaps
-        ? previous.beginMs + Math.round(previous.forMs * (0.2 + 0.6 * random.fraction()))
-        : previous.busyUntilMs + gapMs
+  let beginMs = quietStartMs
+  if (previous && overlaps) beginMs = previous.beginMs + Math.round(previous.forMs * (0.2 + 0.6 * random.fraction()))
+  else if (previous) beginMs = previous.busyUntilMs + gapMs
   if (beginMs + shortestMs > endMs) return undefined
   const forMs = Math.min(random.between(lengths.minMs, lengths.maxMs), endMs - beginMs)
   const afterMs = random.between(0, 300)

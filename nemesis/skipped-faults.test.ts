@@ -23,7 +23,8 @@ async function run(fault: string, pick: string, given: Case) {
   const { begin = { atMs: 100 }, end = 'heal', hasControls = true, whyNoDamage } = given
   const clock = new Scheduler()
   const system = new ScriptedSystem({
-    ...{ nodes, scheduler: clock },
+    nodes,
+    scheduler: clock,
     controls: hasControls ? ['crash', 'pause', 'links', 'power', 'disk', 'clock', 'weather'] : [],
   })
   const { actions, controls } = system

@@ -143,7 +143,8 @@ function firstDiagnosis<S, I, O, Op extends Operation<I, O>>(
     named?.found ??
     (illegal.unconfirmedCore ? unconfirmed(illegal.unconfirmedCore) : watched((model) => coreIn(model, scope, budget)))
   // Without a core, a model of an object searches all operations. That takes too long for a key-value store.
-  const shownBy = first?.core ?? (input.anomaly || deadline.isOver() ? undefined : (scope.core ?? scope.operations))
+  const maySearchAll = (): boolean => !input.anomaly && !deadline.isOver()
+  const shownBy = first?.core ?? (maySearchAll() ? (scope.core ?? scope.operations) : undefined)
   const explained = named?.explained ?? (shownBy && input.explain?.(shownBy, illegal, at))
   const deadEnd = explained ? undefined : watched((model) => deadEndOf(model, illegal, scope, deadline))
   const core = first && deadEnd ? watched((model) => coreWith(model, { ...scope, ...deadEnd }, first, budget)) : first

@@ -10,7 +10,13 @@ const txn = (part: readonly unknown[], start: number, end: number) => ({
   end,
 })
 const send = (key: string, offset: number, start: number, end: number) => ({
-  ...{ client: 0, f: 'send', key, value: start, offset, start, end },
+  client: 0,
+  f: 'send',
+  key,
+  value: start,
+  offset,
+  start,
+  end,
 })
 const poll = { client: 1, f: 'poll', value: { a: 0, b: 0 }, start: 20, end: 21 }
 

@@ -137,7 +137,9 @@ function stored({ f, output }: Step, model: string): Json {
 export const formatWriters: Readonly<Record<string, Writer>> = {
   faultline: (history, model) =>
     writeJsonl({
-      ...{ model, initial: null, notes: [] },
+      model,
+      initial: null,
+      notes: [],
       events: history.flatMap((step, place) => {
         const common = { index: 0, process: 0, f: step.f }
         const value = step.value === null ? {} : { value: step.value }
@@ -164,8 +166,11 @@ export const formatWriters: Readonly<Record<string, Writer>> = {
   Porcupine: (history) =>
     lines(
       history.map(({ f, value, output, beside }, place) => ({
-        ...{ ClientId: 0, Input: { f, value }, Output: output },
-        ...{ ...times(place), ...beside },
+        ClientId: 0,
+        Input: { f, value },
+        Output: output,
+        ...times(place),
+        ...beside,
       })),
     ),
   'flat operations': (history) => lines(flat(history)),

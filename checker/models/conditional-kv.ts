@@ -99,8 +99,8 @@ const outputFields: Readonly<Record<string, (value: Json) => boolean>> = {
 } satisfies Record<keyof ConditionalOutput, unknown>
 
 function outputOf({ f }: ConditionalInput, output: Json): ConditionalOutput {
-  const fields = isFields(output) ? output : f === 'read' ? { value: output } : output === null ? {} : undefined
-  if (fields !== undefined && isOutput(fields)) return fields
+  const fields = f === 'read' && !isFields(output) ? { value: output } : (output ?? {})
+  if (isFields(fields) && isOutput(fields)) return fields
   return throwUnexpected(`a response with some of the fields ${Object.keys(outputFields).join(', ')}`, f, output)
 }
 

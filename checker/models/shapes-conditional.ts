@@ -28,8 +28,10 @@ function conditional(f: KvInput['f']): Signature<ConditionalInput, ConditionalOu
       // Redis resolves a refused write to `null`, and other stores an applied one. So `null` stays, and is refused.
       if (result === null && hasCondition(input) && f !== 'read') return result
       if (typeof result !== 'boolean' || f === 'read' || f === 'cas') return plain.outputOf(result, input, isValue)
+      if (hasCondition(input)) return { applied: result }
       // `Map.delete` says whether it found the key.
-      return hasCondition(input) ? { applied: result } : f === 'delete' ? { existed: result } : result ? {} : result
+      if (f === 'delete') return { existed: result }
+      return result ? {} : result
     },
   }
 }

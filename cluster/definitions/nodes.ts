@@ -53,7 +53,10 @@ export function assignPorts(
   const uses = Object.entries(definition.ports)
   const free = unused(nodes.length * uses.length)
   const portsOf = (index: number) =>
-    uses.map(([name, use]) => [name, typeof use === 'string' ? free.pop() : typeof use === 'number' ? use : use[index]])
+    uses.map(([name, use]) => {
+      if (typeof use === 'string') return [name, free.pop()]
+      return [name, typeof use === 'number' ? use : use[index]]
+    })
   return Object.fromEntries(nodes.map((node, index) => [node, Object.fromEntries(portsOf(index))]))
 }
 
@@ -116,11 +119,10 @@ export interface NodeViews {
 export function nodeViews(given: NodeViewOptions): NodeViews {
   const subnet = subnetFor(given)
   const inside = definedNodes(given, subnet)
-  if (
-    !hasFixedPorts(given.definition) &&
-    !(given.areHosts && hasNumbers(given.definition) && inside.some(hasUnavailablePort))
-  )
-    return { inside, outside: inside }
+  const needsOtherPorts =
+    hasFixedPorts(given.definition) ||
+    (given.areHosts && hasNumbers(given.definition) && inside.some(hasUnavailablePort))
+  if (!needsOtherPorts) return { inside, outside: inside }
   const unnumbered = Object.fromEntries(Object.keys(given.definition.ports).map((name) => [name, 'both'] as const))
   const ports = assignPorts({ ports: unnumbered }, Object.keys(given.ports))
   return { inside, outside: definedNodes({ ...given, ports, shared: given.ports }, subnet) }

@@ -147,7 +147,11 @@ export const mongodb = defineSystem<Client>({
     workload: 'register',
     workloadOptions: { rate: 10 },
     faults: ['partition:isolate-leader', 'kill:leader'],
-    ...{ faultLengthMs: 6000, calmMs: 5000, opTimeoutMs: 2000, recoveryMs: 60_000 }, // An election takes over 2 s.
+    // An election takes over 2 s.
+    faultLengthMs: 6000,
+    calmMs: 5000,
+    opTimeoutMs: 2000,
+    recoveryMs: 60_000,
   },
   vary: { exclude: { clock: 'MongoDB requires synchronized clocks' } },
   version: ['mongod', '--version'],

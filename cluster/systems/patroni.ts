@@ -25,7 +25,10 @@ export const patroniSystem = thirdPartySystem(
         },
         bootstrap: {
           dcs: {
-            ...{ ttl: 20, loop_wait: 1, retry_timeout: 3 }, // Patroni allows no shorter lease.
+            // Patroni allows no shorter lease.
+            ttl: 20,
+            loop_wait: 1,
+            retry_timeout: 3,
             synchronous_mode: true,
             synchronous_mode_strict: true,
             // A commit that waits for a standby keeps its connection after the client has closed it.
@@ -65,7 +68,10 @@ export const patroniSystem = thirdPartySystem(
     defaults: {
       faults: ['partition:isolate-leader', 'kill:leader'],
       timeLimitS: 90,
-      ...{ faultLengthMs: 25_000, calmMs: 10_000, recoveryMs: 60_000 }, // The lease of a lost leader lasts 20 s.
+      // The lease of a lost leader lasts 20 s.
+      faultLengthMs: 25_000,
+      calmMs: 10_000,
+      recoveryMs: 60_000,
     },
     vary: { exclude: { power: 'PySyncObj, which stores the lease, does not sync its journal after a write' } },
     get version() {

@@ -26,7 +26,10 @@ export function trialsWith(outcomeOf: (plan: Plan) => OutcomeName): Trials & Req
 export function asIfReal(onTry?: (finished: FinishedRun) => void): Trials & Required<Pick<Trials, 'nowMs'>> {
   let nowMs = 0
   return {
-    ...{ mode: 'real', root: '', signal: new AbortController().signal, nowMs: () => nowMs },
+    mode: 'real',
+    root: '',
+    signal: new AbortController().signal,
+    nowMs: () => nowMs,
     doRuns: (options) =>
       doRunsHere({
         ...options,

@@ -26,7 +26,10 @@ function run(definition: Omit<FaultDefinition, 'name'>, plan = [planned('own', 1
   }
   const mistakes: string[] = []
   const schedule: Schedule = new Schedule({
-    ...{ faults: plan, system: Object.assign(system, { access }), clock, startUs: 0 },
+    faults: plan,
+    system: Object.assign(system, { access }),
+    clock,
+    startUs: 0,
     known: { ...faults, own: defineFault({ name: 'own', ...definition }) },
     onMistake(what) {
       mistakes.push(what)

@@ -204,7 +204,12 @@ export class Occurrence {
       return false
     }
     return {
-      ...{ nodes, draw, state, signal, node: nodes[0] as DefinedNode, all: this.#access.nodes }, // A fault without nodes is skipped.
+      nodes,
+      draw,
+      state,
+      signal,
+      node: nodes[0] as DefinedNode, // A fault without nodes is skipped.
+      all: this.#access.nodes,
       leader: this.#access.nodes.find(({ id }) => id === leader()),
       attempt: (work, timeoutMs = attemptMs) => counted(() => this.#attempt(work, { timeoutMs, signal, prefix: '' })),
       withClient: (node, work, timeoutMs = attemptMs) =>

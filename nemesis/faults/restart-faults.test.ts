@@ -31,7 +31,11 @@ async function run(
   events.subscribe((event) => seen.push(event))
   const childOf = (id: string): NodeChild =>
     new NodeChild({
-      ...{ id, clock, directory: '', machineRandom: undefined, spawnInTurn: (spawn) => spawn() },
+      id,
+      clock,
+      directory: '',
+      machineRandom: undefined,
+      spawnInTurn: (spawn) => spawn(),
       files: { losePower: async () => ({ lostBytes: 0 }), damage: () => undefined, repair: () => undefined },
       emit: (event) => events.emit(event.type === 'harness' ? event : { ...event, node: id }),
       runner: {
@@ -57,7 +61,9 @@ async function run(
   const children = new Map(nodes.map((id) => [id, childOf(id)]))
   const upgraded: string[] = []
   const system: Partial<System> = {
-    ...{ nodes, links: [], subscribe: (listener) => events.subscribe(listener) },
+    nodes,
+    links: [],
+    subscribe: (listener) => events.subscribe(listener),
     memberState: (node) => (node === 'n1' && clock.monotonicUs() >= removedAtMs * 1000 ? 'removed' : 'member'),
     access: { nodes: nodes.map((id) => ({ id }) as DefinedNode), open: () => expect.unreachable() },
     controls: {

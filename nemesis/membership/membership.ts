@@ -48,9 +48,11 @@ export class Membership {
   begin(change: MemberChange, { draw, fewestVoters, from = [], nodes = [] }: Target): Change {
     const { clock, control, system } = this.#options
     const damaged = (): number => control.damagedNodes?.().length ?? 0
-    // Only with learners can a single voter get a second one without losing its quorum.
-    const fewest = (): number =>
-      fewestVoters === 1 && !this.#roster.hasLearners ? 2 : (fewestVoters ?? (system.nodes.length >= 5 ? 3 : 2))
+    const fewest = (): number => {
+      // Only with learners can a single voter get a second one without losing its quorum.
+      if (fewestVoters === 1 && !this.#roster.hasLearners) return 2
+      return fewestVoters ?? (system.nodes.length >= 5 ? 3 : 2)
+    }
     return new Change({
       change,
       clock,

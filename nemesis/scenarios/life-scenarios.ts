@@ -288,7 +288,9 @@ function interrupt(s: Script, { next, old }: Transfer): string | undefined {
   const how = s.random.pick(['none', 'isolate', 'isolate', 'old', 'next', 'again'])
   if (how === 'again') return s.hit('move-leader', s.choose('follower', 1, [old, next]))
   if (how === 'old' && s.has('restart') && s.random.chance(0.3)) return s.hit('restart', old)
-  return how === 'none' ? undefined : s.hit(how === 'isolate' ? 'partition' : s.anyWay(), how === 'next' ? next : old)
+  if (how === 'none') return undefined
+  if (how === 'isolate') return s.hit('partition', old)
+  return s.hit(s.anyWay(), how === 'next' ? next : old)
 }
 
 /** A transfer skips the election timeout, so the old leader's lease is still valid when its successor writes. */

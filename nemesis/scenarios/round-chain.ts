@@ -108,7 +108,7 @@ export class Chain {
     s.wait(0.02, s.random.pick([0.03, 0.15]))
   }
 
-  /** Ends the round. The nodes that were absent begin to catch up, and get a fault at one message of that. */
+  /** Ends the round. The nodes that were absent begin to catch up, and one message of their catching up triggers a fault. */
   interruptReturn(nodes: Label, leader: Label, { compacted = false } = {}): void {
     const { s } = this
     if (!s.has('hold')) {
@@ -128,8 +128,10 @@ export class Chain {
       s.end(hold)
       return s.wait(0.05, 0.3)
     }
-    if (timing === 'after') s.end(hold)
-    if (timing === 'after') s.wait(0, 0, s.random.pick([1, 2, 5, 30]))
+    if (timing === 'after') {
+      s.end(hold)
+      s.wait(0, 0, s.random.pick([1, 2, 5, 30]))
+    }
     this.addFault(nodes)
     if (timing === 'before' && s.random.chance(0.5)) s.end(hold)
     else if (timing === 'before') this.keep(hold)

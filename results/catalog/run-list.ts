@@ -192,7 +192,8 @@ function sortableTime(text: string | undefined): string | undefined {
 }
 
 function compare<Value extends string | number | undefined>(a: Value, b: Value): number {
-  return a === b ? 0 : (a ?? 0) < (b ?? 0) ? -1 : 1
+  if (a === b) return 0
+  return (a ?? 0) < (b ?? 0) ? -1 : 1
 }
 
 /** `judged`: the run has an outcome. `open`: it is running, or was interrupted. `damaged`: a file cannot be read. */

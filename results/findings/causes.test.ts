@@ -21,7 +21,12 @@ const [weak, strong] = ['x/invariant/log-matching', 'x/illegal/log-matching']
 function campaign(name: string, ...signatures: string[]): EndedCampaign {
   const runs = signatures.map((signature, at) =>
     withFailures({
-      ...{ id: `seed ${at}`, mode: 'sim' as const, group: 'register', seconds: 1, signature, cause: signature },
+      id: `seed ${at}`,
+      mode: 'sim' as const,
+      group: 'register',
+      seconds: 1,
+      signature,
+      cause: signature,
       outcome: signature.split('/')[1] as OutcomeName,
     }),
   )
@@ -70,8 +75,12 @@ test('findings of one cause that an older version has stored apart are read as o
     example: { mode: 'sim', cause: signature, run: name },
     issue: { name, workloads: [workload] },
     sightings: Object.entries(hits).map(([campaign, hits]) => ({
-      ...{ campaign, hits, runs: 9, status: hits === 0 ? 'gone' : 'known' },
-      ...{ groups: hits === 0 ? {} : { [workload]: hits }, bugs: {} },
+      campaign,
+      hits,
+      runs: 9,
+      status: hits === 0 ? 'gone' : 'known',
+      groups: hits === 0 ? {} : { [workload]: hits },
+      bugs: {},
     })),
   })
   const findings = [

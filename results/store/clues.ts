@@ -120,7 +120,7 @@ export interface Replication extends Between {
   readonly accepted: number
   /** The last commit index that the leader sent. */
   readonly commit: number
-  /** It has been below `accepted` since `fromUs`. */
+  /** `commit` has been below `accepted` since `fromUs`. */
   readonly isStuck: boolean
 }
 

@@ -73,7 +73,7 @@ export interface Environment {
   readonly speed?: number
   /** Names the source files of those programs in the cache of the machine that ran them. */
   readonly codeHash?: string
-  /** That machine can run them again after an edit. */
+  /** That cache has a copy of the programs, so the machine can still run them after an edit. */
   readonly keepsCode?: boolean
   /** The options of the system that were neither defaults nor drawn. Absent if they are unknown. */
   readonly setOptions?: Plan['system']['options']

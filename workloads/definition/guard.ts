@@ -110,7 +110,7 @@ export function withGuardedResults(workload: Workload): Workload {
   return { ...workload, operations: Object.fromEntries(operations) }
 }
 
-/** Also refuses what is no `WorkloadVerdict`. `true`, a promise or a list must not read as valid or as a violation. */
+/** Guards a user's check, and refuses a result that is not a `WorkloadVerdict`, such as `true`, a promise or a list. */
 export function guardedCheck(workload: Workload, check: (operations: readonly Op[]) => WorkloadVerdict): typeof check {
   if (workload.source === undefined) return check
   return (operations) =>

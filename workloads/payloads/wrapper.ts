@@ -43,7 +43,7 @@ const sizes: Readonly<Record<Sender, readonly Weighted<number>[]>> = {
 
 /** All further values of a run are small. A store that never compacts its log would otherwise seem to leak memory. */
 const usualBudgetBytes: Readonly<Record<Sender, number>> = { ordinary: 2e6, cued: 6e6 }
-/** After this size, a lower budget makes large values rarer. They then reach both a snapshot and the log behind it. */
+/** With a low budget, large values become rarer after this many bytes. So the budget lasts until after a snapshot. */
 const denseBytes = 300_000
 /** The option `classic` repeats the numbers below this one without end, so no budget could limit them. */
 const firstLarge = 5
@@ -117,7 +117,8 @@ export class PayloadWrapper {
     const { bytes, fatal = [] } = this.#accepted
     const random = seededRandom(`${this.#seed} payload ${number}`)
     const [sent, budget] = [this.#sentBytes[sender], this.#budgetBytes[sender]]
-    const hasRoom = (random.fraction() < budget / usualBudgetBytes[sender] || sent < denseBytes) && sent < budget
+    const isLargeDrawn = random.fraction() < budget / usualBudgetBytes[sender]
+    const hasRoom = sent < budget && (isLargeDrawn || sent < denseBytes)
     const turn = this.#shapes.size / fatalEvery
     const sample = Number.isInteger(turn) && sent < budget ? fatal[turn % fatal.length] : undefined
     if (sample?.kind === 'empty') return { kind: 'letters', bytes: smallBytes, mayBeEmpty: true }
@@ -155,7 +156,7 @@ export class PayloadWrapper {
       return read.length > longestUnknown ? `${masked(read).slice(0, longestUnknown)}…` : read
     const written = shape.isNumber ? String(number) : payloadOf(number, shape.kind, shape.bytes)
     if (read === written) return number
-    // A cut could hide a secret from later masking.
+    // Masks first, because the difference quotes only a part, and a part of a secret would not be recognized later.
     const difference = differenceOf({ written: masked(written), read: masked(read) })
     const name = `${number}, damaged at byte ${difference.atByte}`
     if (!this.#damaged.has(name)) this.#damaged.set(name, { ...difference, number })

@@ -125,7 +125,8 @@ function learning(store: Store, range: KeyRange, { kvs, count }: Found, revision
 
 /** Reads in another order must lead to the same store. */
 function byStart(a: Pick<KeyRange, 'start' | 'end'>, b: Pick<KeyRange, 'start' | 'end'>): number {
-  return a.start === b.start ? (a.end < b.end ? -1 : 1) : a.start < b.start ? -1 : 1
+  const isEarlier = a.start === b.start ? a.end < b.end : a.start < b.start
+  return isEarlier ? -1 : 1
 }
 
 function isSame(entry: Entry, kv: KeyValue, { keysOnly }: KeyRange): boolean {

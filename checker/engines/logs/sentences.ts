@@ -9,8 +9,10 @@ export type At = (time: number) => string
 
 /** The one or two operations that prove a violation, in the order of their calls. */
 export function proofOf(violation: Violation): readonly LogOperation[] {
+  // An entry without a valid write is proven by the poll that returned it.
+  const proofOfEntry = (entry: Entry) => ('write' in violation ? entry.poll : sourceOf(entry))
   const operations = [
-    'entry' in violation ? ('write' in violation ? violation.entry.poll : sourceOf(violation.entry)) : undefined,
+    'entry' in violation ? proofOfEntry(violation.entry) : undefined,
     'other' in violation ? sourceOf(violation.other) : undefined,
     'write' in violation ? violation.write : undefined,
     'read' in violation ? violation.read.poll : undefined,

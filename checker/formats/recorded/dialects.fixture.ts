@@ -228,7 +228,8 @@ export function randomDialect(chance: Chance): Dialect {
         'read:empty': 'absent',
         'cell:spellings': 'different',
       },
-      ...{ 'result:cas': showsMet ? 'previous' : 'done', 'result:delete': 'done' },
+      'result:cas': showsMet ? 'previous' : 'done',
+      'result:delete': 'done',
     },
     write(steps) {
       const records = steps.flatMap((step, place) => recordsOf(step, place).map((record) => ({ step, record })))

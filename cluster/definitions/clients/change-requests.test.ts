@@ -16,7 +16,9 @@ function requestsOf(members: Partial<Members<unknown>>, connect: () => unknown =
   const requests = memberRequests({
     definition: { ports: {}, start: () => [], connect, operations: {} },
     members: { list: never, add: never, remove: never, ...members },
-    ...{ nodes, clock: realClock(), signal: new AbortController().signal },
+    nodes,
+    clock: realClock(),
+    signal: new AbortController().signal,
     onMistake: (what) => mistakes.push(what),
   })
   const remove = (timeoutMs = 600_000) =>

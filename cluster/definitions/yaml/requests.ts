@@ -222,8 +222,9 @@ function argumentsOf({ key, value }: Request): Arguments {
 
 /** Whether a redirect names the node. Programs that know only the ports of their peers call each host `localhost`. */
 export function isAt(node: DefinedNode, { location = '' }: Pick<Exchange, 'location'>): boolean {
-  const [, host = '', port = location.startsWith('https:') ? '443' : '80'] =
-    /^(?:\w+:)?(?:\/\/)?([^/]+):(\d+)(?:[/?]|$)/.exec(location) ?? /^https?:\/\/([^/?:]+)/.exec(location) ?? []
+  const withPort = /^(?:\w+:)?(?:\/\/)?([^/]+):(\d+)(?:[/?]|$)/.exec(location)
+  const host = withPort?.[1] ?? /^https?:\/\/([^/?:]+)/.exec(location)?.[1] ?? ''
+  const port = withPort?.[2] ?? (location.startsWith('https:') ? '443' : '80')
   const addresses = [node.address, ...Object.values(node.listen), ...Object.values(node.shown)]
   const isNamed = hostNamesOf(node, node.all).some((name) => plainName(name) === plainName(host))
   const isLocal = ['localhost', '127.0.0.1', '0.0.0.0', '[::1]'].includes(host) || isNamed

@@ -8,7 +8,7 @@ export interface WriteRule {
   readonly temporary: readonly string[]
   /** These folders may lie in temporary space, but are no part of it: a project in `/tmp`, or another node's directory. */
   readonly kept: readonly string[]
-  /** The kernel can open only existing paths for writing, each with all below it. These contain the first two lists. */
+  /** The existing paths that contain `named` and `temporary`. The kernel can only allow writing to such a path and all below it. */
   readonly roots: readonly string[]
 }
 

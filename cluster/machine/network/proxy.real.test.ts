@@ -209,7 +209,11 @@ test('weather delays bytes and keeps their order; a cut during it holds them, an
   expect(await text).toBe(sent.join(''))
   expect(run({ do: 'weather', links: [link] })).toEqual([
     {
-      ...{ type: 'link-weather', link, dropped: 0, duplicated: 0, resets: 0 },
+      type: 'link-weather',
+      link,
+      dropped: 0,
+      duplicated: 0,
+      resets: 0,
       delayed: expect.toSatisfy((bytes) => bytes > 0),
     },
   ])

@@ -375,7 +375,11 @@ test('a violation quotes each reply after its request, with times from the start
   storyOf('vote-for-stale-log')(s, true)
   expect(s.audit.result(startUs).broken).toMatchObject([
     {
-      ...{ name: 'leader-completeness', node: 'n2', timeUs: 7, term: 3, index: 13 },
+      name: 'leader-completeness',
+      node: 'n2',
+      timeUs: 7,
+      term: 3,
+      index: 13,
       lines: [
         { timeUs: 1, node: 'n1', to: 'n2', text: expect.stringContaining('"prevLogIndex":12') },
         { timeUs: 3, node: 'n2', to: 'n1', text: '{"term":1,"success":true}' },

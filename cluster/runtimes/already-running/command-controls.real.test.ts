@@ -32,7 +32,10 @@ operations: { read: { request: 'GET /{key}' } }`,
   const events: string[] = []
   const stop = new AbortController()
   const faults = new CommandControls({
-    ...{ definition, clock: realClock(), signal: stop.signal, log: () => undefined },
+    definition,
+    clock: realClock(),
+    signal: stop.signal,
+    log: () => undefined,
     node: (id) => clusterNodes(definition, {}).find((node) => node.id === id)!,
     hasOwnFaults: () => broken().includes('own'),
     emit: ({ type }) => void (type === 'node-ready' || events.push(type)),
@@ -51,9 +54,17 @@ operations: { read: { request: 'GET /{key}' } }`,
   }
   const { crash, links } = faults.controls
   return {
-    ...{ broken, directory, events, faults, perform, port, stop },
-    ...{ kill: () => crash?.kill('a'), restart: () => crash?.restart('a') },
-    ...{ cut: () => links?.cut([link]), heal: () => links?.heal([link]) },
+    broken,
+    directory,
+    events,
+    faults,
+    perform,
+    port,
+    stop,
+    kill: () => crash?.kill('a'),
+    restart: () => crash?.restart('a'),
+    cut: () => links?.cut([link]),
+    heal: () => links?.heal([link]),
   }
 }
 

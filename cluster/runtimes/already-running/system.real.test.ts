@@ -184,8 +184,10 @@ operations: { read: { request: 'GET /{key}' } }`,
   )
   const system = new RunningSystem({
     workload,
-    ...{ definition: { ...definition!, directory }, options: {} },
-    ...{ logDirectory: join(directory, 'logs'), clock: realClock() },
+    definition: { ...definition!, directory },
+    options: {},
+    logDirectory: join(directory, 'logs'),
+    clock: realClock(),
   })
   const events: string[] = []
   system.subscribe(({ type }) => events.push(type))
@@ -212,8 +214,10 @@ operations: { read: { request: 'GET /{key}' } }`,
   )!
   const system = new RunningSystem({
     workload,
-    ...{ definition: { ...definition, directory }, options: {} },
-    ...{ logDirectory: join(directory, 'logs'), clock: realClock() },
+    definition: { ...definition, directory },
+    options: {},
+    logDirectory: join(directory, 'logs'),
+    clock: realClock(),
   })
   const [node] = clusterNodes(definition, {})
   for (const fault of definition.faults ?? []) {

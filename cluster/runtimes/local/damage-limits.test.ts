@@ -11,7 +11,10 @@ test('files are damaged only on a fixed minority, and only once until the node h
     repair() {},
   }
   const { disk } = processSystem({
-    ...{ nodes, directory: '', clock: realClock(), links: 'peers' },
+    nodes,
+    directory: '',
+    clock: realClock(),
+    links: 'peers',
     files: new Map(nodes.map((node) => [node, files])),
     createRunner: () => expect.unreachable(),
   }).controls

@@ -73,7 +73,10 @@ function scriptedNode() {
   const [deaths, starts]: [string[], ProcessEvents[]] = [[], []]
   const timers: (() => void)[] = []
   const child = new NodeChild({
-    ...{ id: 'n1', directory: '', machineRandom: undefined, spawnInTurn: (spawn) => spawn() },
+    id: 'n1',
+    directory: '',
+    machineRandom: undefined,
+    spawnInTurn: (spawn) => spawn(),
     clock: {
       ...realClock(),
       after(_us, run) {

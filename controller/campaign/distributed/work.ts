@@ -104,7 +104,7 @@ async function resultOf(
     await doRuns({ mode, next, isTimeOver: () => false, onFinished, root: place, signal }, threads)
     const ms = performance.now() - startMs
     if (root !== undefined) return { finished, ms }
-    const [{ run } = {}] = finished
+    const run = finished[0]?.run
     if (finished.length < runs.length || run === undefined) return undefined
     return { finished, ms, ...(run.dir === undefined ? {} : { packed: packRun(run.dir) }) }
   } catch (error) {

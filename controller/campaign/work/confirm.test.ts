@@ -50,7 +50,12 @@ async function night(options: Night) {
   const dir = join(root, `night-${++nights}`)
   mkdirSync(dir)
   const campaign = new Campaign({
-    ...{ dir, root, system, bug: undefined, signal: new AbortController().signal, nowMs: real.nowMs },
+    dir,
+    root,
+    system,
+    bug: undefined,
+    signal: new AbortController().signal,
+    nowMs: real.nowMs,
     modes: ['sim', 'real'],
     policy: policies.campaign,
     doRuns: (runs) => (runs.mode === 'sim' ? simulation : real.doRuns)(runs),

@@ -17,8 +17,11 @@ import { finePasses, mainPasses } from './smaller.ts'
 
 const scripted = storedPlan('general-scenarios')
 const kill = (id: string, atMs: number): PlannedFault => ({
-  ...{ id, fault: 'kill', target: { pick: 'one', draw: 7 } },
-  ...{ begin: { atMs }, forMs: 2_000 },
+  id,
+  fault: 'kill',
+  target: { pick: 'one', draw: 7 },
+  begin: { atMs },
+  forMs: 2_000,
 })
 const everyFourSeconds = (idAt: (at: number) => string): PlannedFault[] =>
   [0, 1, 2, 3, 4, 5].map((at) => kill(idAt(at), 1_000 + 4_000 * at))

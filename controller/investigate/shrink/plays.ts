@@ -45,7 +45,8 @@ export function playsOf(run: FailedRun, plan: Plan): Play[] {
     const faults = plan.faults.filter(({ id }) => parts.some(({ planned }) => planned.id === id))
     const list = faults.length > 0 ? [] : (plan.scenarios?.list ?? [])
     const scenario = scenarioOf(list, group)
-    const [fromMs, toMs] = [Math.min(...parts.map((part) => part.fromMs)), Math.max(...parts.map((part) => part.toMs))]
+    const fromMs = Math.min(...parts.map((part) => part.fromMs))
+    const toMs = Math.max(...parts.map((part) => part.toMs))
     return { id: scenario?.id ?? group, scenario, faults, fromMs, toMs }
   })
   // A scenario may fail before its first fault, as during many writes.

@@ -17,12 +17,22 @@ afterEach(() => rmSync(root, { recursive: true }))
 
 /** Followers serve reads from their own state, which shows within a second. */
 const plan = planOf({
-  ...{ seed: 'v6-plain-1', isSimulated: true, bug: 'follower-local-read' },
-  ...{ faults: [], durationMs: 2_000, workloadOptions: { rate: 100, keys: 1, anyReads: 0.6 } },
+  seed: 'v6-plain-1',
+  isSimulated: true,
+  bug: 'follower-local-read',
+  faults: [],
+  durationMs: 2_000,
+  workloadOptions: { rate: 100, keys: 1, anyReads: 0.6 },
 })
 const reproducer: Reproducer = {
-  ...{ finding: { signature: 'raft-kv/illegal/stale-read', sightings: [] }, title: 'Stale read', mode: 'sim', plan },
-  ...{ keepsSeed: false, rate: { hits: 20, tries: 20 }, faults: [], operations: 500 },
+  finding: { signature: 'raft-kv/illegal/stale-read', sightings: [] },
+  title: 'Stale read',
+  mode: 'sim',
+  plan,
+  keepsSeed: false,
+  rate: { hits: 20, tries: 20 },
+  faults: [],
+  operations: 500,
 }
 
 function saved(changed: Partial<Reproducer> = {}, file = join(root, 'stale-read.yaml')): string {

@@ -26,8 +26,13 @@ afterEach(() => rmSync(root, { recursive: true }))
 
 const plan = planOf({ seed: 'v6-plain-1', faults: ['kill'], durationMs: 3_000, bug: 'leader-local-read' })
 const unmeasured: Reproducer = {
-  ...{ finding: { signature: 'raft-kv/stuck', sightings: [] }, title: 'Stuck', mode: 'real', plan },
-  ...{ keepsSeed: false, faults: ['kill'], operations: 1_000 },
+  finding: { signature: 'raft-kv/stuck', sightings: [] },
+  title: 'Stuck',
+  mode: 'real',
+  plan,
+  keepsSeed: false,
+  faults: ['kill'],
+  operations: 1_000,
 }
 const measured: Reproducer = { ...unmeasured, rate: { hits: 4, tries: 5 } }
 const stuck: FakeOutcome = { outcome: 'stuck' }

@@ -27,7 +27,10 @@ export function usualOptions(
 export function setOptionsOf(system: Plan['system'], mode: Mode): Options {
   const usual = usualOptions(system, mode)
   const { options: specs } = systemNamed(system.name)
-  const isSet = ([name, value]: [string, unknown]): boolean =>
-    name in usual ? value !== usual[name] && value !== storedOption(name, usual[name], 'DEFAULT') : !(name in specs) // Such as `upgrade.NAME`.
+  const isSet = ([name, value]: [string, unknown]): boolean => {
+    // Only a user can give an option that the system does not declare, such as `upgrade.NAME`.
+    if (!(name in usual)) return !(name in specs)
+    return value !== usual[name] && value !== storedOption(name, usual[name], 'DEFAULT')
+  }
   return Object.fromEntries(Object.entries(system.options).filter(isSet))
 }

@@ -31,7 +31,10 @@ const notServed: Recovery = {
 }
 const brokenInvariant: NonNullable<Conditions['audited']> = {
   invariant: {
-    ...{ name: 'election-safety', node: 'n2', term: 1, timeUs: 5 },
+    name: 'election-safety',
+    node: 'n2',
+    term: 1,
+    timeUs: 5,
     sentence: 'n1 and n2 both became leader of term 1',
   },
 }

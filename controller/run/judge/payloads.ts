@@ -49,7 +49,7 @@ export function withDamagedValues(verdict: Verdict, recorded: readonly Matched[]
   return { ...verdict, verdict: 'illegal', failures: [anomalyFailure(anomaly, timesUs), ...others] }
 }
 
-/** What a failed run alone shows. Only a definition can limit payloads, and the built-in stores take all of them. */
+/** The payloads that a failed run wrote, and the one that its anomaly is about. Built-in stores take all payloads, so they get no result. */
 export function payloadNeedOf(plan: Plan, { anomaly }: Failure, facts?: PayloadFacts): PayloadNeed | undefined {
   const written = payloadsOf(plan)
   const definition = plan.system.name
@@ -69,14 +69,14 @@ export function payloadNotes(plan: Plan, failures: readonly Failure[], facts?: P
   const empty = [...(facts?.empty ?? [])].filter(([key]) => keys.has(key))
   return [
     ...(kinds ? [`the clients wrote payloads (${kinds.join(', ')}), and the history has their numbers`] : []),
-    // The headline of a failed run says it.
+    // A failed run has the fatal payloads in its headline instead.
     ...(failures.length > 0 ? [] : fatal).map((each) => `in the probe of this plan, ${fatalText(each)}`),
     ...empty.map(([key, number]) => `the value ${number} of key ${key} was the empty string`),
     ...(gap ? [gap.text] : []),
   ]
 }
 
-/** The size of a value is drawn apart from its characters. */
+/** The size and the characters of a value are drawn independently, so it may be of two kinds. */
 function kindsOf({ bytes, kind }: PayloadSample): PayloadKind[] {
   const characters = kind === 'large' ? 'letters' : kind
   return bytes > smallSampleBytes ? [characters, 'large'] : [characters]

@@ -24,7 +24,9 @@ function writes(node: string, fromS: number, untilS: number): Matched[] {
 function fault(nodes: string, fromS: number, untilS: number): FaultEvidence {
   return {
     planned: { id: 'f1', fault: 'pause', target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 0 },
-    ...{ beganUs: fromS * 1e6, endedUs: untilS * 1e6, effect: 'stopped' },
+    beganUs: fromS * 1e6,
+    endedUs: untilS * 1e6,
+    effect: 'stopped',
     resolved: { nodes: nodes.split(' '), links: [], text: '' },
   }
 }

@@ -27,7 +27,10 @@ function inOrder(runs: readonly FinishedRun[]): unknown[] {
 test('two threads give the same results as one', { tags: ['slow'] }, async () => {
   const plan = planOf({ seed: '1', durationMs: 4_000, bug: 'leader-local-read' })
   const again = (id: string): PlannedRun => ({
-    ...{ id, mode: 'sim', group: '', repeat: '' },
+    id,
+    mode: 'sim',
+    group: '',
+    repeat: '',
     plan: { ...plan, world: { seed: id } },
   })
   const runs = [...[0, 1, 2].map((index) => short.at(index)), again('4'), again('5')]

@@ -61,8 +61,12 @@ async function check(quirk: Quirk, fields: Readonly<Record<string, string>> = {}
     return new ClientConnection({ definition, workload, node, clock: realClock(), onMistake: () => undefined })
   }
   const findings = await checkResponses({
-    ...{ system: { connect }, nodes: ['n1', 'n2'], workload, operations: ['read', 'write', 'cas', 'delete'] },
-    ...{ timeoutMs: 60_000, visibleMs: 0 },
+    system: { connect },
+    nodes: ['n1', 'n2'],
+    workload,
+    operations: ['read', 'write', 'cas', 'delete'],
+    timeoutMs: 60_000,
+    visibleMs: 0,
   })
   return findings.map(({ isEvident, text, type }) => `${type}: ${text}${isEvident ? ' (evident)' : ''}`).join('\n')
 }

@@ -32,8 +32,14 @@ function judged(plan: Plan, answer: (call: Call) => Answer, operations: readonly
   const workload = workloadNamed(plan.workload.name)
   let result: SessionResult | undefined
   new Session({
-    ...{ plan, system, clock, parts: { workload, faults }, kind: { isBlackBox: true, operations } },
-    ...{ onHistory: () => undefined, onSystem: () => undefined, onPhase: () => undefined },
+    plan,
+    system,
+    clock,
+    parts: { workload, faults },
+    kind: { isBlackBox: true, operations },
+    onHistory: () => undefined,
+    onSystem: () => undefined,
+    onPhase: () => undefined,
     done: (ended) => (result = ended),
   }).start()
   while (result === undefined && clock.step());

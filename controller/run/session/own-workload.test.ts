@@ -54,8 +54,14 @@ function run(changes: Partial<WorkloadDefinition> = {}, answer = server()) {
   const plan = { ...drawn, workload: { name: workload.name, options: workloadOptions(workload) } }
   let result: SessionResult | undefined
   new Session({
-    ...{ plan, system, clock, parts: { workload, faults }, kind: { isBlackBox: true, operations: ['take', 'peek'] } },
-    ...{ onHistory: () => undefined, onSystem: () => undefined, onPhase: () => undefined },
+    plan,
+    system,
+    clock,
+    parts: { workload, faults },
+    kind: { isBlackBox: true, operations: ['take', 'peek'] },
+    onHistory: () => undefined,
+    onSystem: () => undefined,
+    onPhase: () => undefined,
     done: (ended) => (result = ended),
   }).start()
   while (result === undefined && clock.step());

@@ -87,8 +87,12 @@ function run(describe: (isLate: () => boolean) => Cluster) {
   let result: SessionResult | undefined
   const session = new Session({
     parts: { workload: workloadNamed(workload), faults },
-    ...{ plan, system, clock: scheduler, kind: { isBlackBox: true, operations } },
-    ...{ onHistory: () => undefined, onSystem: () => undefined },
+    plan,
+    system,
+    clock: scheduler,
+    kind: { isBlackBox: true, operations },
+    onHistory: () => undefined,
+    onSystem: () => undefined,
     onPhase: (phase) => (isLate ||= phase === 'recover'),
     done: (ended) => (result = ended),
   })
@@ -103,7 +107,13 @@ function run(describe: (isLate: () => boolean) => Cluster) {
 
 const refusal: Answer = { type: 'fail', error: 'not primary', contact: 'responded' }
 const status = (node: string, applied: number, group?: string): NodeStatus => ({
-  ...{ node, role: 'follower', term: 1, leader: undefined, commit: applied, applied, counters: {} },
+  node,
+  role: 'follower',
+  term: 1,
+  leader: undefined,
+  commit: applied,
+  applied,
+  counters: {},
   ...(group && { group }),
 })
 const nine = Array.from({ length: 9 }, (_none, at) => `n${at + 1}`)
@@ -146,7 +156,8 @@ test.each<[string, (isLate: () => boolean) => Cluster, string?]>([
   [
     'one of nine nodes serves each key',
     () => ({
-      ...{ workload: 'append', nodes: nine },
+      workload: 'append',
+      nodes: nine,
       instead: ({ node, request }) => (node === nine[Buffer.from(request.key).at(-1)! % 9] ? undefined : refusal),
     }),
   ],
@@ -206,7 +217,8 @@ test.each([
   { tags: ['slow'] },
   (expected, seconds, isByFirewall, late) => {
     const { outcome, cause } = run(() => ({
-      ...{ workload: 'g-set', cut: { seconds, isByFirewall } },
+      workload: 'g-set',
+      cut: { seconds, isByFirewall },
       instead: ({ node, timeUs }) => (late.includes(node) && timeUs > 39e6 && timeUs < 90e6 ? refusal : undefined),
     }))
     expect(outcome, cause).toBe(expected)
@@ -215,7 +227,8 @@ test.each([
 
 test('a node that serves no clients gets no request', () => {
   const { outcome, notes, asked } = run(() => ({
-    ...{ workload: 'g-set', servingNodes: ['n1', 'n2'] },
+    workload: 'g-set',
+    servingNodes: ['n1', 'n2'],
     status: (node) => (node === 'n3' ? undefined : status(node, 5)),
   }))
   expect([outcome, notes, asked]).toEqual(['valid', [], new Set(['n1', 'n2'])])

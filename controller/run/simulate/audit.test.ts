@@ -13,8 +13,13 @@ import { freezingIf } from '../session/end-policy.ts'
 import { runSimulated } from './simulate.ts'
 
 const options: PlanOptions = {
-  ...{ system: 'raft-kv-blind', seed: 'v6-2', isSimulated: true, isAudited: true },
-  ...{ faults: ['partition', 'kill', 'pause'], clients: 3, durationMs: 8_000 },
+  system: 'raft-kv-blind',
+  seed: 'v6-2',
+  isSimulated: true,
+  isAudited: true,
+  faults: ['partition', 'kill', 'pause'],
+  clients: 3,
+  durationMs: 8_000,
 }
 const buggy = planOf({ ...options, systemOptions: { bug: 'heartbeat-stale-prev-term' } })
 

@@ -37,7 +37,7 @@ export function differences(recorded: Simulated, again: Simulated): Difference[]
 /** A sentence about the earliest difference. The evidence of a fault sums up events, so it comes after them. */
 export function differenceText(all: readonly Difference[]): string {
   const ofEvents = all.filter(({ kind }) => kind === 'op' || kind === 'system event')
-  const [first = all[0]] = ofEvents.toSorted((a, b) => (a.timeUs ?? 0) - (b.timeUs ?? 0))
+  const first = ofEvents.toSorted((a, b) => (a.timeUs ?? 0) - (b.timeUs ?? 0))[0] ?? all[0]
   if (first === undefined) return ''
   const { kind, timeUs, recorded, now } = first
   if (kind === 'outcome') return `The events are equal, but the outcome has changed from ${recorded} to ${now}.`

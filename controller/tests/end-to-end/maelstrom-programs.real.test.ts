@@ -18,7 +18,12 @@ const programs = join(import.meta.dirname, '../../../cluster/runtimes/maelstrom/
 
 function run(program: string, workload: string, options: Partial<PlanOptions> = {}) {
   const plan = planOf({
-    ...{ seed: '1', system: 'maelstrom', workload, nodes: 1, faults: [], durationMs: 2_000 },
+    seed: '1',
+    system: 'maelstrom',
+    workload,
+    nodes: 1,
+    faults: [],
+    durationMs: 2_000,
     ...options,
     systemOptions: { command: `node ${programs}/${program}.js`, ...options.systemOptions },
     workloadOptions: { rate: 50, ...options.workloadOptions },

@@ -43,7 +43,9 @@ test.concurrent.for([
     writeFileSync(join(directory, 'cluster.yaml'), stringify({ ...definition, ...changes }))
     const run = [...faultline, 'run', '--plan', 'kill-in-a-cut.plan.json', '--yes', '--quiet', '--root', 'runs']
     const { all } = await execa('unshare', [...namespaces, 'sh', 'hosts.sh', 'sh', 'ssh-hosts.sh', ...run], {
-      ...{ cwd: directory, all: true, reject: false },
+      cwd: directory,
+      all: true,
+      reject: false,
       env: { PATH: adminPath, XDG_STATE_HOME: directory, NO_COLOR: '1' },
     })
     const read = (pattern: string): string =>

@@ -10,16 +10,23 @@ const role = (
   term: number,
   group?: string,
 ): SystemEvent => ({
-  ...{ timeUs, type: 'trace', node },
+  timeUs,
+  type: 'trace',
+  node,
   event: { type: 'role', role, term, ...(group === undefined ? {} : { group }) },
 })
 const leads = (timeUs: number, node: string, term: number, group?: string) => role(timeUs, node, 'leader', term, group)
 const step = (timeUs: number, node: string, what: 'started' | 'paused' | 'resumed'): SystemEvent => ({
-  ...{ timeUs, node },
+  timeUs,
+  node,
   type: `node-${what}`,
 })
 const dead = (timeUs: number, node: string, more = {}): SystemEvent => ({
-  ...{ timeUs, type: 'node-dead', node, wanted: true, how: 'SIGKILL' },
+  timeUs,
+  type: 'node-dead',
+  node,
+  wanted: true,
+  how: 'SIGKILL',
   ...more,
 })
 const cut = (timeUs: number, from: string, to: string): SystemEvent => ({

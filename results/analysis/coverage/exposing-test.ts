@@ -29,8 +29,8 @@ export function testOf({ aim, name, steps }: PlannedScenario): ExposingTest {
   if (name === longRun.name) return longRun
   if (name === stableLeader.name) return stableLeader
   const begins = steps.filter((step) => step.step === 'begin')
-  const [{ failpoint, ...target } = { pick: '', draw: 0 }] = begins.map(({ target }) => target)
-  if (failpoint) return { kind: 'failpoint', name: strikeName({ ...target, failpoint }) }
+  const target = begins[0]?.target
+  if (target?.failpoint) return { kind: 'failpoint', name: strikeName({ ...target, failpoint: target.failpoint }) }
   const [only] = name === 'single' ? ownSteps([], begins) : []
   return only ? { kind: 'fault', name: `${only.fault}:${only.target.pick}` } : { kind: 'scenario', name }
 }

@@ -100,7 +100,13 @@ test.each([
   [['a', 'b'], false],
 ])('two leaders of the groups %j at the end of a stuck run are rivals: %s', (groups, areRivals) => {
   const statuses = groups.map((group, place) => ({
-    ...{ node: `n${place + 1}`, role: 'leader', term: 0, leader: undefined, commit: 5, applied: 5, counters: {} },
+    node: `n${place + 1}`,
+    role: 'leader',
+    term: 0,
+    leader: undefined,
+    commit: 5,
+    applied: 5,
+    counters: {},
     ...(group && { group }),
   }))
   const { why = '' } = explained({ type: 'recovery', timesUs: [] }, { statuses })

@@ -174,9 +174,9 @@ function onlyStaleRead(had: Response, lacking: readonly Response[], records: Rec
 
 /** The change of members and the system's own fault near the response that the best fact blames, or else near the last one. */
 function factsAround(best: Fact | undefined, records: Records): Facts {
-  const blamed =
-    best?.type === 'loss' && !best.isLater ? best.lacked : best && 'response' in best ? best.response : undefined
-  const response = blamed ?? records.responses.at(-1)
+  let response = records.responses.at(-1)
+  if (best?.type === 'loss' && !best.isLater) response = best.lacked
+  else if (best && 'response' in best) response = best.response
   if (response === undefined) return []
   const isExplainedLoss = best?.type === 'loss' && kindOf(best) !== undefined
   return [
@@ -295,7 +295,7 @@ function kindOf(fact: Fact): OriginKind | undefined {
   }
 }
 
-/** The responses whose nodes may be to blame, with what tells them from the others. */
+/** The responses whose nodes may be to blame, with the flags that a sentence needs to tell each from the others. */
 function blamable({ responses: all, kind, shown }: Trace): Response[] {
   const named = all.map((each) => ({ ...each, isOnlyOfFunction: all.filter(({ f }) => f === each.f).length === 1 }))
   // An earlier read gave the newer value, so the role of its node says nothing about the stale one.

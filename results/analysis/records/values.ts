@@ -152,8 +152,9 @@ function seenBy({ invocation, completion }: Matched): Access[] {
   if (isTransaction(invocation)) return partsOf(value, 'r')
   const expected = Array.isArray(invocation.value) ? invocation.value[0] : undefined
   const byCas = fieldOf(output, 'swapped') === true ? expected : fieldOf(output, 'found')
-  const found =
-    invocation.f === 'cas' ? byCas : invocation.f === 'read' ? (isFields(output) ? value : output) : undefined
+  if (invocation.f !== 'cas' && invocation.f !== 'read') return []
+  const byRead = isFields(output) ? value : output
+  const found = invocation.f === 'cas' ? byCas : byRead
   return found === undefined ? [] : [{ part: '', value: found }]
 }
 

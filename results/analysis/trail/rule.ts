@@ -42,7 +42,7 @@ export function ruleView({ node, lines = [], name, rule, term, timeUs }: BrokenI
     (each) =>
       own && isReply(each) && each.raft?.isYes && (each.term ?? term) < term && compare(own.sent, each.received) < 0,
   )
-  // The proof that a node lacks an entry does not show which entries it has.
+  // The quoted messages only show that the node lacks an entry. An earlier message shows which entries it had.
   const known = name === 'log-matching' ? lastSignOfLog(node, quoted.at(-1)?.sent ?? to, data) : undefined
   // A node may have made up an entry at any time since then, also while it loaded its log.
   const isInvented = rule === 'invented-entry'
@@ -92,7 +92,7 @@ function lastSignOfLog(node: string, to: Instant, { messages }: RunData): TapedM
     )
 }
 
-/** What may shorten a log, between the node's first message of the proof and the end: lower appends, cuts and its own reigns. */
+/** The events that may have shortened the node's log during the proof: an append at a lower index, a truncation, and its own election. */
 function logRows(first: TapedMessage | undefined, to: Instant, data: RunData): Draft['rows'] {
   if (first === undefined || !isKind(first, 'append', 'append-reply')) return []
   const { messages } = data

@@ -27,7 +27,7 @@ if (document.querySelector('meta[name=running]')) {
 }
 </script>`)
 
-/** Its source for a Content-Security-Policy. */
+/** Allows that script in a Content-Security-Policy. */
 export const pageScriptSource = policyFor(pageScript.markup)
 
 /** Without the script, a click selects the whole command. */

@@ -6,7 +6,10 @@ import { marksOf } from '../records.fixture.ts'
 
 const lines = (...records: readonly object[]) => records.map((each) => JSON.stringify(each)).join('\n')
 const txn = (client: number | string, start: number, end: number, more = {}) => ({
-  ...{ client, start, end, value: [['w', 'x', start]] },
+  client,
+  start,
+  end,
+  value: [['w', 'x', start]],
   ...more,
 })
 const read = (balances: string) => `[0 :invoke :read nil] [0 :ok :read ${balances}] `

@@ -28,9 +28,10 @@ export function argumentAt(row: number, condition: Condition | undefined, readin
   const to = columns.to?.cells[row]
   if (f === 'cas' && call.isOfStore) return swapAt(row, condition, reading)
   if (f === 'transfer' && from !== undefined && to !== undefined) return jsonOf({ from, to, amount: value ?? null })
-  const argument =
-    (isNothing(value) ? (f === 'write' ? (from ?? to) : /^(?:poll|watch)$/.test(f) ? from : undefined) : undefined) ??
-    value
+  // A request without a value may have its argument in `from` or `to`.
+  let argument = value
+  if (isNothing(value) && f === 'write') argument = from ?? to ?? value
+  else if (isNothing(value) && /^(?:poll|watch)$/.test(f)) argument = from ?? value
   // Go also writes the fields that a request does not use, as 0 or "".
   if ((from && from !== argument) || (to && to !== argument)) {
     const { path } = (from ? columns.from : columns.to) as Column

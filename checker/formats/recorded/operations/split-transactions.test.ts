@@ -7,7 +7,11 @@ const plain = (...rows: readonly string[]) => table('client,op,key,value,start,e
 const withIds = (...rows: readonly string[]) => table('request_id,client,op,key,value,start,end', ...rows)
 const json = (...records: readonly object[]) => records.map((each) => JSON.stringify(each)).join('\n')
 const read = (process: number, key: string, call: number, end: number) => ({
-  ...{ process, input: { f: 'read', key }, output: { value: null }, call, return: end },
+  process,
+  input: { f: 'read', key },
+  output: { value: null },
+  call,
+  return: end,
 })
 const many = (length: number) =>
   Array.from({ length }, (_, at) => `c${at % 2},${at % 2},write,k${at},1,${2 * at},${2 * at + 1}`)

@@ -172,7 +172,8 @@ function impliedClients(layout: Layout, types: Steps['types']): readonly number[
   if (!hasParts && !columns.f?.values().some(isPoll)) return new Array<number>(table.length).fill(0)
   return table.rows().map((row) => {
     const first = hasInvocations ? row - (row % 2) : row
-    return hasParts ? (hasInvocations ? first / 2 : row) : isPoll(columns.f?.cells[first]) ? 0 : 1 + first
+    if (hasParts) return hasInvocations ? first / 2 : row
+    return isPoll(columns.f?.cells[first]) ? 0 : 1 + first
   })
 }
 

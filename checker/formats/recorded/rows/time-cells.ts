@@ -31,26 +31,34 @@ export function timeText(cell: Cell | undefined): string {
 }
 
 /**
- * Returns a function that rewrites a time such as `1,5` or `1,234,567.5` as a plain number. It returns `undefined` for
- * `1,234`, unless another time shows what that mark means, or all times are alike. `odd` are those that are no integers.
+ * Returns a function that rewrites a time such as `1,5` or `1,234,567.5` as a plain number. That function returns `undefined`
+ * if the decimal mark is unknown. `odd` are the times of the file that are not integers.
  */
 export function numberReader(
   odd: readonly string[],
   separator: string,
   areAllOdd: boolean,
 ): (text: string) => string | undefined {
-  const mayBeGrouped = separator === ',' ? /^-?[1-9]\d{0,2},\d{3}$/ : /^-?[1-9]\d{0,2}[.,]\d{3}$/
-  const shown = odd.filter((text) => /^-?\d+(?:[.,]\d+)+$/.test(text) && !mayBeGrouped.test(text))
-  // The last mark of a number is decimal, unless the same mark comes before it.
-  const marks = new Set(shown.map((text) => (/(?:^-?|,)\d+\.\d+$|,\d+,\d+$/.test(text) ? '.' : ',')))
-  const isAlike = areAllOdd && shown.length === 0
-  const [mark = isAlike ? /[.,]/.exec(odd[0] ?? '')?.[0] : undefined] = marks.size === 1 ? marks : []
+  const mark = decimalMarkOf(odd, separator, areAllOdd)
   const form = mark === ',' ? /^-?(?:\d+|\d{1,3}(?:\.\d{3})+)(?:,\d+)?$/ : /^-?(?:\d+|\d{1,3}(?:,\d{3})+)(?:\.\d+)?$/
   return (text) => {
     if (/^-?\d+$/.test(text)) return text
     if (mark === undefined || !form.test(text)) return undefined
     return mark === ',' ? text.replaceAll('.', '').replace(',', '.') : text.replaceAll(',', '')
   }
+}
+
+/**
+ * `1,234` is ambiguous, because its comma may be decimal or may group digits. A time such as `1,5` or `1,234.5` decides that
+ * for the whole file. Without one, the mark is taken as decimal only if no time is an integer.
+ */
+function decimalMarkOf(odd: readonly string[], separator: string, areAllOdd: boolean): string | undefined {
+  const ambiguous = separator === ',' ? /^-?[1-9]\d{0,2},\d{3}$/ : /^-?[1-9]\d{0,2}[.,]\d{3}$/
+  const clear = odd.filter((text) => /^-?\d+(?:[.,]\d+)+$/.test(text) && !ambiguous.test(text))
+  if (clear.length === 0) return areAllOdd ? odd[0]?.match(/[.,]/)?.[0] : undefined
+  // The last mark of a number is decimal, unless the same mark comes before it.
+  const marks = new Set(clear.map((text) => (/(?:^-?|,)\d+\.\d+$|,\d+,\d+$/.test(text) ? '.' : ',')))
+  return marks.size === 1 ? [...marks][0] : undefined
 }
 
 /** Whether the day comes before the month in dates such as 3/1/2024; `undefined` if these dates do not show it. */

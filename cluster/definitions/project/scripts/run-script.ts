@@ -190,7 +190,9 @@ function withRecorder({ assignments, words: given }: SimpleCommand, { yarn }: Sc
   const inner = words.findIndex(
     (word, at) => at > 0 && !word.includes('=') && (word === 'npx' || isEnd(basename(word))),
   )
-  const at = launcher.test(program) ? inner : isEnd(program) || /^["$]/.test(words[0] ?? '') ? 0 : -1
+  // A first word that is quoted or a variable may stand for Node.js.
+  const direct = isEnd(program) || /^["$]/.test(words[0] ?? '') ? 0 : -1
+  const at = launcher.test(program) ? inner : direct
   if (at < 0) throw new NotRecordable(`it ends in ${program || 'an assignment'}, and not in a Node.js command`)
   return [...assignments, ...words.toSpliced(at, 0, quote(recorderPath()))].join(' ')
 }

@@ -62,6 +62,7 @@ export class Claim {
     return this.#others().some(({ command }) => command !== this.#entry.command)
   }
 
+  /** Whether this command has no other claim in the queue. */
   isOnlyOfCommand(): boolean {
     return this.#others().every(({ command }) => command !== this.#entry.command)
   }

@@ -65,13 +65,14 @@ export function useProject(directory: string, access: Exclude<Access, 'build'> =
   if (isChildOfCommand() || [...ofRuns].some((each) => each.project === project)) return
   if (access === 'read' && brief.has(project)) return
   const claim = claimBriefly(project, access)
-  // A run that is in the queue builds again by itself.
+  // If another command has replaced our build, forgetting it makes the next start build again. That is not needed while a run
+  // of this command is in the queue, because `claimForRun` makes the same check when its turn comes.
   if (claim.isOnlyOfCommand() && isBuildReplaced(project)) forgetBuilds(project)
 }
 
 /**
- * Runs a build while no other command uses its project. If one has just made it, `run` gets `isBuilt`. A failed build has a
- * `problem`.
+ * Runs a build while no other command uses its project. If another command has just made the same build, `run` is
+ * called with `true`. The result of a failed build has the field `problem`.
  */
 export function buildInTurn<Result extends object>(build: Build, run: (isBuilt: boolean) => Result): Result {
   const { project, recipe } = build

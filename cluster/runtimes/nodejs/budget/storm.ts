@@ -109,7 +109,8 @@ function described({ bytes, isOpener, path }: Message): Pick<Kind, 'text' | 'ran
   if (bytes === undefined) return { text: 'requests for new connections', rank: 0 }
   const start = bytes.toString('latin1', 0, 100)
   const isHttp2 = start.startsWith('\0') || start.startsWith('PRI * HTTP/2')
-  const request = isOpener ? (/^[A-Z]+ \/[^\s?]*/.exec(start)?.[0] ?? (isHttp2 ? path : undefined)) : undefined
+  const requestLine = isHttp2 ? path : /^[A-Z]+ \/[^\s?]*/.exec(start)?.[0]
+  const request = isOpener ? requestLine : undefined
   const shown = readable(request ?? start.replace(/[^ -~]+/g, ' ').trim(), 100)
   // The messages of one kind may differ in their numbers and their ends.
   const quoted = `${request === undefined ? 'messages like ' : ''}\`${shown}\``

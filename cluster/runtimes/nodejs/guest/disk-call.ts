@@ -119,8 +119,9 @@ function failedCall(
   const position = positionAt === undefined ? null : (given[positionAt] as number | null)
   if (error === 'enospc' && open && calls.beginsInAllocatedSpace(open, position)) return undefined
   const [, data] = given
-  const bytes =
-    kind !== 'write' ? 0 : typeof data === 'string' ? data.length : ArrayBuffer.isView(data) ? data.byteLength : 0
+  let bytes = 0
+  if (kind === 'write' && typeof data === 'string') bytes = data.length
+  if (kind === 'write' && ArrayBuffer.isView(data)) bytes = data.byteLength
   return error && { what: `a ${kind} on its ${error === 'enospc' ? 'full' : 'failing'} disk`, bytes }
 }
 

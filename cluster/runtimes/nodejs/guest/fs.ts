@@ -23,7 +23,9 @@ const hidden = /^\/(proc|sys)(\/|$)/
 export const realFiles: RealFiles = {
   kindOf(path) {
     const stats = outside(() => !hidden.test(path) && fs().existsSync(path) && fs().statSync(path))
-    return stats === false ? undefined : stats.isDirectory() ? 'directory' : stats.isFile() ? 'file' : undefined
+    if (stats === false) return undefined
+    if (stats.isDirectory()) return 'directory'
+    return stats.isFile() ? 'file' : undefined
   },
   read: (path) => outside(() => fs().readFileSync(path)),
   list: (path) => outside(() => fs().readdirSync(path)),

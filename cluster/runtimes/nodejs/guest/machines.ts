@@ -47,7 +47,9 @@ export class Machines {
     const options: Parameters<Loop['spawn']>[0] = {
       machine: { id, clock, disk, files: this.files, network: this.#network, ...named, pass: () => undefined },
       program: { script, args: [id], env: {}, preloads: [], ...more },
-      ...{ cwd: `/faultline/${id}`, pid: this.#started.length + 100, random: this.#random.fork(id) },
+      cwd: `/faultline/${id}`,
+      pid: this.#started.length + 100,
+      random: this.#random.fork(id),
       onOutput: (_fd, bytes) => Object.assign(started, { output: started.output + Buffer.from(bytes) }),
       onExit: (end) => Object.assign(started, typeof end === 'number' ? { exitCode: end } : { signal: end }),
     }

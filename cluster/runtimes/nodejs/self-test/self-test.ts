@@ -73,7 +73,8 @@ function simulateOnce(program: Partial<Program>, signal: AbortSignal | undefined
       const lines = stdout.split('\n')
       if (exit === null) return resolve({ lines })
       const hasFailed = typeof exit.code === 'number' || exit.signal === 'SIGABRT' || exit.signal === 'SIGSEGV'
-      const [error = exit.signal ?? `exit ${exit.code}`] = /^\w*(Error|Refused)\b.{0,200}/m.exec(stdout + stderr) ?? []
+      const printed = /^\w*(Error|Refused)\b.{0,200}/m.exec(stdout + stderr)?.[0]
+      const error = printed ?? exit.signal ?? `exit ${exit.code}`
       resolve(hasFailed ? { lines, error } : undefined)
     })
   })

@@ -183,6 +183,7 @@ function variedRanges(subject: Subject, given: PlanOptions): SettingRanges & Fau
   const mayChange = chosen === undefined && (given.hasChanges ?? bug === undefined)
   const settings = search ? searchedSettings(subject, given, search) : variedSettings(subject, given, { preset, vary })
   const drawWorld = mode === 'sim' ? (search ?? kind.runtimes.sim)?.drawWorld : undefined
+  const usualChanges = mayChange ? oneIn(search ? 2 : 3) : [false]
   return {
     ...settings,
     ...(drawWorld && { drawWorld }),
@@ -195,7 +196,7 @@ function variedRanges(subject: Subject, given: PlanOptions): SettingRanges & Fau
       const { rare, usual } = faultCandidates(subject, workload, { preset, vary })
       return { names: usual, rare, subset: 'random' }
     },
-    changes: chosen === undefined && needsChanges ? [true] : mayChange ? oneIn(search ? 2 : 3) : [false],
+    changes: chosen === undefined && needsChanges ? [true] : usualChanges,
     isExcluded: (fault) => isExcluded(vary, fault),
     // Runs with faults at fixed times acknowledge more writes, and overlap their faults in more ways.
     scenarios: given.hasScenarios === false ? [false] : oneIn(search ? 2 : 10).map((isTimed) => !isTimed),

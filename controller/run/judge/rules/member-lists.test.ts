@@ -97,7 +97,10 @@ test.each([
 test('a violation quotes the lists that show it', () => {
   expect(checkRules(eventsOf(`${all} *2, n2 lists n1 n2 *5`), undefined).broken).toEqual([
     {
-      ...{ name: 'member-vanished', node: 'n2', timeUs: 2e6, term: 0 },
+      name: 'member-vanished',
+      node: 'n2',
+      timeUs: 2e6,
+      term: 0,
       sentence:
         'n3 vanished from the members, although its removal was not requested: n1 listed n1, n2, n3 at 1.000 s; ' +
         'n2 listed n1, n2 at 2.000 s; n2 listed n1, n2 at 6.000 s',
