@@ -1,5 +1,5 @@
 /**
- * Simulates a failed plan again, for the headline of its failure: with numbers, with each kind of payload alone, and without
+ * Simulates a failed plan again, for the headlines of its failures: with numbers, with each kind of payload alone, and without
  * its disk faults.
  */
 import type { PayloadKind } from '../../../cluster/interfaces/payloads.ts'
@@ -15,21 +15,21 @@ import { Interrupted, isIsolated, runSimulated, type SimulateOptions } from './s
 /** Simulates another plan, as the failed one was. */
 type Simulate = (plan: Plan) => Promise<Outcome>
 
-/** The fields that the tests have decided. `undefined` removes one. */
-type Needs = { [Field in 'payloadNeed' | 'diskNeed']?: Failure[Field] | undefined }
-
 /** A stall gets no tests, because each of them could wait it out again. A failed recovery after a worse failure is no stall. */
 export async function withNeedTests(plan: Plan, outcome: Outcome, options: SimulateOptions): Promise<Outcome> {
   const worst = failureIn(outcome)
-  const isStall = worst?.type === 'recovery' || worst?.name === 'no progress'
-  if (worst === undefined || isStall || !isIsolated(plan.system.name)) return outcome
-  const simulate: Simulate = async (other) => (await runSimulated(other, options)).outcome
+  if (worst === undefined || isStall(worst) || !isIsolated(plan.system.name)) return outcome
+  // Most failures of a run ask for the same plan.
+  const outcomesByPlan = new Map<string, Promise<Outcome>>()
+  const simulate: Simulate = (other) =>
+    outcomesByPlan.getOrInsertComputed(JSON.stringify(other), async () => (await runSimulated(other, options)).outcome)
   try {
-    const needs = { ...(await payloadTests(worst, plan, simulate)), ...(await diskTest(worst, plan, simulate)) }
-    const { payloadNeed, diskNeed, ...others } = { ...worst, ...needs }
-    const tested = { ...others, ...(payloadNeed && { payloadNeed }), ...(diskNeed && { diskNeed }) }
-    const failure = diskNeed?.passesWithout === false ? withoutStrikes(tested) : tested
-    return { ...outcome, failures: outcome.failures.with(0, failure) }
+    const failures: Failure[] = []
+    for (const each of outcome.failures)
+      failures.push(
+        isStall(each) ? each : await withDiskTest(await withPayloadTests(each, plan, simulate), plan, simulate),
+      )
+    return { ...outcome, failures }
   } catch (error) {
     // A test that cannot run must not cost the finding.
     if (error instanceof Interrupted || error instanceof WaitInterrupted || error instanceof NotSimulated)
@@ -38,32 +38,37 @@ export async function withNeedTests(plan: Plan, outcome: Outcome, options: Simul
   }
 }
 
-async function payloadTests(failure: Failure, plan: Plan, simulate: Simulate): Promise<Needs> {
-  const { payloadNeed } = failure
-  if (payloadNeed === undefined) return {}
+function isStall({ name, type }: Failure): boolean {
+  return type === 'recovery' || name === 'no progress'
+}
+
+async function withPayloadTests(failure: Failure, plan: Plan, simulate: Simulate): Promise<Failure> {
+  const { payloadNeed, ...withoutNeed } = failure
+  if (payloadNeed === undefined) return failure
   const withNumbers = await simulate(withPayloads(plan, 'none'))
-  if (failsAlike(withNumbers, failure)) return { payloadNeed: undefined }
-  if (withNumbers.outcome !== 'valid') return {}
+  if (failsAlike(withNumbers, failure)) return withoutNeed
+  if (withNumbers.outcome !== 'valid') return failure
   const failsWith: PayloadKind[] = []
   for (const kind of payloadNeed.written.kinds) {
     if (outcomes[(await simulate(withPayloads(plan, kind))).outcome].exitCode === 1) failsWith.push(kind)
     // Each other kind includes the letters.
     if (failsWith.includes('letters')) break
   }
-  return { payloadNeed: { ...payloadNeed, failsWith } }
+  return { ...failure, payloadNeed: { ...payloadNeed, failsWith } }
 }
 
 /** All of them are left out, because a later one could bring out the same bug. A slow disk damages nothing, and stays. */
-async function diskTest(failure: Failure, plan: Plan, simulate: Simulate): Promise<Needs> {
+async function withDiskTest(failure: Failure, plan: Plan, simulate: Simulate): Promise<Failure> {
   const { strikes = [] } = failure.origin?.clues ?? {}
-  if (strikes.length === 0) return {}
+  if (strikes.length === 0) return failure
   const hasDeath = strikes.some(({ type }) => type === 'death')
   const kills = (fault: string): boolean => usesControl(fault, 'diskSteps') || usesControl(fault, 'crashPoint')
   const harmful = faultsOf(plan).filter((each) => diskHarmOf(each) === 'errors' || (hasDeath && kills(each.fault)))
   const faults = [...new Set(harmful.map(({ fault, target }) => `${fault}:${target.pick}`))]
   const without = await simulate(faults.reduce(withoutKind, plan))
-  const passesWithout = without.outcome === 'valid'
-  return passesWithout || failsAlike(without, failure) ? { diskNeed: { faults, passesWithout } } : {}
+  if (without.outcome === 'valid') return { ...failure, diskNeed: { faults, passesWithout: true } }
+  if (!failsAlike(without, failure)) return failure
+  return withoutStrikes({ ...failure, diskNeed: { faults, passesWithout: false } })
 }
 
 /** The struck calls of a failure that does not need them are innocent code. */

@@ -242,11 +242,16 @@ test('a failure that does not need its disk fault names no struck call', async (
   const code = store({ head, respond }).replace("peers.split(',')[0]", "''")
   const plan = planFor(project({ 'store.mjs': code }), { faults: ['disk:error:n1'], nodes: 1, durationMs: 6000 })
   const { outcome } = await runSimulated(plan, { takesStacks: true })
-  const [failure] = (await withNeedTests(plan, outcome, {})).failures
+  // A finding may show another failure of its run than the first.
+  const twice = { ...outcome, failures: [outcome.failures[0]!, { ...outcome.failures[0]!, id: 'other' }] }
+  const { failures } = await withNeedTests(plan, twice, {})
   expect(cluesIn(outcome)?.strikes).toMatchObject([
     { isThrown: true, caught: { line: 6 }, next: { type: 'operation' } },
   ])
-  expect([failure?.diskNeed?.passesWithout, failure?.origin?.clues?.strikes]).toEqual([false, undefined])
+  expect(failures.map(({ diskNeed, origin }) => [diskNeed?.passesWithout, origin?.clues?.strikes])).toEqual([
+    [false, undefined],
+    [false, undefined],
+  ])
 })
 
 const faultline = (cwd: string, words: string[], env = {}) =>
