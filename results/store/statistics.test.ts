@@ -4,7 +4,15 @@ import { describe, expect, test } from 'vitest'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { countsOf } from './counts.ts'
 import { matchedOperations } from './operations.ts'
-import { type Gap, latencies, longestUnavailability, probeSuccessOf, quantile, recoveries } from './statistics.ts'
+import {
+  type Gap,
+  latencies,
+  longestOutage,
+  longestUnavailability,
+  probeSuccessOf,
+  quantile,
+  recoveries,
+} from './statistics.ts'
 
 /** Parses ops: `ok 10-20` was invoked at 10 and answered at 20; `info 10-` never ended. */
 function operations(...texts: string[]): Matched[] {
@@ -135,4 +143,14 @@ describe('lost appends', () => {
   ])('%s', (_, ops, lost, acknowledged) => {
     expect(lostAppends(matchedOperations(history(...ops)))).toMatchObject({ lost, acknowledged })
   })
+})
+
+test('a liveness check ends an outage only if a node has served in it', () => {
+  const ops = operations('ok 0-10', 'fail 20-30', 'fail 60-70', 'fail 90-100')
+  const period = { fromUs: 40, toUs: 50 }
+  const served = { ...period, nodes: ['n1'], absent: [], faults: [], refusals: [], servedBy: 'n1' }
+  const outageWith = (absences: (typeof served)[]) =>
+    longestOutage(ops, { durationMs: 1 }, { examinations: [{ ...period, absences }] })
+  expect(outageWith([])).toEqual({ fromUs: 20, toUs: 100 })
+  expect(outageWith([served])).toEqual({ fromUs: 60, toUs: 100 })
 })

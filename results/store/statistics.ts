@@ -66,10 +66,10 @@ export function longestOutage(
   } = {},
 ): Gap | undefined {
   const durationMs = historyTimeUs(playedMs * 1000, livenessResults) / 1000
-  const passedUs = livenessResults.flatMap(({ isLast, toUs }) => (isLast ? [] : toUs))
-  const gap = longestUnavailability(operations, probeSuccessOf(operations, { durationMs }, recovery), ...passedUs)
-  const waits = livenessResults.flatMap(({ absences }) => absences.map(({ fromUs, toUs }) => ({ fromUs, toUs })))
-  return gap && waits.reduce(longer, gap)
+  const absences = livenessResults.flatMap((each) => each.absences)
+  const servedUs = absences.flatMap(({ servedBy, toUs }) => (servedBy === undefined ? [] : toUs))
+  const gap = longestUnavailability(operations, probeSuccessOf(operations, { durationMs }, recovery), ...servedUs)
+  return gap && absences.map(({ fromUs, toUs }) => ({ fromUs, toUs })).reduce(longer, gap)
 }
 
 /** If no client asks anything for so long, as before the last reads, the history does not show an outage. */
