@@ -134,6 +134,7 @@ test.each<[string, Record<string, number[]>, object[] | undefined]>([
   ['another node has logged before the failure', { n1: [2], n2: [0.2] }, undefined],
   ['another node logs after the failure', { n1: [2], n2: [60] }, undefined],
   ['follows the failure', { n1: [60] }, undefined],
+  ['follows the failure at once', { n1: [9.1] }, undefined],
 ])('an error that %s is quoted only if it is new, and belongs to the failure', (_title, timesS, errors) => {
   const logLines = () =>
     Object.entries(timesS).flatMap(([node, ofNode]) =>

@@ -74,7 +74,7 @@ export function newErrorsOf(records: Records, { halted, involved }: Suspects): N
 
 /** The operations or messages that prove the failure. A crash has none, and its report quotes the log already. */
 function scopeOf(records: Records): Scope | undefined {
-  const { example, lagUs, lastUs } = records
+  const { example, lastUs } = records
   const broken = brokenBefore(records)
   const evidence = [
     ...example.flatMap(({ node, callUs }) => (node === undefined ? [] : { node, timeUs: callUs })),
@@ -82,7 +82,7 @@ function scopeOf(records: Records): Scope | undefined {
   ]
   if (evidence.length === 0 || records.crashed !== undefined) return undefined
   const fromUs = evidence.reduce((first, { timeUs }) => Math.min(first, timeUs), lastUs)
-  return { nodes: evidence.map(({ node }) => node), fromUs, toUs: lastUs + lagUs }
+  return { nodes: evidence.map(({ node }) => node), fromUs, toUs: lastUs }
 }
 
 /**
