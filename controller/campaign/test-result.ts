@@ -45,6 +45,8 @@ export interface TestResult {
 
 export interface TestFailure {
   readonly finding: string
+  /** Its id among the `problems` of the run in `dir`. */
+  readonly id?: string
   readonly status: FindingStatus
   readonly outcome: OutcomeName
   readonly title: string

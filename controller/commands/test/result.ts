@@ -223,6 +223,7 @@ function failureOf(row: FindingRow): TestFailure {
   const dir = shownDir(row)
   return {
     finding: row.signature,
+    ...(row.failureId && { id: row.failureId }),
     status: row.status,
     outcome: row.outcome,
     title: findingTitle(row),

@@ -1,6 +1,7 @@
 /** The lines of `faultline test` about its suite and its earlier findings. The page has all that they leave out. */
 
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { styleText } from 'node:util'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
@@ -16,10 +17,13 @@ import {
   withoutStrikes,
 } from '../../../results/analysis/coverage/suite-rows.ts'
 import { type FindingRow, issueText, seenText, shownDir } from '../../../results/findings/rows.ts'
+import { storedRun } from '../../../results/findings/shown-run.ts'
 import { count, plural, shortened } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { whole } from '../../../results/format/lines.ts'
 import { siteFiles } from '../../../results/html/campaign/files.ts'
+import { anchorOf } from '../../../results/html/run/links.ts'
+import { failureIn } from '../../../results/store/failure.ts'
 import { files } from '../../../results/store/run.ts'
 import { hintText } from '../../../results/text/campaign/hints.ts'
 import { noFailoverText } from '../../../results/text/campaign/of-campaign.ts'
@@ -131,7 +135,14 @@ export function standingLine({ finding, status, text }: Standing): string {
 
 function factsOf(row: FindingRow): ReturnType<View['factsOf']> {
   const dir = shownDir(row)
-  return { ...historyOf(row), report: dir && whole(join(dir, files.page)) }
+  return { ...historyOf(row), report: dir && whole(reportOf(row, dir)) }
+}
+
+/** A report opens with the first failure of its run. Another failure needs an anchor, which only a URL can have. */
+function reportOf({ failureId }: FindingRow, dir: string): string {
+  const page = join(dir, files.page)
+  const isFirst = failureId === undefined || failureId === failureIn(storedRun(dir)?.outcome)?.id
+  return isFirst ? page : `${pathToFileURL(page)}#${anchorOf(failureId)}`
 }
 
 /** One text for each reason. The user's scenarios come first, and then the most frequent reasons. */
