@@ -133,8 +133,10 @@ export class WorkQueue {
   #blame(finding: Finding, example: Example): void {
     const { failedRuns, options, results } = this.#campaign
     const { test } = headlineOfRow(rowOf(finding, options.root, example))
-    const first = failedRuns.firstOf(finding)
-    if (test && first) for (const suite of results.order.suites) suite.blame?.(first.run.id, test)
+    const run = failedRuns.firstOf(finding)?.run
+    const failure = run?.failures.find((each) => findingOf(each, results.findings())?.signature === finding.signature)
+    if (!test || !run || !failure) return
+    for (const suite of results.order.suites) suite.blame?.(run.id, { signature: failure.signature, test })
   }
 
   #turnOf({ task, finding }: Item, budget: Budget): Turn {

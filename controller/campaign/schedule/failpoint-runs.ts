@@ -92,7 +92,7 @@ export class FailpointRuns implements TestRuns {
   }
 
   /** The try may have changed the ids of the scenarios. */
-  blame(id: string, { kind, name }: TestName): void {
+  blame(id: string, { test: { kind, name } }: { readonly test: TestName }): void {
     const tests = this.#runs.get(id)?.strikes.map(({ test }) => test) ?? []
     const named = tests.filter((test) => kind === 'failpoint' && nameOf(test) === name)
     if (named[0] === undefined || named.some(({ end }) => end?.run === id)) return

@@ -117,8 +117,16 @@ test('a test that fails alone takes the place of the one that has exposed its fa
   const suite = suiteWith({ scenarios: ['tie', 'handover'] })
   const first = suite.next()!
   suite.learn({ run: failedIn(first, { kind: 'scenario', name: 'handover', earlierTests: 1 }) }, 'illegal')
-  suite.blame(first.id, { kind: 'scenario', name: 'tie' })
+  suite.blame(first.id, { signature: 'raft-kv/illegal', test: { kind: 'scenario', name: 'tie' } })
   expect(statesOf(suite, 'handover', 'tie')).toEqual(['not run', 'failed'])
+})
+
+test('the test of a further failure of the run does not take the place of the first', () => {
+  const suite = suiteWith({ scenarios: ['tie', 'handover'] })
+  const first = suite.next()!
+  suite.learn({ run: failedIn(first, { kind: 'scenario', name: 'handover' }) }, 'illegal')
+  suite.blame(first.id, { signature: 'raft-kv/crashed', test: { kind: 'scenario', name: 'tie' } })
+  expect(statesOf(suite, 'handover', 'tie')).toEqual(['failed', 'not run'])
 })
 
 test.each<[ExposingTest, string]>([

@@ -59,6 +59,8 @@ export class SuiteRuns implements TestRuns {
   readonly #open = new Map<string, SuiteRun>()
   /** The test of each failed run, by the run's id. */
   readonly #failed = new Map<string, TestName>()
+  /** The signature of the first failure of each run. Only that failure fails a test, because it may cause the others. */
+  readonly #firstFailures = new Map<string, string>()
   #waiting: PlannedRun[] = []
   #planned = 0
   /** The sum of the runs that have passed. */
@@ -96,6 +98,8 @@ export class SuiteRuns implements TestRuns {
   }
 
   learn(finished: RunResult, outcome: OutcomeName): void {
+    const { id, failures } = finished.run
+    if (failures[0]) this.#firstFailures.set(id, failures[0].signature)
     this.#failpoints?.learn(finished, outcome)
     this.#learnOwn(finished, outcome)
     if (this.#open.size > 0 || !this.#failpoints?.isIdle || this.#unmet.size === 0) return
@@ -135,8 +139,9 @@ export class SuiteRuns implements TestRuns {
     if (this.#open.size === 0) this.#beginRound()
   }
 
-  blame(run: string, test: ExposingTest): void {
-    this.#failpoints?.blame(run, test)
+  blame(run: string, { signature, test }: { readonly signature: string; readonly test: ExposingTest }): void {
+    if (this.#firstFailures.get(run) !== signature) return
+    this.#failpoints?.blame(run, { test })
     const named = this.#testNamed(test)
     if (named && this.#failed.has(run)) this.#failed.set(run, named)
   }

@@ -12,7 +12,7 @@ export interface TestRuns {
   next(): PlannedRun | undefined
   /** `outcome` leaves out the failures that known issues explain. */
   learn(finished: RunResult, outcome: OutcomeName): void
-  /** A try on a new cluster has shown which test causes the failure of the run with this id. */
-  blame?(run: string, test: ExposingTest): void
+  /** A try on a new cluster has shown which test causes a failure of the run with this id. */
+  blame?(run: string, failure: { readonly signature: string; readonly test: ExposingTest }): void
   rows(): TestRow[]
 }
