@@ -8,6 +8,21 @@ import { nearest } from './usage.ts'
 
 type Path = readonly unknown[]
 
+/** Accepts the values of a type. */
+export type Schema<Value> = v.GenericSchema<unknown, Value>
+
+/**
+ * The type of an object with these fields. The values in `Absent` pass the schema like a missing field, but not the type.
+ *
+ * Write `interface Name extends Fields<typeof nameFields> {}`. An editor then shows that name, and the comment of each
+ * field. The declarations of the package would lose these comments if the type came from the schema of the whole object.
+ */
+export type Fields<Entries extends v.ObjectEntries, Absent = undefined | null> = {
+  readonly [Name in keyof Output<Entries>]: Exclude<Output<Entries>[Name], Absent>
+}
+
+type Output<Entries extends v.ObjectEntries> = v.InferOutput<v.ObjectSchema<Entries, undefined>>
+
 /** Returns the first error, or `undefined` if the value fits. `name` stands for the whole value: `the plan`. */
 export function problemOf(schema: v.GenericSchema, value: unknown, name: string): string | undefined {
   const found = firstIssue(schema, value)
@@ -54,27 +69,43 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
 const notAList = v.custom<unknown>((value) => !Array.isArray(value) || value.length === 0, 'an object')
 
 /** An object with these fields. `unknownFields` reports any others. */
-export function object<Entries extends v.ObjectEntries>(entries: Entries) {
-  return v.pipe(notAList, v.object(entries))
+export function object<Entries extends v.ObjectEntries>(entries: Entries, message?: string) {
+  const schema: v.GenericSchema = v.pipe(notAList, v.object(entries, message))
+  return schema as Schema<Fields<Entries, undefined>>
 }
 
 /** An object with any names. */
-export function record<Value extends v.GenericSchema>(value: Value) {
+export function record<Value>(value: Schema<Value>): Schema<Readonly<Record<string, Value>>> {
   return v.pipe(notAList, v.record(v.string(), value))
 }
 
-export function oneOf<const Names extends readonly string[]>(names: Names) {
-  return v.picklist(names, `one of ${names.join(', ')}`)
+export function list<Item>(item: Schema<Item>, message?: string): Schema<readonly Item[]> {
+  return v.array(item, message)
+}
+
+/** Accepts any value. For a field that other code checks, or that only reports read. */
+export function unchecked<Value>(): Schema<Value> {
+  return v.unknown() as Schema<Value>
+}
+
+export function oneOf<const Name extends string>(known: readonly Name[]): v.GenericSchema<Name> {
+  return v.picklist(known, `one of ${known.join(', ')}`)
 }
 
 /** The description appears in the JSON Schema. */
-export function described<Schema extends v.GenericSchema>(description: string, schema: Schema) {
-  return v.pipe(schema, v.description<v.InferOutput<Schema>, string>(description))
+export function described<Field extends v.GenericSchema>(description: string, field: Field): Field {
+  const schema: v.GenericSchema = v.pipe(field, v.description<v.InferOutput<Field>, string>(description))
+  return schema as Field
 }
 
-export const scalar = v.union([v.string(), v.number(), v.boolean()], 'a string, a number, true or false')
+export const names = list(v.string(), 'a list of names')
 
-export const wholeAbove0 = v.pipe(
+export const scalar: Schema<string | number | boolean> = v.union(
+  [v.string(), v.number(), v.boolean()],
+  'a string, a number, true or false',
+)
+
+export const wholeAbove0: Schema<number> = v.pipe(
   v.number('a whole number above 0'),
   v.integer('a whole number above 0'),
   v.minValue(1, 'a whole number above 0'),
@@ -155,9 +186,9 @@ function shown(value: unknown, path: Path): string {
   if (value instanceof RegExp) return 'a regular expression'
   if (value instanceof Promise) return 'a promise'
   if (typeof value === 'object') {
-    const names = Object.keys(value)
-    if (names.length === 0) return Array.isArray(value) ? 'an empty list' : 'an empty object'
-    return Array.isArray(value) ? 'a list' : `an object with ${names.join(', ')}`
+    const keys = Object.keys(value)
+    if (keys.length === 0) return Array.isArray(value) ? 'an empty list' : 'an empty object'
+    return Array.isArray(value) ? 'a list' : `an object with ${keys.join(', ')}`
   }
   if (typeof value === 'function' || path.some((key) => isSecretName(String(key)))) return `a ${typeof value}`
   if (typeof value !== 'string') return String(value)

@@ -1,59 +1,80 @@
 /** The options of systems, workloads and runs. */
+import * as v from 'valibot'
 import { fillEnvironment } from './placeholders.ts'
+import { described, type Fields, names, object, record, type Schema, scalar, wholeAbove0 } from './schema.ts'
 import { storedOptions } from './secrets.ts'
 import { withUpgradeSpecs } from './upgrade.ts'
 import { setting, UsageError } from './usage.ts'
 
-/** An option of a system or workload. Plans and the command line can set it. */
-export interface OptionSpec {
-  readonly summary: string
-  readonly default: number | boolean | string
+const optionFields = {
+  summary: described('One line for faultline list.', v.optional(v.string())),
+  default: described('The default, which also sets the type.', scalar),
   /** The smallest and the largest allowed number. Default: 0 and a billion. */
-  readonly min?: number
-  readonly max?: number
+  min: described('The lowest value. Default: 0.', v.optional(v.number())),
+  max: described('The highest value. Default: one billion.', v.optional(v.number())),
   /** Whether a number must be whole. Default: true. */
-  readonly whole?: boolean
+  whole: described('false allows fractions.', v.optional(v.boolean())),
+}
+
+/** An option of a system or workload. Plans and the command line can set it. */
+export interface OptionSpec extends Fields<typeof optionFields> {}
+export const optionSchema: Schema<OptionSpec> = object(optionFields)
+
+const runSettingsFields = {
+  workload: described('The default of --workload.', v.optional(v.string())),
+  faults: v.optional(names),
+  nodes: described('The default of --nodes.', v.optional(v.number())),
+  /** Options of the system. */
+  options: described('The defaults of --set.', v.optional(record(v.unknown()))),
+  workloadOptions: v.optional(record(v.unknown())),
+  timeLimitS: v.optional(v.number()),
+  /** Duration of every fault. Default: 1 to 4 s. */
+  faultLengthMs: v.optional(v.number()),
+  /** Time without faults after each one, if the system needs longer to recover. */
+  calmMs: v.optional(v.number()),
+  /** An op without an answer after this time is indeterminate. */
+  opTimeoutMs: v.optional(v.number()),
+  /** Time that the system may take to recover after the last fault. */
+  recoveryMs: v.optional(v.number()),
+  /** Whether clients send most requests to the leader instead of a node that has refused their last one. */
+  prefersLeader: v.optional(v.boolean()),
 }
 
 /** The settings of a run, as far as a system or a known bug wants others than the defaults. */
-export interface RunSettings {
-  readonly workload?: string
-  readonly faults?: readonly string[]
-  readonly nodes?: number
-  /** Options of the system. */
-  readonly options?: Readonly<Record<string, unknown>>
-  readonly workloadOptions?: Readonly<Record<string, unknown>>
-  readonly timeLimitS?: number
-  /** Duration of every fault. Default: 1 to 4 s. */
-  readonly faultLengthMs?: number
-  /** Time without faults after each one, if the system needs longer to recover. */
-  readonly calmMs?: number
-  /** An op without an answer after this time is indeterminate. */
-  readonly opTimeoutMs?: number
-  /** Time that the system may take to recover after the last fault. */
-  readonly recoveryMs?: number
-  /** Whether clients send most requests to the leader instead of a node that has refused their last one. */
-  readonly prefersLeader?: boolean
-}
+export interface RunSettings extends Fields<typeof runSettingsFields> {}
+export const runSettingsSchema: Schema<RunSettings> = object(runSettingsFields)
 
 export type Scalar = string | number | boolean
 
 /** The values of a system's or a workload's options, by name. */
 export type Options = Readonly<Record<string, Scalar>>
 
-/** The values from which each run of a campaign draws one. They replace the defaults; the command line replaces them. */
-export interface Variations {
-  readonly nodes?: readonly number[]
-  readonly workloads?: readonly string[]
-  readonly timeLimitS?: readonly number[]
-  /** Options of the system. */
-  readonly options?: Readonly<Record<string, readonly Scalar[]>>
-  readonly workloadOptions?: Readonly<Record<string, readonly Scalar[]>>
-  /** Each run uses some of these faults, given as `NAME` or `NAME:TARGET`. */
-  readonly faults?: readonly string[]
-  /** Workloads and faults that no run has, and scenarios that the suite leaves out. Summaries quote the reason of each. */
-  readonly exclude?: Readonly<Record<string, string>>
+function choices<Item>(item: Schema<Item>): Schema<readonly Item[]> {
+  return v.pipe(v.array(item, 'a list of values'), v.minLength(1, 'at least one value'))
 }
+
+const seconds = v.pipe(v.number('seconds above 0'), v.gtValue(0, 'seconds above 0'), v.finite('seconds above 0'))
+
+/** The planner checks the names and ranges of the values. */
+const variationsFields = {
+  nodes: described('Numbers of nodes.', v.optional(choices(wholeAbove0))),
+  workloads: described('Names of workloads.', v.optional(choices(v.string()))),
+  timeLimitS: described('Durations of a run, in seconds.', v.optional(choices(seconds))),
+  /** Options of the system. */
+  options: described('Values for each option of the system.', v.optional(record(choices(scalar)))),
+  workloadOptions: described('Values for each option of the workload.', v.optional(record(choices(scalar)))),
+  /** Each run uses some of these faults, given as `NAME` or `NAME:TARGET`. */
+  faults: described('Each run uses some of these faults, given as NAME or NAME:TARGET.', v.optional(names)),
+  /** Workloads and faults that no run has, and scenarios that the suite leaves out. Summaries quote the reason of each. */
+  exclude: described(
+    'Workloads and faults that no run has, and scenarios that the suite leaves out, each with the reason.',
+    v.optional(record(v.string('a reason'))),
+  ),
+}
+
+/** The values from which each run of a campaign draws one. They replace the defaults; the command line replaces them. */
+export interface Variations extends Fields<typeof variationsFields> {}
+export const variationsSchema: Schema<Variations> = object(variationsFields)
 
 /** The sizes that campaigns try if a definition names none. */
 export const usualSizes: readonly number[] = [3, 5]
@@ -82,8 +103,8 @@ export function readOptions<Specs extends Readonly<Record<string, OptionSpec>>>(
   given: Readonly<Record<string, unknown>>,
   { owner, flag } = { owner: 'the system', flag: 'set' },
 ): Record<keyof Specs & string, number | boolean | string> {
-  const names = Object.keys(specs)
-  const refuse = (given: string, expected: string, name = names[0]): UsageError => {
+  const known = Object.keys(specs)
+  const refuse = (given: string, expected: string, name = known[0]): UsageError => {
     const type =
       name === undefined
         ? ['the command without ', setting(flag)]
@@ -92,7 +113,7 @@ export function readOptions<Specs extends Readonly<Record<string, OptionSpec>>>(
   }
   const unknown = Object.keys(given).find((name) => !Object.hasOwn(specs, name))
   if (unknown !== undefined) {
-    throw refuse(`option '${unknown}' of ${owner}`, names.length > 0 ? `one of ${names.join(', ')}` : 'no options')
+    throw refuse(`option '${unknown}' of ${owner}`, known.length > 0 ? `one of ${known.join(', ')}` : 'no options')
   }
   const values = Object.entries(specs).map(([name, spec]) => {
     const written = given[name] ?? spec.default

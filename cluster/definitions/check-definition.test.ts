@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { DefinitionError } from '../base/definition-error.ts'
+import { unknownFields } from '../base/schema.ts'
 import { readDefinition } from '../systems/load.ts'
 import { checkForm, definitionWarnings } from './check-definition.ts'
 import { printedVersion } from './programs.ts'
@@ -85,7 +86,9 @@ test.each([
   ['a running cluster', cluster, clusterSchema],
   ['a program for Maelstrom', maelstrom, maelstromSchema],
 ])('each field of %s reports a value of the wrong type by its name', (_kind, definition, schema) => {
-  for (const name of Object.keys(schema.pipe[1].entries)) {
+  const known = unknownFields(schema, { unknown: true }, '')[0]!.known
+  expect(known).toContain('summary')
+  for (const name of known) {
     const wrong = { ...definition, [name]: Symbol('wrong') }
     const message = `${name} is Symbol(wrong); expected `
     expect(() => checkForm(wrong), name).toThrow(DefinitionError)

@@ -6,8 +6,9 @@ import { isObject, problemOf, unknownFields } from '../base/schema.ts'
 import { nearest } from '../base/usage.ts'
 import { described } from '../interfaces/user-code.ts'
 import type { MaelstromDefinition, ReadyCheck, SystemDefinition } from './definition.ts'
+import { commandFields } from './fields.ts'
 import { fixedPorts } from './nodes.ts'
-import { clusterSchema, commandFields, maelstromSchema, systemSchema } from './schema.ts'
+import { clusterSchema, maelstromSchema, systemSchema } from './schema.ts'
 
 /** Checks the form of a definition, as far as it can be seen without starting anything. Throws a `DefinitionError`. */
 export function checkDefinition(value: unknown): asserts value is SystemDefinition | MaelstromDefinition {

@@ -3,18 +3,15 @@
  * does everything else: ports, directories, processes, faults, time limits and logs.
  */
 
-import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
-import type { AuditSettings } from '../interfaces/audit-settings.ts'
 import type { DefinedNode } from '../interfaces/defined-node.ts'
 import type { Fault } from '../interfaces/fault.ts'
 import type { MessageFormats } from '../interfaces/message-formats.ts'
 import type { TxnPart } from '../interfaces/operation.ts'
-import type { PayloadLimit } from '../interfaces/payloads.ts'
-import type { PromisedIsolation, Promises, Protocol } from '../interfaces/system-kind.ts'
+import type { PromisedIsolation } from '../interfaces/system-kind.ts'
 import type { ReturnedBy, ValueOf, WorkloadSpec } from '../interfaces/workload-spec.ts'
-import type { StopSignal } from '../machine/processes/process-tree.ts'
+import type { ClientErrors, LogEventName, MaelstromSettings, SystemSettings } from './fields.ts'
 
-export type { DefinedNode }
+export type { ClientErrors, DefinedNode, LogEventName }
 
 /** A command and its arguments, without a shell. */
 export type CommandLine = readonly (string | number)[]
@@ -124,26 +121,8 @@ export interface Members<Client> {
   promote?(client: Client, id: string, other: DefinedNode): unknown
 }
 
-export interface SystemDefinition<Client = unknown> {
-  /** One line for `faultline list` and reports. */
-  readonly summary?: string
-  /** Number of nodes. Default: 3, or as many as the lists in `ports` have numbers. */
-  readonly nodes?: number
-  /** The fewest nodes with which the system works. Default: 1. */
-  readonly minNodes?: number
-  /** The options that `--set NAME=VALUE` changes. */
-  readonly options?: Readonly<Record<string, OptionSpec>>
-  /**
-   * The ports of each node by name, as numbers: `{ client: 2379, peer: 2380 }`. The first one is for clients. Faults can
-   * cut the connections between such nodes only in namespaces of Linux.
-   *
-   * If the nodes find each other at fixed ports on localhost, list the number of each node: `{ http: [8001, 8002, 8003] }`.
-   * That needs namespaces. Clients then get other numbers in `port`, `listen` and `address`, which lead to these.
-   *
-   * Without numbers, the tester chooses them. Then a port says whether clients or other nodes (`peers`) connect to it.
-   * Other nodes must use the address `shown`: where namespaces are not allowed, faults cut only connections through it.
-   */
-  readonly ports: Readonly<Record<string, number | readonly number[] | 'clients' | 'peers' | 'both'>>
+/** `fields.ts` has the fields that hold only data. */
+export interface SystemDefinition<Client = unknown> extends SystemSettings {
   /**
    * The host name of a node, as in a compose file. Other nodes can resolve it, and the node sees it as the name of its
    * machine. Default: only `n1`, `n2` … resolve.
@@ -151,31 +130,8 @@ export interface SystemDefinition<Client = unknown> {
   hostname?(node: DefinedNode): string
   /** Files to write into the node's directory before its first start and after a wipe, by name. Programs may change them. */
   files?(node: DefinedNode): Readonly<Record<string, string>>
-  /** Files and folders of the project that nodes read from their working directory. Node.js programs always find `.env`. */
-  readonly projectFiles?: readonly string[]
-  /** The paths in which nodes may also write, or variables that name them. Also the variables of `.env` or a script that may lead to another machine. */
-  readonly allowOutside?: readonly string[]
-  /** A line of shell that builds the store, in the definition's folder. It runs once for each command or library call. */
-  readonly build?: string
   /** The command that runs a node, or several by name, which start one after the other. It must stay in the foreground. */
   start(node: DefinedNode): CommandLine | Readonly<Record<string, CommandLine>>
-  /** Whether each node starts only when the one before it is ready, for systems whose first node founds the cluster. */
-  readonly startsInOrder?: boolean
-  /** Time within which all nodes must be ready or, if they start in order, each of them. Default: 30 s, or twice `defaults.recoveryMs`. */
-  readonly startTimeoutMs?: number
-  /** The signal by which `restart` and `upgrade` ask a node to shut down. Default: SIGTERM. */
-  readonly stopSignal?: StopSignal
-  /** Time after that signal at which the node is killed. Default: 10 s. */
-  readonly stopTimeoutMs?: number
-  /** Multiplies the messages, callbacks and memory that a simulated run allows before it stops a node. Default: 1. */
-  readonly workBudget?: number
-  /**
-   * Parts of the names or errors of crashes that are no failures. Reports count them, and the node is started again after
-   * one second. Default: none.
-   */
-  readonly expectedCrashes?: readonly string[]
-  /** The strings that runs must not write in place of numbers. Default: only those that the store refuses. */
-  readonly payloads?: PayloadLimit
   /** The second version, for the fault `upgrade`. What it leaves out stays as in the first one. */
   readonly upgrade?: {
     readonly start?: SystemDefinition['start']
@@ -183,21 +139,6 @@ export interface SystemDefinition<Client = unknown> {
     readonly options?: DefinedNode['options']
     readonly version?: SystemDefinition['version']
   }
-  /**
-   * Whether each node may be its own host, in namespaces. Default: true. Write false if the nodes need a server that
-   * they cannot reach from there: one on another machine or, if the ports have numbers, on this one.
-   */
-  readonly hosts?: boolean
-  /**
-   * Whether the messages between real processes are recorded. Default: with `protocol: raft` or `messages`, and in runs
-   * whose proxies carry them anyway. `on-demand`: only in runs that are audited or hold messages.
-   */
-  readonly recordMessages?: boolean | 'on-demand'
-  /**
-   * Whether several clusters may run at once without `--jobs`. Write true if the nodes keep all their state in memory or
-   * in their own directories, and use no other server. Default: false.
-   */
-  readonly parallel?: boolean
   /** For a node of several processes: one check for each name. */
   readonly ready?: ReadyCheck | Readonly<Record<string, ReadyCheck>>
   /** What the nodes need after their start, in this order: to initialise the cluster, to unseal a node, to create a bucket. */
@@ -214,24 +155,8 @@ export interface SystemDefinition<Client = unknown> {
   readonly operations: Partial<Operations<Client>> | AnyOperations<Client>
   /** Your own workloads, as objects or paths of files. `--workload NAME` finds them, and the first one is the default. */
   readonly workloads?: readonly (ListedWorkload | string)[]
-  /**
-   * The client may repeat a request by itself, because its retries are under test too. Default: false, and such a client
-   * is refused. If true, a refused connection leaves an operation indeterminate.
-   */
-  readonly retries?: boolean
-  /** Says which errors of a library, command or client program come from a node. A run has a note if it needs this. */
-  readonly clientErrors?: ClientErrors
   /** Closes a connection, also one that still waits for an answer. */
   close?(client: Client): unknown
-  /**
-   * `raft` promises the rules of Raft. Each run checks them on the messages between the nodes, and on the terms from
-   * `leads` or `logEvents`. `leads` must read the role and the term at the same moment.
-   */
-  readonly protocol?: Protocol
-  /** What the system promises while faults last. */
-  readonly promises?: Promises
-  /** Corrects how `protocol: raft` reads the messages. `false` leaves them out. Default: their fields are guessed. */
-  readonly audit?: AuditSettings | false
   /**
    * Whether this node leads; `undefined` if it does not know. Faults can then choose the leader, and the report shows
    * it.
@@ -248,17 +173,10 @@ export interface SystemDefinition<Client = unknown> {
    */
   applied?(client: Client, node: DefinedNode): number | Promise<number>
   /**
-   * Lines of the nodes' logs that name events. Faults can wait for these events, and the report shows them. A group
-   * named `term` or `index` gives the number: `/became leader at term (?<term>\d+)/`.
-   */
-  readonly logEvents?: Readonly<Partial<Record<LogEventName, RegExp>>>
-  /**
    * The isolation level that transactions are promised with these options and this number of nodes; `undefined` if there
    * is none. `--with isolation` overrides it. Default: strict serializability.
    */
   isolation?(options: DefinedNode['options'], nodes: number): PromisedIsolation | undefined
-  /** The levels that `isolation` returns for any options, so that `check-system` can verify all their names. */
-  readonly isolationLevels?: readonly string[]
   /** How to decode the messages between nodes, if they are not JSON. */
   readonly messages?: MessageFormats
   /** How to list, add and remove members, for the fault `membership`. `start` must then heed `joins` of its node. */
@@ -272,44 +190,18 @@ export interface SystemDefinition<Client = unknown> {
   readonly faults?: readonly Fault<NoInfer<Client>>[]
   /** Your own scenarios, made by `defineScenario`, as objects or paths of files. Each is a test of the suite. */
   readonly scenarios?: readonly (ListedScenario | string)[]
-  /** Default settings of its runs: workload, faults, time. */
-  readonly defaults?: RunSettings
-  /** Values that campaigns try, such as small limits that make rare code run: `{ options: { snapshots: [10, 1000] } }`. */
-  readonly vary?: Variations
   /** A command that prints the version of the program, or a function that returns it for the options. */
   readonly version?: CommandLine | ((options: DefinedNode['options']) => CommandLine)
-  /** Commands on `PATH`, or absolute paths, that must be installed although `start` does not begin with them. */
-  readonly needs?: readonly string[]
-  /** How to install the program; shown if a command is missing. */
-  readonly install?: string
-  /** Packages of npm that `connect` imports and that users may have to install. */
-  readonly packages?: readonly string[]
 }
 
 /**
  * Programs that speak Maelstrom's protocol: they read messages from standard input and write them to standard output.
  * The protocol: https://github.com/jepsen-io/maelstrom/blob/main/doc/protocol.md
  */
-export interface MaelstromDefinition
-  extends Pick<
-    SystemDefinition,
-    'summary' | 'nodes' | 'options' | 'install' | 'vary' | 'isolation' | 'isolationLevels' | 'allowOutside' | 'build'
-  > {
-  readonly protocol: 'maelstrom'
+export interface MaelstromDefinition extends MaelstromSettings, Pick<SystemDefinition, 'isolation'> {
   /** The command that runs a node. `dir` of the node is an empty directory for its data. */
   start(node: DefinedNode): CommandLine
-  /** The workload that the program serves, by its name in faultline. Default: `register`, Maelstrom's `lin-kv`. */
-  readonly workload?: string
-  /** The working directory of all nodes. Default: that of the definition's file, otherwise the current one. */
-  readonly directory?: string
-  /**
-   * Whether a node forgets everything when it is killed. Such nodes are never killed. Default: true, because Maelstrom
-   * itself never restarts a node, so most programs written for it keep nothing on disk.
-   */
-  readonly amnesia?: boolean
 }
-
-export type LogEventName = 'leader-elected' | 'leader-deposed' | 'snapshot-taken' | 'snapshot-installed'
 
 /** Whether a node leads; with the term, if the system numbers its leaders. */
 export type Leadership = boolean | { readonly term: number } | undefined
@@ -365,14 +257,6 @@ export function defineSystem<Client, const Workloads extends readonly WorkloadSp
 ): TypedDefinition<SystemDefinition<Client>, Client, Workloads>
 export function defineSystem(definition: object): object {
   return definition
-}
-
-/** Each entry is a part of an error message, in which `*` stands for any characters. `responded` is tried first. */
-export interface ClientErrors {
-  /** The node has sent this error, so it is alive. */
-  readonly responded?: readonly string[] | undefined
-  /** The client has got no response. */
-  readonly noResponse?: readonly string[] | undefined
 }
 
 /** Thrown by an operation of which it is certain that it did not and will not take effect. */

@@ -1,4 +1,6 @@
 /** A failpoint is a disk call of a simulated store, the store's functions above it, and the role of its node. */
+import * as v from 'valibot'
+import { type Fields, names, object, oneOf, type Schema } from '../base/schema.ts'
 import type { DiskImpairment } from './disk.ts'
 import type { NodeId } from './operation.ts'
 import type { Stack } from './stacks.ts'
@@ -9,15 +11,18 @@ export const failpointCalls = ['open', 'read', 'write', 'truncate', 'sync', 'ren
 /** A role is what the node has last reported. `node`: the store does not report its leaders. */
 export const failpointRoles = ['leader', 'non-leader', 'starting', 'node'] as const
 
-/** A failpoint names no line, so a plan still finds it after an edit of the store. */
-export interface Failpoint {
-  readonly call: (typeof failpointCalls)[number]
+const failpointFields = {
+  call: oneOf(failpointCalls),
   /** Relative to the node's directory, which is `.` itself, or else to the project. A `*` stands for a counter or a random part, and alone for any file. */
-  readonly file: string
+  file: v.string(),
   /** The innermost one comes first. Empty if a library or a stream makes the call in a later callback. */
-  readonly functions: readonly string[]
-  readonly role: (typeof failpointRoles)[number]
+  functions: names,
+  role: oneOf(failpointRoles),
 }
+
+/** A failpoint names no line, so a plan still finds it after an edit of the store. */
+export interface Failpoint extends Fields<typeof failpointFields> {}
+export const failpointSchema: Schema<Failpoint> = object(failpointFields)
 
 /** The faults that can wait for a failpoint, and the calls that each can strike. */
 export const struckCalls = {

@@ -1,4 +1,6 @@
 /** The kinds of strings that clients can write in place of numbers. `workloads/payloads/` has their contents. */
+import * as v from 'valibot'
+import { described, type Fields, list, object, oneOf, type Schema, wholeAbove0 } from '../base/schema.ts'
 
 /** In the order of the probe. Every run with payloads has `letters`. */
 export const payloadKinds = ['letters', 'unicode', 'quotes', 'newlines', 'empty', 'large'] as const
@@ -17,13 +19,26 @@ export const payloadNouns: Readonly<Record<PayloadKind, string>> = {
 /** The size of the probe's values, except for the kind `large`. */
 export const smallSampleBytes = 60
 
+const limitFields = {
+  without: described(
+    'Kinds of payloads that runs leave out.',
+    v.optional(list(oneOf(payloadKinds.filter((kind) => kind !== 'letters')), 'a list of kinds')),
+  ),
+  maxBytes: described(
+    'The size of the largest value.',
+    v.optional(v.pipe(wholeAbove0, v.minValue(smallSampleBytes, `at least ${smallSampleBytes}`))),
+  ),
+}
+
+interface Limits extends Fields<typeof limitFields, null> {}
+
 /** The field `payloads` of a definition: the values that the store need not accept. No option makes a run write them. */
-export type PayloadLimit =
-  | 'none'
-  | {
-      readonly without?: readonly Exclude<PayloadKind, 'letters'>[] | undefined
-      readonly maxBytes?: number | undefined
-    }
+export type PayloadLimit = 'none' | Limits
+
+export const payloadLimit: Schema<PayloadLimit> = v.union(
+  [v.literal('none'), object(limitFields)],
+  'none, or an object such as { without: [unicode], maxBytes: 1000 }',
+)
 
 /** A value that the probe tries. */
 export interface PayloadSample {
@@ -47,25 +62,37 @@ export interface PayloadSupport {
   readonly limit?: PayloadLimit | undefined
 }
 
-/** The result of the probe. */
-export interface AcceptedPayloads {
-  /** The kinds that runs write. They include the fatal ones. */
-  readonly kinds: readonly PayloadKind[]
-  /** The size of the largest value that the store has returned. */
-  readonly bytes: number
-  /** A clause on each kind that it does not take. `large` has one too if only the largest sizes have failed. */
-  readonly refused: { readonly [kind in PayloadKind]?: string }
-  /** The samples that have broken the cluster of the probe, or came back changed. Runs write them too, so that they fail. Default: none. */
-  readonly fatal?: readonly FatalSample[]
-  /** The limit of the definition. */
-  readonly limit?: PayloadLimit
+const payloadBytes: Schema<number> = v.pipe(v.number(), v.minValue(0), v.maxValue(10e6))
+
+const fatalFields = {
+  kind: oneOf(payloadKinds),
+  bytes: payloadBytes,
+  /** A clause that compares the written value with the one read. Absent if the sample has broken the cluster. */
+  damage: v.optional(v.string()),
+  /** The node that exited. Absent if the cluster stopped serving without a crash. */
+  crashed: v.optional(v.string()),
+  /** A new cluster has survived this sample alone, so the cause may be another, such as the number of writes. */
+  isUnconfirmed: v.optional(v.boolean()),
 }
 
-export interface FatalSample extends PayloadSample {
-  /** A clause that compares the written value with the one read. Absent if the sample has broken the cluster. */
-  readonly damage?: string
-  /** The node that exited. Absent if the cluster stopped serving without a crash. */
-  readonly crashed?: string
-  /** A new cluster has survived this sample alone, so the cause may be another, such as the number of writes. */
-  readonly isUnconfirmed?: boolean
+export interface FatalSample extends Fields<typeof fatalFields> {}
+const fatalSample: Schema<FatalSample> = object(fatalFields)
+
+const refusals: Schema<{ readonly [kind in PayloadKind]?: string }> = v.record(oneOf(payloadKinds), v.string())
+
+const acceptedFields = {
+  /** The kinds that runs write. They include the fatal ones. */
+  kinds: list(oneOf(payloadKinds)),
+  /** The size of the largest value that the store has returned. */
+  bytes: payloadBytes,
+  /** A clause on each kind that it does not take. `large` has one too if only the largest sizes have failed. */
+  refused: refusals,
+  /** The samples that have broken the cluster of the probe, or came back changed. Runs write them too, so that they fail. Default: none. */
+  fatal: v.optional(list(fatalSample)),
+  /** The limit of the definition. */
+  limit: v.optional(payloadLimit),
 }
+
+/** The result of the probe. */
+export interface AcceptedPayloads extends Fields<typeof acceptedFields> {}
+export const acceptedPayloadsSchema: Schema<AcceptedPayloads> = object(acceptedFields)

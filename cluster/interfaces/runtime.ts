@@ -13,6 +13,7 @@ import type { NodeId, NodeMessage, System } from './system.ts'
 import type { NodeTape } from './tape.ts'
 import type { Wire } from './wire.ts'
 import type { WorkloadSpec } from './workload-spec.ts'
+import type { World } from './world.ts'
 
 /** Whether a run takes real or simulated time. */
 export type Mode = 'real' | 'sim'
@@ -247,32 +248,6 @@ export interface SharedFile {
   readonly writers: readonly NodeId[]
   /** Whether a node has seen the change of another, which may explain any failure. */
   readonly hasEffect: boolean
-}
-
-/** Settings that only a simulation can control. */
-export interface World {
-  /** Seed of everything but ops and faults: latencies, time-outs, torn writes. Default: the plan's seed. */
-  readonly seed?: string
-  /** In the order of time. Default: none. */
-  readonly branches?: readonly Branch[]
-  /** Whether messages are encoded as text on their way, as on a real network. Default: false. */
-  readonly encodesMessages?: boolean
-  /** Probability that a node is killed at a crash point, each time that it passes one. Default: 0. */
-  readonly crashPoints?: number
-  /** Whether a node may receive one write of another node in several reads. Default: false. */
-  readonly splitsSegments?: boolean
-  /** With `splitsSegments`, a write with text outside ASCII is always cut within a character. Default: false. */
-  readonly splitsCharacters?: boolean
-  /** Whether a node may receive several writes of another node in one read. Default: false. */
-  readonly mergesSegments?: boolean
-  /** Half of the connections between nodes have an extra delay of up to this. Default: 0. */
-  readonly connectionDelayUs?: number
-}
-
-/** From this time on the history's clock, operations and timings are drawn from another seed. */
-export interface Branch {
-  readonly atMs: number
-  readonly seed: string
 }
 
 /** The values from which a simulated campaign draws. A value that is listed twice is twice as likely. */

@@ -1,5 +1,7 @@
 /** A kind of system under test: its options, what its nodes report, and the runtimes that can run them. */
 
+import * as v from 'valibot'
+import { described, type Fields, object, type Schema } from '../base/schema.ts'
 import type { KnownBug, OptionSpec, Options, RunSettings, Variations } from '../base/settings.ts'
 import type { AuditSettings } from './audit-settings.ts'
 import type { Control, Fault } from './fault.ts'
@@ -94,21 +96,47 @@ export interface Written {
 /** `raft`: the reported leaders and the messages between the nodes keep the rules of Raft. */
 export type Protocol = 'raft'
 
-/** What a system promises while faults last. A broken promise fails the run. `false` also turns the warning off. */
-export interface Promises {
+const promisesFields = {
   /** The partitions under which a connected majority acknowledges writes. Default: clean ones with `protocol: raft`. */
-  readonly progress?: 'clean-partitions' | 'partial-partitions' | false | undefined
-  /** A leader stays while it reaches a majority, as with pre-votes. Default: only in a simulation without faults, with `protocol: raft`. */
-  readonly stableLeader?: boolean | undefined
+  progress: described(
+    'The partitions under which a connected majority acknowledges writes. Default: clean-partitions with protocol: raft.',
+    v.optional(
+      v.union(
+        [v.literal('clean-partitions'), v.literal('partial-partitions'), v.literal(false)],
+        "'clean-partitions', 'partial-partitions' or false",
+      ),
+    ),
+  ),
   /** All members apply every committed entry without any further request. */
-  readonly catchesUpIdle?: boolean | undefined
+  catchesUpIdle: described(
+    'All members apply every committed entry without any further request. Needs applied.',
+    v.optional(v.boolean()),
+  ),
   /** A member that has lost all its data catches up again under its old name. This enables the fault `wipe`. */
-  readonly rejoinsEmpty?: boolean | undefined
-  /** A node syncs a directory before it relies on a changed name in it. Simulated campaigns then draw `disk-step:names`. */
-  readonly syncsDirectories?: boolean | undefined
+  rejoinsEmpty: described(
+    'A member that has lost all its data catches up again under its old name, also without any request. Needs applied.',
+    v.optional(v.boolean()),
+  ),
   /** A write that is sent again with its `{clientId}` and `{serial}` takes effect only once, and has one result. Only YAML can promise it. */
-  readonly exactlyOnce?: boolean | undefined
+  exactlyOnce: described(
+    'A write that is repeated with its ids takes effect only once. TypeScript allows only false.',
+    v.optional(v.boolean()),
+  ),
+  /** A node syncs a directory before it relies on a changed name in it. Simulated campaigns then draw `disk-step:names`. */
+  syncsDirectories: described(
+    'A node syncs a directory before it relies on a changed name in it.',
+    v.optional(v.boolean()),
+  ),
+  /** A leader stays while it reaches a majority, as with pre-votes. Default: only in a simulation without faults, with `protocol: raft`. */
+  stableLeader: described(
+    'A leader stays while it reaches a majority, as with pre-votes. Needs the terms of the leaders. false also allows a simulated cluster without faults to change its leader.',
+    v.optional(v.boolean()),
+  ),
 }
+
+/** What a system promises while faults last. A broken promise fails the run. `false` also turns the warning off. */
+export interface Promises extends Fields<typeof promisesFields, null> {}
+export const promisesSchema: Schema<Promises> = object(promisesFields)
 
 export const leaderReports = ['leader-elected', 'leader-deposed'] as const
 export const allReports = [...leaderReports, 'snapshot-taken', 'snapshot-installed'] as const

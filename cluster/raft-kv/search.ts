@@ -1,7 +1,8 @@
 /** What simulated campaigns of the Raft store draw. */
 
 import type { Random } from '../base/random.ts'
-import type { SearchRanges, World } from '../interfaces/runtime.ts'
+import type { SearchRanges } from '../interfaces/runtime.ts'
+import type { World } from '../interfaces/world.ts'
 import type { RaftKvOptions } from './node/options.ts'
 
 const percent = { 3: 42, 5: 42, 4: 8, 7: 5, 1: 3 }

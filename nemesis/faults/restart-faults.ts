@@ -6,7 +6,7 @@ import type { DefinedNode } from '../../cluster/interfaces/defined-node.ts'
 import type { Fault } from '../../cluster/interfaces/fault.ts'
 import type { Evidence, FaultContext } from '../../cluster/interfaces/fault-code.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
-import { longestMs } from '../plan/plan-schema.ts'
+import { longestMs } from '../plan/numbers.ts'
 
 /** Each wait of these faults ends with the main phase, or with the time that a node has to exit. */
 const timeoutMs = longestMs

@@ -2,25 +2,56 @@
  * Liveness checks as data: what a plan asks for, and what a run has seen. A liveness check silences the clients and arranges a
  * state in which a correct system certainly serves. The time of the plan stands still meanwhile.
  */
+import * as v from 'valibot'
+import {
+  type Fields,
+  isObject,
+  list,
+  names,
+  object,
+  oneOf,
+  type Schema,
+  wholeAbove0,
+} from '../../cluster/base/schema.ts'
 import type { NodeId, Refusal } from '../../cluster/interfaces/operation.ts'
+import { amount } from './numbers.ts'
 
 /** The tasks of one liveness check, in order. It begins when all faults have ended. */
 export type LivenessCheck = readonly Task[]
 
 export type Task = CalmTask | FaultTask
 
+const calmTasks = ['catch-up', 'idle', 'busy'] as const
+const faultTasks = ['restart', 'followers-away', 'leader-away', 'lead', 'bare-restart'] as const
+const faultOfTask: Schema<string> = oneOf(['partition', 'kill', 'pause', 'power'])
+
+const calmTaskFields = {
+  task: oneOf(calmTasks),
+  /**
+   * If the nodes do not report what they have applied, `catch-up` uses this fault to make each follower that may lag
+   * necessary for a majority. Default: such followers are not checked.
+   */
+  using: v.optional(faultOfTask),
+}
+
 /**
  * - `catch-up`: after one write to a new key, every member catches up. Each node is then read.
  * - `idle`: without any request, the leader stays and every member catches up.
  * - `busy`: while the clients send their requests, the leader stays.
  */
-export interface CalmTask {
-  readonly task: 'catch-up' | 'idle' | 'busy'
-  /**
-   * If the nodes do not report what they have applied, `catch-up` uses this fault to make each follower that may lag
-   * necessary for a majority. Default: such followers are not checked.
-   */
-  readonly using?: string
+export interface CalmTask extends Fields<typeof calmTaskFields> {}
+const calmTask: Schema<CalmTask> = object(calmTaskFields)
+
+const faultTaskFields = {
+  // An unknown task comes here, so its error must list the calm ones too.
+  task: v.picklist(faultTasks, `one of ${[...calmTasks, ...faultTasks].join(', ')}`),
+  /** The name of the fault that takes nodes away. */
+  fault: faultOfTask,
+  draw: amount,
+  /** At most so many nodes stay away. Default: the largest minority. */
+  most: v.optional(wholeAbove0),
+  /** These nodes stay away, in place of chosen ones. */
+  nodes: v.optional(names),
 }
 
 /**
@@ -33,16 +64,13 @@ export interface CalmTask {
  * - `bare-restart`: all nodes die, and only the smallest majority with the node starts again. The same follows with those
  *   that stayed down. As a first task it begins at once, before the cluster has recovered.
  */
-export interface FaultTask {
-  readonly task: 'restart' | 'followers-away' | 'leader-away' | 'lead' | 'bare-restart'
-  /** The name of the fault that takes nodes away. */
-  readonly fault: string
-  readonly draw: number
-  /** At most so many nodes stay away. Default: the largest minority. */
-  readonly most?: number
-  /** These nodes stay away, in place of chosen ones. */
-  readonly nodes?: readonly NodeId[]
-}
+export interface FaultTask extends Fields<typeof faultTaskFields> {}
+const faultTask: Schema<FaultTask> = object(faultTaskFields)
+
+const task: Schema<Task> = v.lazy((given) =>
+  isObject(given) && calmTasks.some((name) => name === given.task) ? calmTask : faultTask,
+)
+export const livenessCheckSchema: Schema<LivenessCheck> = list(task)
 
 /** The `composite` of the faults that a liveness check begins. */
 export const livenessCheckName = 'examination'

@@ -3,16 +3,30 @@
  * processes or in simulation.
  */
 
-import type { Options } from '../../cluster/base/settings.ts'
-import type { ResolvedTarget, Target } from '../../cluster/interfaces/fault-target.ts'
+import * as v from 'valibot'
+import {
+  type Fields,
+  isObject,
+  list,
+  names,
+  object,
+  oneOf,
+  record,
+  type Schema,
+  unchecked,
+  wholeAbove0,
+} from '../../cluster/base/schema.ts'
+import type { Options, Scalar } from '../../cluster/base/settings.ts'
+import { type ResolvedTarget, targetSchema } from '../../cluster/interfaces/fault-target.ts'
 import type { Refusal } from '../../cluster/interfaces/operation.ts'
-import type { AcceptedPayloads } from '../../cluster/interfaces/payloads.ts'
-import type { World } from '../../cluster/interfaces/runtime.ts'
+import { type AcceptedPayloads, acceptedPayloadsSchema } from '../../cluster/interfaces/payloads.ts'
 import type { NodeId } from '../../cluster/interfaces/system.ts'
+import { worldSchema } from '../../cluster/interfaces/world.ts'
 import { askedKinds } from '../../workloads/payloads/payload.ts'
-import type { EndPolicy } from './end-policy.ts'
-import type { LivenessCheck, Task } from './liveness-check.ts'
-import type { Scenarios } from './scenario.ts'
+import { type EndPolicy, endSchema } from './end-policy.ts'
+import { type LivenessCheck, livenessCheckSchema, type Task } from './liveness-check.ts'
+import { amount, countAbove0, share, time, timeAbove0, timeFrom0 } from './numbers.ts'
+import { scenariosSchema } from './scenario.ts'
 
 export type { ResolvedTarget }
 
@@ -22,128 +36,162 @@ export const planVersion = 2
 export const seedPrefix = 'v6-'
 
 /** The events that a fault can wait for. A compare-and-set that did not match does not count as an acknowledged write. */
-export type TriggerEvent = 'leader-elected' | 'write-acknowledged' | 'snapshot-taken'
+const triggerEvents = ['leader-elected', 'write-acknowledged', 'snapshot-taken'] as const
+export type TriggerEvent = (typeof triggerEvents)[number]
+
+const eventFields = {
+  on: oneOf(triggerEvents),
+  /** Events before this time of the main phase are ignored. */
+  notBeforeMs: time,
+  /** Wait for the nth such event, counted from 1. Default: 1. */
+  nth: v.optional(wholeAbove0),
+  afterMs: time,
+}
+
+interface AfterEvent extends Fields<typeof eventFields> {}
 
 /** When a fault begins: at a time of the main phase, or `afterMs` after an event. */
-export type Trigger =
-  | { readonly atMs: number }
-  | {
-      readonly on: TriggerEvent
-      /** Events before this time of the main phase are ignored. */
-      readonly notBeforeMs: number
-      /** Wait for the nth such event, counted from 1. Default: 1. */
-      readonly nth?: number
-      readonly afterMs: number
-    }
+export type Trigger = { readonly atMs: number } | AfterEvent
 
-export interface PlannedFault {
+const atTime = object({ atMs: v.number() }, 'an object with atMs, or with on, notBeforeMs and afterMs')
+const afterEvent = object(eventFields)
+const trigger: Schema<Trigger> = v.lazy((begin) =>
+  isObject(begin) && 'on' in begin && typeof begin.atMs !== 'number' ? afterEvent : atTime,
+)
+
+const faultFields = {
   /** `f1`, `f2` …; unique in the plan. Faults that belong together are `f3.1`, `f3.2` … */
-  readonly id: string
+  id: v.string(),
   /** The name of the scenario or group that the fault is a part of. */
-  readonly composite?: string
+  composite: v.optional(unchecked<string>()),
   /** The name of a built-in fault, or of one of the user's. */
-  readonly fault: string
-  readonly target: Target
-  readonly begin: Trigger
+  fault: v.string(),
+  target: targetSchema,
   /** Duration of the fault. Faults may overlap. */
-  readonly forMs: number
+  forMs: timeFrom0,
+  begin: trigger,
   /** Follows as soon as it and all overlapping faults have ended. Default: none. */
-  readonly examination?: LivenessCheck
+  examination: v.optional(livenessCheckSchema),
 }
+
+export interface PlannedFault extends Fields<typeof faultFields> {}
+const plannedFault: Schema<PlannedFault> = object(faultFields)
 
 export const openSettings = ['nodes', 'workload', 'clients'] as const
 export type OpenSetting = (typeof openSettings)[number]
 
-/** How the clients go on after a request: where they send the next one, and whether they send it again. */
-export interface Retries {
-  /** The share of acknowledged writes that are sent again with the same ids, as all indeterminate ones then are. Default: none. */
-  readonly repeatShare?: number
+const retriesFields = {
   /** The clients retry in sessions, which expire after this many log entries. Default: they send each op once. */
-  readonly sessionTtl?: number
+  sessionTtl: v.optional(countAbove0),
+  /** The share of acknowledged writes that are sent again with the same ids, as all indeterminate ones then are. Default: none. */
+  repeatShare: v.optional(share),
   /** Clients send most requests to the leader instead of a node that has refused their last one. Default: false. */
-  readonly prefersLeader?: boolean
+  prefersLeader: v.optional(v.boolean()),
+}
+
+/** How the clients go on after a request: where they send the next one, and whether they send it again. */
+export interface Retries extends Fields<typeof retriesFields> {}
+const retries: Schema<Retries> = object(retriesFields)
+
+const planningFields = {
+  /** The seed has chosen the kinds of faults, and not the user. The run then does not depend on each having an effect. */
+  hasDrawnFaults: v.optional(v.boolean()),
+  /** The settings that the user left to the seed in such a plan. `verify` keeps all others. Default: none. */
+  openSettings: v.optional(list(v.picklist(openSettings))),
+  /** The faults that the user has ruled out with `--without`. `verify` does not add them. Default: none. */
+  without: v.optional(list(v.string())),
+  /** The default faults that are not in the plan because the system does not support them, with the reasons. */
+  leftOut: v.optional(unchecked<Readonly<Record<string, string>>>()),
 }
 
 /** What the user has left to the planner, and what it could not draw. */
-export interface Planning {
-  /** The seed has chosen the kinds of faults, and not the user. The run then does not depend on each having an effect. */
-  readonly hasDrawnFaults?: boolean
-  /** The settings that the user left to the seed in such a plan. `verify` keeps all others. Default: none. */
-  readonly openSettings?: readonly OpenSetting[]
-  /** The faults that the user has ruled out with `--without`. `verify` does not add them. Default: none. */
-  readonly without?: readonly string[]
-  /** The default faults that are not in the plan because the system does not support them, with the reasons. */
-  readonly leftOut?: Readonly<Record<string, string>>
+export interface Planning extends Fields<typeof planningFields> {}
+const planning: Schema<Planning> = object(planningFields)
+
+/** The system or the workload checks them. */
+const options: Schema<Options> = record(unchecked<Scalar>())
+
+const systemFields = {
+  name: v.string(),
+  nodes: v.number(),
+  /** Their names. Default: `n1`, `n2` … */
+  names: v.optional(names),
+  /** The number in the default name of the first node. Default: 1. */
+  firstNumber: v.optional(amount),
+  /** All options of the system. */
+  options,
+  /** The name of a known bug that the nodes have. */
+  bug: v.optional(v.string()),
 }
 
-export interface Plan {
-  readonly plan: typeof planVersion
-  readonly seed: string
-  readonly system: {
-    readonly name: string
-    readonly nodes: number
-    /** Their names. Default: `n1`, `n2` … */
-    readonly names?: readonly NodeId[]
-    /** The number in the default name of the first node. Default: 1. */
-    readonly firstNumber?: number
-    /** All options of the system. */
-    readonly options: Options
-    /** The name of a known bug that the nodes have. */
-    readonly bug?: string
-  }
+export interface PlannedSystem extends Fields<typeof systemFields> {}
+const plannedSystem: Schema<PlannedSystem> = object(systemFields)
+
+const workloadFields = {
+  name: v.string(),
+  options,
+  /** The workload is code of the user, even if a built-in workload has the same name. Default: false. */
+  isOwn: v.optional(v.boolean()),
+}
+
+export interface PlannedWorkload extends Fields<typeof workloadFields> {}
+const plannedWorkload: Schema<PlannedWorkload> = object(workloadFields)
+
+const planFields = {
+  plan: v.literal(planVersion, `a version up to ${planVersion}`),
+  seed: v.string(),
+  system: plannedSystem,
   /** Begins the names of its findings. Default: the name of the system, without directory and extension. */
-  readonly label?: string
-  readonly workload: {
-    readonly name: string
-    readonly options: Options
-    /** The workload is code of the user, even if a built-in workload has the same name. Default: false. */
-    readonly isOwn?: boolean
-  }
+  label: v.optional(v.string()),
+  workload: plannedWorkload,
   /** What the store has taken of the workload's payloads. A run that needs it and lacks it begins with the probe. */
-  readonly acceptedPayloads?: AcceptedPayloads
+  acceptedPayloads: v.optional(acceptedPayloadsSchema),
   /** The budget for the large payloads that scenarios write. Default: 6 MB. */
-  readonly backlogBytes?: number
-  readonly clients: number
-  readonly retries?: Retries
+  backlogBytes: v.optional(amount),
+  clients: wholeAbove0,
   /** Length of the main phase. */
-  readonly durationMs: number
+  durationMs: timeAbove0,
   /** An op without an answer after this time is indeterminate. */
-  readonly opTimeoutMs: number
+  opTimeoutMs: timeAbove0,
   /** Every third client waits this long for its writes in the main phase, so that it sees late responses. Default: none does. */
-  readonly patienceMs?: number
+  patienceMs: v.optional(timeAbove0),
   /** The share of acknowledged writes that an extra client reads at once, at another node. Default: none. */
-  readonly readBackShare?: number
+  readBackShare: v.optional(share),
+  retries: v.optional(retries),
   /** The share of requests that must succeed, from 0 to 1. Default: failed requests are no finding. */
-  readonly availability?: number
+  availability: v.optional(share),
   /** A system that has not recovered this long after the last heal counts as stuck. */
-  readonly recoveryMs: number
-  readonly end?: EndPolicy
+  recoveryMs: timeAbove0,
+  end: v.optional(endSchema),
   /** Takes place on the calm cluster, before the first fault. Default: none. */
-  readonly examination?: LivenessCheck
+  examination: v.optional(livenessCheckSchema),
   /** The faults that begin at fixed times or events. */
-  readonly faults: readonly PlannedFault[]
+  faults: list(plannedFault),
   /** Faults that react to the system. */
-  readonly scenarios?: Scenarios
-  readonly planning?: Planning
+  scenarios: v.optional(scenariosSchema),
+  planning: v.optional(planning),
+  /** The parts that a program passed to `run` as objects. Only such a call can run the plan again. */
+  inline: v.optional(list(oneOf(['system', 'workload', 'faults']))),
   /**
    * After the final ops, kill each leader in turn and read every key from the next one. This finds wrong data on nodes
    * that did not lead during the final ops.
    */
-  readonly sweep?: boolean
+  sweep: v.optional(v.boolean()),
   /**
    * Rotates the list of nodes by this offset before faults choose their targets. If it is present, each try of a reproducer
    * gets a random offset, so the faults do not always hit the same node. Default: no rotation.
    */
-  readonly rotation?: number
+  rotation: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0))),
   /** Liveness checks wait this much longer than usual after they begin or end a fault. Default: 0. */
-  readonly examinationDelayMs?: number
+  examinationDelayMs: v.optional(v.pipe(v.number(), v.minValue(0))),
   /** Whether the messages between the nodes are audited. Default: as the system says. */
-  readonly isAudited?: boolean
-  /** The parts that a program passed to `run` as objects. Only such a call can run the plan again. */
-  readonly inline?: readonly ('system' | 'workload' | 'faults')[]
+  isAudited: v.optional(v.boolean()),
   /** Settings of the simulation; ignored on real processes. */
-  readonly world?: World
+  world: v.optional(worldSchema),
 }
+
+export interface Plan extends Fields<typeof planFields> {}
+export const planSchema: Schema<Plan> = object(planFields)
 
 /** The tasks of all its liveness checks. */
 export function tasksOf(plan: Plan): Task[] {
@@ -152,8 +200,8 @@ export function tasksOf(plan: Plan): Task[] {
 
 /** All faults that a plan may begin, also those of its scenarios and liveness checks. */
 export function faultsOf(plan: Plan): readonly Pick<PlannedFault, 'fault' | 'target'>[] {
-  const { faults, scenarios: { list = [] } = {} } = plan
-  const steps = list.flatMap((scenario) => scenario.steps)
+  const { faults, scenarios } = plan
+  const steps = (scenarios?.list ?? []).flatMap((scenario) => scenario.steps)
   return [
     ...faults,
     ...steps.filter((step) => step.step === 'begin'),
@@ -209,8 +257,8 @@ function withGroup(plan: Plan, name: 'end' | 'retries' | 'planning', changes: ob
 }
 
 export function nodeNames(system: Pick<Plan['system'], 'names' | 'nodes' | 'firstNumber'>): readonly NodeId[] {
-  const { names, nodes, firstNumber = 1 } = system
-  return names ?? Array.from({ length: nodes }, (_none, at) => `n${firstNumber + at}`)
+  const { nodes, firstNumber = 1 } = system
+  return system.names ?? Array.from({ length: nodes }, (_none, at) => `n${firstNumber + at}`)
 }
 
 /** What became of a planned fault. */

@@ -2,7 +2,7 @@
 import * as v from 'valibot'
 import { DefinitionError } from '../../cluster/base/definition-error.ts'
 import { isObject, object, record, strictProblemOf } from '../../cluster/base/schema.ts'
-import { option } from '../../cluster/definitions/schema.ts'
+import { optionSchema } from '../../cluster/base/settings.ts'
 import { isJson } from '../../cluster/interfaces/workload-spec.ts'
 import { guarded } from './guard.ts'
 import { defineWorkload, type Workload, type WorkloadDefinition } from './workload.ts'
@@ -35,7 +35,7 @@ const schema = object({
     record(operation),
     v.check((all) => Object.keys(all).length > 0, 'at least one operation'),
   ),
-  options: v.optional(record(option)),
+  options: v.optional(record(optionSchema)),
   client: optionalFunction,
   generator: optionalFunction,
   finalRead: v.optional(v.string()),

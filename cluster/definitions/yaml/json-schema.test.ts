@@ -2,8 +2,9 @@
 import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema'
 import * as v from 'valibot'
 import { expect, test } from 'vitest'
+import { variationsSchema as vary } from '../../base/settings.ts'
 import { condition, conditions } from '../clients/conditions.ts'
-import { anyAudit, anyPorts, vary } from '../schema.ts'
+import { anyAudit, anyPorts } from '../fields.ts'
 import { clusterFile, failures, maelstromFile, sender, systemFile } from './schema.ts'
 
 const kinds = { system: systemFile, cluster: clusterFile, maelstrom: maelstromFile }

@@ -22,7 +22,9 @@ import { usesVersion, type Versioned, versionedCas, versionedResult } from './ve
 type Send = (client: Client, args: Arguments, nodes?: object) => Promise<unknown>
 
 /** The fields of a definition that apply to several requests. */
-type Shared = Partial<Pick<ClientFields, 'surelyFailed' | 'follow'>> & {
+interface Shared {
+  readonly surelyFailed?: ClientFields['surelyFailed']
+  readonly follow?: ClientFields['follow']
   readonly methods: Methods
   /** Returns the placeholders of a node. Default: its own properties. */
   readonly placeholdersOf?: (node: DefinedNode) => object
@@ -147,7 +149,12 @@ function operationOf(name: string, fields: OperationFields, shared: Shared): Sen
   if (fields.stream) return streamOf(field, fields, shared)
   const send = senderOf(field, fields, shared, name === 'generate' ? withExactIds : rounded)
   const { fromAbsent, mismatch, ok, surelyFailed, value } = fields
-  const meanings = { mismatch, ok, surelyFailed, value }
+  const meanings = {
+    ...(mismatch && { mismatch }),
+    ...(ok && { ok }),
+    ...(surelyFailed && { surelyFailed }),
+    ...(value !== undefined && { value }),
+  }
   const create = typeof fromAbsent === 'object' ? senderOf(field, { ...meanings, ...fromAbsent }, shared) : send
   return async (client, args) => {
     if (fromAbsent === false && args.from === null)

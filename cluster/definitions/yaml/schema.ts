@@ -3,30 +3,26 @@
  * these descriptions. A field without a value is `null` in YAML, which the fields with `nullish` accept.
  */
 import * as v from 'valibot'
-import { described, object, record, scalar, wholeAbove0 } from '../../base/schema.ts'
+import { described, names, object, record, scalar, wholeAbove0 } from '../../base/schema.ts'
+import { variationsSchema } from '../../base/settings.ts'
+import { promisesSchema } from '../../interfaces/system-kind.ts'
 import { condition, conditions } from '../clients/conditions.ts'
 import { grpcStatuses } from '../clients/grpc-statuses.ts'
 import type { LogEventName } from '../definition.ts'
 import {
-  addresses,
   allowOutside,
   audit,
   build,
   clientErrors,
   commandFields,
   maelstromProtocol,
-  names,
   ports,
   projectFiles,
-  promises,
-  protoFiles,
   raftProtocol,
   recording,
   stopFields,
-  streamPaths,
-  upgradeField,
-  vary,
-} from '../schema.ts'
+} from '../fields.ts'
+import { addresses, protoFiles, streamPaths, upgradeField } from '../schema.ts'
 import { faultsField } from './faults.ts'
 import { lists } from './lists.ts'
 
@@ -293,7 +289,10 @@ const generalFields = {
     'The isolation level that the system promises. Default: strict serializability.',
     v.optional(isolation),
   ),
-  vary: described('The values that campaigns try. Each run picks one value from each list.', v.optional(vary)),
+  vary: described(
+    'The values that campaigns try. Each run picks one value from each list.',
+    v.optional(variationsSchema),
+  ),
   install: text('How to install the program. It is shown if a command is missing.'),
   $schema: text('The path to this JSON Schema, for editors.'),
 }
@@ -338,7 +337,7 @@ const clientFields = {
     'raft checks the rules of Raft on the messages between the nodes, and on the terms from leads.term or logEvents.',
     v.optional(raftProtocol),
   ),
-  promises: described('What the system promises while faults last.', v.optional(promises)),
+  promises: described('What the system promises while faults last.', v.optional(promisesSchema)),
   audit: described(
     'Corrects how protocol: raft reads the messages. false leaves them out, unless a run has --audit.',
     v.optional(audit),

@@ -12,6 +12,7 @@ import type {
   TypedDefinition,
   Untyped,
 } from '../../definitions/definition.ts'
+import type { ClusterCommands } from '../../definitions/fields.ts'
 import { clusterSchema } from '../../definitions/schema.ts'
 import { parseText, readFields } from '../../definitions/yaml/read-fields.ts'
 import { clusterFile } from '../../definitions/yaml/schema.ts'
@@ -20,21 +21,7 @@ import type { TxnPart } from '../../interfaces/operation.ts'
 import type { NodeId } from '../../interfaces/system.ts'
 import type { WorkloadSpec } from '../../interfaces/workload-spec.ts'
 
-/**
- * Commands, which run without a shell. `{id}`, `{host}` and `{address}` stand for those of a node, and `{other.host}` for
- * that of another one. `{options.NAME}` is an option, and `{env.NAME}` an environment variable.
- */
-export interface ClusterCommands {
-  readonly kill?: string
-  readonly restart?: string
-  readonly pause?: string
-  readonly resume?: string
-  /** Cuts what `other` sends to the node. */
-  readonly cut?: string
-  readonly heal?: string
-  /** Prints the log of a node since `{start}`. */
-  readonly logs?: string
-}
+export type { ClusterCommands }
 
 type ClientSide<Client> = Omit<
   SystemDefinition<Client>,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Branch } from '../../../cluster/interfaces/runtime.ts'
+import type { Branch } from '../../../cluster/interfaces/world.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { withSeed } from '../../investigate/try-plans.ts'
 import { checkedPlan } from '../../planning/inputs/read-plan.ts'
