@@ -116,9 +116,10 @@ async function historyIn(
   // The other readers leave little garbage.
   const isGeneral = known !== 'faultline' && known !== 'etcd-report'
   const endTuning = isGeneral && bytes > longFileBytes && !hasLists(text) ? await tuneForLongFile() : undefined
-  const savesMemory = isGeneral && hasManyLines(text, bytes) && !hasLists(text)
+  const lines = linesIn(text, bytes)
+  const savesMemory = isGeneral && lines > manyLines && !hasLists(text)
   // Most of what a reader builds is needed until it ends, so collections free less than during the check.
-  if (savesMemory) await collectSooner(60)
+  if (savesMemory && lines > 3 * manyLines) await collectSooner(60)
   // Jepsen writes its log in the code page of the machine, and most of its lines are not events.
   const isLog = (known === 'jepsen-text' || known === 'etcd-log') && options.reader === undefined
   const history = readHistory(isLog ? text : validText, known, { ...options, keepsLines: true })
@@ -141,10 +142,9 @@ const longFileBytes = 1_000_000
 const manyLines = 500_000
 
 /** Estimates the number of lines from the beginning of a text. */
-function hasManyLines(text: Text, bytes: number): boolean {
-  if (bytes < manyLines) return false
+function linesIn(text: Text, bytes: number): number {
   const start = startOf(text, 50_000)
-  return (lineBreaksIn(start) * bytes) / start.length > manyLines
+  return (lineBreaksIn(start) * bytes) / start.length
 }
 
 /** Whether a history seems to have transactions or polls. Collecting their many small lists sooner costs a third more time. */

@@ -18,7 +18,7 @@ import { requiredValue, writtenValue } from './kv-facts.ts'
 interface Configuration {
   readonly state: KvState
   /** Has a bit for each open operation that has taken effect. */
-  readonly placed: number
+  placed: number
 }
 
 /** If an operation needs more steps than this on average, the register search is faster. */
@@ -85,7 +85,7 @@ export class JustInTime {
 
   #advance(process: number): void {
     const due = 1 << this.#open.findIndex((each) => each.process === process)
-    let next: Configuration[] = []
+    const next: Configuration[] = []
     for (const each of this.#configurations) this.#extend(each, due, next)
     if (this.#stepsLeft < 0) return this.giveUp()
     const everywhere = next.reduce((common, { placed }) => common & placed, -1)
@@ -93,7 +93,7 @@ export class JustInTime {
       const bit = 1 << place
       if (bit !== due && !(everywhere & bit && isPending(this.#open[place] as RecordedOperation))) continue
       this.#open.splice(place, 1)
-      next = next.map(({ state, placed }) => ({ state, placed: withoutBit(placed, bit) }))
+      for (const each of next) each.placed = withoutBit(each.placed, bit)
     }
     this.#configurations = next
   }

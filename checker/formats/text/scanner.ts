@@ -25,7 +25,7 @@ const notations = {
     escaped: /\\/,
   },
 }
-export const closingOf: Readonly<Record<string, string>> = { '(': ')', '[': ']', '{': '}' }
+const closingOf: Readonly<Record<string, string>> = { '(': ')', '[': ']', '{': '}' }
 
 export class Scanner {
   readonly #source: Text

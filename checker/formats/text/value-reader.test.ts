@@ -62,6 +62,43 @@ test.each([
   expect(() => valuesIn(text)).toThrow(new FormatError(message, line, column))
 })
 
+test.each(['json', 'edn'] as const)(
+  'in %s, the fast path for simple values agrees with the general one',
+  (notation) => {
+    const parts = fc.constantFrom(
+      'true',
+      'false',
+      'null',
+      'nil',
+      't',
+      'f',
+      'e',
+      'N',
+      '0',
+      '7',
+      '90071992',
+      '.',
+      '-',
+      ':',
+      '"',
+    )
+    const read = (text: string) => {
+      try {
+        return new ValueReader(text, notation).value()
+      } catch (error) {
+        if (error instanceof FormatError) return error.problem
+        throw error
+      }
+    }
+    fc.assert(
+      fc.property(fc.array(parts, { minLength: 1, maxLength: 3 }), (some) => {
+        // The fast path takes no number or word that a tab follows.
+        expect(read(`[${some.join('')}]`)).toEqual(read(`[${some.join('')}\t]`))
+      }),
+    )
+  },
+)
+
 test('an ignored value may be invalid', () => {
   const odd = [
     '#object[a.B 0x1f "a\\"b"]',

@@ -9,11 +9,12 @@
 import type { Json } from '../../base/data/json.ts'
 import type { KvValue } from '../../base/history/kv-operations.ts'
 import { exactNumber } from './exact-number.ts'
-import { closingOf, Scanner } from './scanner.ts'
+import { Scanner } from './scanner.ts'
 import { hasAt, sharedSlice } from './text.ts'
 
 const [blank, quote, comma, point, zero, nine] = [0x20, 0x22, 0x2c, 0x2e, 0x30, 0x39]
-const [colon, backslash, closingBracket, closingBrace] = [0x3a, 0x5c, 0x5d, 0x7d]
+const [colon, backslash, letterF, letterT] = [0x3a, 0x5c, 0x66, 0x74]
+const [openingBracket, closingBracket, openingBrace, closingBrace] = [0x5b, 0x5d, 0x7b, 0x7d]
 const fraction = /\.\d+/y
 const longCount = /[1-9]\d{16,19}(?=[ ,}])/y
 /** EDN has no such numbers, but Clojure reads them. */
@@ -49,8 +50,8 @@ export function isCells(cell: Cell | undefined): cell is Cells {
 
 interface Name {
   readonly name: string
-  /** Its text up to the value. */
-  readonly written: string
+  /** The characters of its text, up to the value. Numbers are faster to compare than the characters of a string. */
+  readonly codes: readonly number[]
   /** The first few names that came after it. */
   readonly following: Name[]
 }
@@ -61,17 +62,16 @@ export class ValueReader extends Scanner {
   /** Whether a value without a counterpart in JSON is an error at once. */
   #needsJson = false
   /** The name of the last field. */
-  #name: Name = { name: '', written: '', following: [] }
+  #name: Name = { name: '', codes: [], following: [] }
   readonly #names = new Map<string, Name>()
 
   /**
-   * Fast path for most values: null, a string without escape sequences, or a plain number of up to 53 bits. Returns
-   * `undefined` if anything else is at the position.
+   * Fast path for most values: null, a flag, a string without escape sequences, or a plain number of up to 53 bits.
+   * `first` is the character at the position. Returns `undefined` if anything else is there.
    */
-  #simpleValue(): string | number | null | undefined {
+  #simpleValue(first: number): string | number | boolean | null | undefined {
     const text = this.text
     const start = this.at - this.base
-    const first = text.charCodeAt(start)
     let end = start + 1
     if (first === quote) {
       let code = text.charCodeAt(end)
@@ -80,7 +80,7 @@ export class ValueReader extends Scanner {
       this.at = this.base + end + 1
       return sharedSlice(text, start + 1, end)
     }
-    let value: number | null | undefined = null
+    let value: number | boolean | null | undefined
     if (first >= zero && first <= nine) {
       let count = first - zero
       for (let code = text.charCodeAt(end); code >= zero && code <= nine; code = text.charCodeAt(++end))
@@ -94,8 +94,12 @@ export class ValueReader extends Scanner {
         value = exactNumber(text.slice(start, end))
         if (value === undefined) return undefined
       }
-    } else if (hasAt(text, start, this.notation.nil)) end = start + this.notation.nil.length
-    else return undefined
+    } else {
+      value = first === letterT ? true : first === letterF ? false : null
+      const word = value === null ? this.notation.nil : value ? 'true' : 'false'
+      if (!hasAt(text, start, word)) return undefined
+      end = start + word.length
+    }
     const next = text.charCodeAt(end)
     if (next !== comma && next !== closingBrace && next !== closingBracket && next !== blank) return undefined
     this.at = this.base + end
@@ -123,11 +127,16 @@ export class ValueReader extends Scanner {
 
   /** Reads one value. Throws a `FormatError` only if it is damaged. */
   cell(): Cell {
-    this.skipSpace()
-    const simple = this.#simpleValue()
+    const first = this.skipSpace()
+    const simple = first === openingBrace || first === openingBracket ? undefined : this.#simpleValue(first)
     if (simple !== undefined) return simple
     this.enter()
-    const value = this.#longValue() ?? this.#valueAt(this.peek())
+    const value =
+      first === openingBrace
+        ? this.#map()
+        : first === openingBracket
+          ? this.#items(']')
+          : (this.#longValue() ?? this.#valueAt(this.peek()))
     this.depth--
     return value
   }
@@ -142,10 +151,16 @@ export class ValueReader extends Scanner {
   /** Fast path: in most records, the names follow each other as in an earlier one. */
   #usualName(): Name | undefined {
     const { following } = this.#name
+    const { text } = this
+    const start = this.at - this.base
     for (let place = 0; place < following.length; place++) {
-      const usual = following[place]
-      if (usual === undefined || !hasAt(this.text, this.at - this.base, usual.written)) continue
-      this.at += usual.written.length
+      const usual = following[place] as Name
+      const { codes } = usual
+      if (start + codes.length > text.length) continue
+      let same = 0
+      while (same < codes.length && text.charCodeAt(start + same) === codes[same]) same++
+      if (same < codes.length) continue
+      this.at += same
       return usual
     }
     return undefined
@@ -162,7 +177,11 @@ export class ValueReader extends Scanner {
     const isClosed = isEdn ? this.text[this.at - this.base] === ' ' : this.peek() === ':'
     if (isClosed) this.at++
     const written = sharedSlice(this.text, at - this.base, this.at - this.base)
-    const found = this.#names.get(written) ?? { name, written, following: [] }
+    const found = this.#names.get(written) ?? {
+      name,
+      codes: written.split('').map((char) => char.charCodeAt(0)),
+      following: [],
+    }
     this.#names.set(written, found)
     if (isClosed && following.length < maxFollowing) following.push(found)
     return found
@@ -182,10 +201,7 @@ export class ValueReader extends Scanner {
   #valueAt(char: string): Cell {
     switch (char) {
       case '(':
-      case '[':
-        return this.#items(closingOf[char])
-      case '{':
-        return this.#map()
+        return this.#items(')')
       case '"':
         return this.#string()
       case ')':

@@ -60,7 +60,7 @@ const maxWords = 20
 
 /** Whether a column has objects with further fields of the record, as a request does. */
 export function isContainer(column: Column, stated: string | undefined, { columns }: Table): boolean {
-  if (!column.hasObjects) return false
+  if (column.findObject(isCells) === undefined) return false
   const shapeIn = (each: Column | undefined) => Object.keys(each?.cells.find(isCells) ?? {}).join()
   const values = [...columns.values()].find(({ name, parent }) => name === 'value' && parent === column.parent)
   // Objects like the stored ones are values.

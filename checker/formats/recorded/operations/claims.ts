@@ -47,6 +47,9 @@ interface Node {
   kind?: Kind
 }
 
+/** The steps of a path that are no cells. */
+const marks = { conditional: Symbol(), result: Symbol(), silence: Symbol() }
+
 /** The kind of each row with a response. */
 export function kindsOf(
   reading: Reading,
@@ -77,8 +80,9 @@ export function kindsOf(
     const silence = isLog ? undefined : silenceIn(row, withResponses.has(call), reading)
     let node = child(root, call)
     if (isLog) node = child(node, layout.columns.type?.cells[row])
-    if (isConditional || result !== undefined || silence !== undefined)
-      node = child(child(node, child), `${isConditional} ${result} ${silence}`)
+    if (isConditional) node = child(node, marks.conditional)
+    if (result !== undefined) node = child(child(node, marks.result), result)
+    if (silence !== undefined) node = child(child(node, marks.silence), silence)
     for (let place = 0; place < columns.length; place++) {
       const cell = columns[place]?.cells[row]
       if (place < errors) cells[place] = skipsErrors && type !== 'ok' ? undefined : errorIn(cell, row, reading)
@@ -151,7 +155,7 @@ function claimIn(column: Column, cell: Cell | undefined, about: About, reading: 
   const claim = { source, word: `${column.name}:${flag}`, flag, isDoubtful }
   if (source === 'unknown' || source === 'failed')
     return flag ? { ...claim, says: source === 'failed' ? 'fail' : 'info' } : undefined
-  if (!flag && call.f === 'delete' && source !== 'done' && layout.mapping.stated(`result:${call.name}`) === 'done')
+  if (!flag && call.f === 'delete' && source !== 'done' && layout.mapping.stated(call.resultSubject) === 'done')
     return undefined
   // A flag such as `ok` may be about the request, and not about the key.
   const isOfRequest = source === 'status' || /^(?:ok|success|succeeded)$/.test(column.name)
@@ -209,20 +213,15 @@ function resultIn(row: number, reading: Reading): string | boolean | undefined {
     )
     return isWord && takesWord && !options.keepsAllFields ? wordOf(result) : undefined
   }
-  const stated = mapping.stated(`result:${call.name}`)
-  if (isWord && !(/^(?:previous|current)$/.test(stated ?? '') && likelyOutcome(wordOf(result)) === undefined))
-    return wordOf(result)
+  const stated = mapping.stated(call.resultSubject)
+  if (isWord && !(isValueOfKey(stated) && likelyOutcome(wordOf(result)) === undefined)) return wordOf(result)
   return options.keepsAllFields && call.f !== 'cas' ? undefined : flagOfResult(result, row, reading)
 }
 
 /** Whether a compare-and-set returns a value of its key, and no flag or status says whether it swapped. */
-function returnsOnlyValue({ isOfStore, name }: Call, { layout }: Reading): boolean {
+function returnsOnlyValue({ isOfStore, resultSubject }: Call, { layout }: Reading): boolean {
   const { mapping, columns } = layout
-  const subject = `result:${name}`
-  if (
-    !isOfStore ||
-    !/^(?:previous|current)$/.test(mapping.items.get(subject)?.meaning ?? mapping.stated(subject) ?? '')
-  )
+  if (!isOfStore || !isValueOfKey(mapping.items.get(resultSubject)?.meaning ?? mapping.stated(resultSubject)))
     return false
   const hasFlag = layout.with('done', 'changed').some((column) => !/^(?:ok|success)$/.test(column.name))
   return !hasFlag && !columns.status?.some((cell) => knownStatus(wordOf(cell)) === 'mismatch')
@@ -232,13 +231,13 @@ function returnsOnlyValue({ isOfStore, name }: Call, { layout }: Reading): boole
 function flagOfResult(result: Cell, row: number, reading: Reading): string | boolean | undefined {
   const { mapping, table } = reading.layout
   const call = reading.calls[row] as Call
-  const subject = `result:${call.name}`
+  const subject = call.resultSubject
   if (isStatus(mapping.stated(`status:${call.name}:result:${wordOf(result)}`)) && typeof result === 'number')
     return `result:${result}`
   const isClear = typeof result === 'boolean' && call.f !== 'delete' && mapping.stated(subject) === undefined
   const meaning = isClear ? 'flag' : mapping.ask({ subject, row, guess: () => guessResult(result, row, reading) })
   if (meaning === 'done') return typeof result === 'boolean' ? result || 'result:false' : undefined
-  if (meaning === 'previous' || meaning === 'current') return undefined
+  if (isValueOfKey(meaning)) return undefined
   const flag = flagIn(result) ?? (typeof result === 'number' ? result > 0 : undefined)
   return (
     flag ??
@@ -306,6 +305,11 @@ function silenceIn(row: number, othersRespond: boolean, reading: Reading): strin
     : result
       ? 'value+no-end'
       : 'no-end'
+}
+
+/** Whether an entry `result:FUNCTION` says that the function returns a value of its key. */
+export function isValueOfKey(meaning: string | undefined): meaning is 'previous' | 'current' {
+  return meaning === 'previous' || meaning === 'current'
 }
 
 export function isStatus(meaning: string | undefined): meaning is Outcome {

@@ -129,7 +129,7 @@ export class Outcomes {
     if (first === -1) return this.#isSilent(kind) ? undefined : 'ok'
     if (said[first] === 'missing' && claims.some(({ source, flag }) => source === 'found' && flag)) return undefined
     if (said[first] === undefined || stated[first] !== undefined) return said[first]
-    if (mayBeUnset(kind, this.#all) && mapping.stated(`result:${kind.call.name}`) === undefined) return undefined
+    if (mayBeUnset(kind, this.#all) && mapping.stated(kind.call.resultSubject) === undefined) return undefined
     // A request that succeeded may still report a refused change, or an absent key.
     const isAboutRequest = ({ flag, word, source }: Claim) =>
       claims[first]?.flag === false &&

@@ -35,7 +35,7 @@ export function argumentAt(row: number, condition: Condition | undefined, readin
   // Go also writes the fields that a request does not use, as 0 or "".
   if ((from && from !== argument) || (to && to !== argument)) {
     const { path } = (from ? columns.from : columns.to) as Column
-    const stating = optionFor({ [`field:${path}`]: 'answer', [`result:${call.name}`]: 'previous' })
+    const stating = optionFor({ [`field:${path}`]: 'answer', [call.resultSubject]: 'previous' })
     table.fail(
       `only a compare-and-set has "${path}", but this is a ${f}; pass ${stating} if it is the value that a change has met, or use --reader`,
       row,
@@ -68,10 +68,9 @@ function swapAt(row: number, condition: Condition | undefined, reading: Reading)
     table.fail('this cas has no expected value; write its value as [from, to], or pass --fields from=NAME', row)
   const expected: Cell = isPair ? value[0] : from === undefined ? missingIn(columns.from, row, reading) : from
   // A word for an absent key can also be what a compare-and-set expects.
-  const word = `status:${expected}`
   const isAbsent =
     (typeof expected === 'string' || Number(expected) <= 0) &&
-    mapping.stated(word) === 'missing' &&
+    mapping.stated(`status:${expected}`) === 'missing' &&
     !reading.isWritten(expected)
   return [isAbsent ? null : reading.comparable(expected, call), reading.comparable(next ?? null, call)]
 }

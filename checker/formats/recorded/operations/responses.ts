@@ -8,7 +8,7 @@ import { textOf } from '../../text/value-reader.ts'
 import type { Outcome } from '../mapping/entries.ts'
 import { usual } from '../mapping/mapping.ts'
 import { type Column, isNothing, jsonOf } from '../rows/table.ts'
-import type { Kind } from './claims.ts'
+import { isValueOfKey, type Kind } from './claims.ts'
 import type { Outcomes } from './outcomes.ts'
 import type { Reading } from './reading.ts'
 import { Reads } from './reads.ts'
@@ -27,8 +27,10 @@ interface Response {
   readonly condition: Condition | undefined
 }
 
-/** The completion of most writes. An object for each would need a tenth of the memory of a history. */
+/** The completions of most changes. An object for each would need a tenth of the memory of a history. */
 const written: Completion = { output: {} }
+const swapped: Completion = { output: { swapped: true } }
+const notSwapped: Completion = { output: { swapped: false } }
 
 export class Responses {
   /** Whether some output has a fact that only `conditional-kv` checks. */
@@ -88,16 +90,15 @@ export class Responses {
     const { call } = kind
     const { layout } = this.#reading
     const { mapping } = layout
-    const returns = mapping.stated(`result:${call.name}`)
+    const returns = mapping.stated(call.resultSubject)
     if (invocation?.f === 'cas') {
       const { resultAt, comparable, unchecked } = this.#reading
       const met = returns === 'previous' ? (resultAt(row) ?? null) : null
       if (!isNothing(met) && comparable(met, call) !== [invocation.value].flat()[0]) unchecked.add(undefined, 'cas')
-      return this.#with(row, { swapped: true })
+      return this.#hasMore ? this.#with(row, { swapped: true }) : swapped
     }
     const hasResults = layout.columns.answer !== undefined || this.#reading.isLog || call.f === 'delete'
-    if (outcome === 'ok' && hasResults && (returns === 'previous' || returns === 'current'))
-      return this.#withPrevious(response, returns)
+    if (outcome === 'ok' && hasResults && isValueOfKey(returns)) return this.#withPrevious(response, returns)
     const isFound = kind.claims.some(({ source, flag }) => flag && source === 'found')
     if (call.f !== 'delete') {
       if (isFound && condition === undefined) this.#reading.unchecked.add(layout.columns.found?.path, call.f)
@@ -117,8 +118,8 @@ export class Responses {
     const guess = () =>
       condition === undefined && this.#outcomes.has(call, 'missing') ? usual('found', 'done') : usual('done', 'found')
     const meaning = mayTell
-      ? mapping.ask({ subject: `result:${call.name}`, row, guess })
-      : (mapping.items.get(`result:${call.name}`)?.meaning ?? returns)
+      ? mapping.ask({ subject: call.resultSubject, row, guess })
+      : (mapping.items.get(call.resultSubject)?.meaning ?? returns)
     const existed = (isFound && returns !== 'done') || meaning === 'found' || meaning === 'flag'
     return this.#with(row, existed ? this.#fact({ existed }) : {}, false)
   }
@@ -166,7 +167,7 @@ export class Responses {
     if (invocation?.f === 'cas' && condition === undefined) {
       const found = layout.columns.found?.cells[row]
       const isMet =
-        /^(?:previous|current)$/.test(layout.mapping.stated(`result:${call.name}`) ?? '') &&
+        isValueOfKey(layout.mapping.stated(call.resultSubject)) &&
         !claims.some(({ source, flag }) => source === 'result' && flag === undefined)
       const met = isMet
         ? (resultAt(row) ?? null)
@@ -175,11 +176,8 @@ export class Responses {
           : found
       if (outcome === 'missing' && isNothing(met)) return this.#with(row, { swapped: false, found: null }, false)
       const isShown = met !== undefined && typeof met !== 'boolean' && (met !== null || layout.table.notation !== 'csv')
-      return this.#with(
-        row,
-        { swapped: false, ...(isShown && { found: met === '' ? null : comparable(met, call) }) },
-        false,
-      )
+      if (isShown) return this.#with(row, { swapped: false, found: met === '' ? null : comparable(met, call) }, false)
+      return this.#hasMore ? this.#with(row, { swapped: false }, false) : notSwapped
     }
     const isCreate = condition?.fields?.ifExists === false
     const fits = outcome === 'mismatch' || (outcome === 'exists') === isCreate

@@ -17,8 +17,8 @@ export interface Shapes {
   readonly functions: readonly Call[]
   /** Whether a register stores objects or lists. It only compares them, so each becomes its text. */
   readonly hasComposites: boolean
-  /** For each row, whether its response was an object. Empty if none was. */
-  readonly hasResponse: readonly boolean[]
+  /** True for each row whose response was an object. */
+  readonly hasResponse: readonly (boolean | undefined)[]
 }
 
 export function shapesOf(layout: Layout, steps: Steps): Shapes {
@@ -84,24 +84,22 @@ const conditions = /^(?:ifmatch|expectedversion|ifnonematch|ifabsent|ifexists)$/
 /** The names of the fields of each object that a change stores. A list has the shape `[]`. */
 function storedShapes({ columns }: Layout, { calls, types }: Steps): ReadonlySet<string> {
   const shapes = new Set<string>()
+  function add(stored: Cell | undefined): void {
+    if (typeof stored !== 'object' || stored === null) return
+    const isRequest = isCells(stored) && Object.keys(stored).some((name) => conditions.test(plainName(name)))
+    if (!isRequest && (isCells(stored) || Array.isArray(stored))) shapes.add(shapeOf(stored))
+  }
   for (const column of [columns.value, columns.to]) {
-    column?.find((cell, row) => {
+    const { cells = [] } = column ?? {}
+    for (let row = 0; row < cells.length; row++) {
+      const cell = cells[row]
+      if (typeof cell !== 'object') continue
       const { f, takesNothing } = calls[row] as Call
-      if (
-        typeof cell !== 'object' ||
-        takesNothing ||
-        f === 'txn' ||
-        f === 'delete' ||
-        (types[row] ?? 'invoke') !== 'invoke'
-      )
-        return false
+      if (takesNothing || f === 'txn' || f === 'delete' || (types[row] ?? 'invoke') !== 'invoke') continue
       const isPair = f === 'cas' && column === columns.value && isNothing(columns.from?.cells[row])
-      for (const each of isPair ? (Array.isArray(cell) ? cell.slice(1) : []) : [cell]) {
-        const isRequest = isCells(each) && Object.keys(each).some((name) => conditions.test(plainName(name)))
-        if (!isRequest && (isCells(each) || Array.isArray(each))) shapes.add(shapeOf(each))
-      }
-      return false
-    })
+      if (!isPair) add(cell)
+      else if (Array.isArray(cell)) for (let place = 1; place < cell.length; place++) add(cell[place])
+    }
   }
   return shapes
 }
@@ -115,7 +113,7 @@ function openEnvelopes(
   layout: Layout,
   { calls, types }: Steps,
   { model, stored }: { model: string; stored: ReadonlySet<string> },
-): readonly boolean[] {
+): Shapes['hasResponse'] {
   const { columns, options, format } = layout
   const hasChanges = calls.some(({ f }) => f !== 'read')
   const isWhole = options.keepsAllFields || /^(?:bank|transactions)$/.test(model)
@@ -144,16 +142,22 @@ function openEnvelopes(
   const { answer } = columns
   // The layout has already taken apart the responses whose fields the user has named.
   const inner = [...layout.table.columns.values()].filter(({ parent }) => parent !== undefined && parent === answer)
-  const isObject = (row: number) => isCells(answer?.cells[row]) || inner.some(({ cells }) => cells[row] !== undefined)
-  const hasResponse = inner.length > 0 || answer?.some(isCells) ? layout.table.rows().map(isObject) : []
+  const hasResponse = answer?.hasObjects ? answer.cells.map(isCells) : []
+  for (const { cells } of inner)
+    cells.forEach((cell, row) => {
+      if (cell !== undefined) hasResponse[row] = true
+    })
   // A response may be inside another one, as in {"Ok": {"value": 1}}.
-  for (let depth = 0; depth < 3; depth++) {
+  for (let depth = 0, mayHaveMore = true; depth < 3 && mayHaveMore; depth++) {
+    mayHaveMore = false
     for (const [column, isAnswer] of [
       [columns.value, false],
       [columns.answer, true],
     ] as const) {
-      if (column?.hasObjects && column.some((cell, row) => typeof cell === 'object' && isEnvelope(cell, row, isAnswer)))
-        layout.open(column, (cell, row) => isEnvelope(cell, row, isAnswer))
+      const test = (cell: Cell, row: number) => isEnvelope(cell, row, isAnswer)
+      if (column?.findObject(test) === undefined) continue
+      layout.open(column, test)
+      mayHaveMore = true
     }
   }
   for (const cells of [columns.value?.cells ?? [], columns.answer?.cells ?? []]) {

@@ -14,6 +14,8 @@ import { clientsOf, missing } from './clients.ts'
 export interface Call {
   /** As recorded. */
   readonly name: string
+  /** The subject of the entry that says what it returns, such as `result:put`. */
+  readonly resultSubject: string
   /** As the models know it. */
   readonly f: string
   /** `head` is a read without a value. */
@@ -93,8 +95,11 @@ export const unnamedTxn: Call = callOf('txn', 'txn')
 
 /** Whether a value is a list such as `[[:r 1 nil] [:w 2 3]]`. */
 export function isTransaction(value: Cell | undefined): boolean {
-  const isPart = (each: Cell) => Array.isArray(each) && each.length === 3 && /^:?(?:r|w|append)$/.test(String(each[0]))
-  return Array.isArray(value) && value.length > 0 && value.every(isPart)
+  return Array.isArray(value) && isPart(value[0]) && value.every(isPart)
+}
+
+function isPart(cell: Cell | undefined): boolean {
+  return Array.isArray(cell) && cell.length === 3 && /^:?(?:r|w|append)$/.test(String(cell[0]))
 }
 
 function callOf(name: string, meaning: string): Call {
@@ -102,6 +107,7 @@ function callOf(name: string, meaning: string): Call {
   const f = meaning === 'head' ? 'read' : isTxnFunction(plain) ? 'txn' : storeFunction(plain)
   return {
     name,
+    resultSubject: `result:${name}`,
     f,
     variant: meaning === 'head' ? meaning : (variant as Call['variant']),
     takesNothing: takesNothing(functionOf(['dequeue', 'pop', 'remove-min'], f)),

@@ -12,13 +12,16 @@ import { type Column, wordOf } from '../rows/table.ts'
 import { isTransaction, type Steps, unnamedTxn } from './steps.ts'
 
 /** Gives each part the form `[function, key, value]`. Some tests give a transaction the function of its first part. */
-export function readTransactions(layout: Layout, { calls, requests }: Steps): void {
+export function readTransactions(layout: Layout, { calls, requests, isLog }: Steps): void {
   const { value, answer } = layout.columns
   if (!value?.some(Array.isArray)) return
-  calls.forEach(({ f }, row) => {
-    if (f !== 'txn' && (isTransaction(value.cells[row]) || calls[requests[row] ?? -1] === unnamedTxn))
-      calls[row] = unnamedTxn
-  })
+  let hasTransactions = false
+  for (let row = 0; row < calls.length; row++) {
+    const isOfUnnamed = isLog && calls[requests[row] as number] === unnamedTxn
+    if (calls[row]?.f !== 'txn' && (isOfUnnamed || isTransaction(value.cells[row]))) calls[row] = unnamedTxn
+    hasTransactions ||= calls[row]?.f === 'txn'
+  }
+  if (!hasTransactions) return
   for (const column of answer ? [value, answer] : [value]) {
     column.cells.forEach((parts, row) => {
       if (calls[row]?.f !== 'txn' || !Array.isArray(parts) || !parts.some(isCells)) return

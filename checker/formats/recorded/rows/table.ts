@@ -47,9 +47,17 @@ export class Column {
 
   /** Whether some cell is an object or a list. Most columns have none, which saves several slower passes. */
   get hasObjects(): boolean {
+    return this.findObject() !== undefined
+  }
+
+  /** Like `find` for objects and lists. It is faster, because it does not call the test for other cells. */
+  findObject(test?: (cell: Cell, row: number) => boolean): number | undefined {
     const { cells } = this
-    for (let row = 0; row < cells.length; row++) if (typeof cells[row] === 'object' && cells[row] !== null) return true
-    return false
+    for (let row = 0; row < cells.length; row++) {
+      const cell = cells[row]
+      if (typeof cell === 'object' && cell !== null && (test === undefined || test(cell, row))) return row
+    }
+    return undefined
   }
 
   some(test?: (cell: Cell, row: number) => boolean): boolean {
@@ -88,7 +96,8 @@ export class Column {
 }
 
 export function isNothing(cell: Cell | undefined): cell is undefined | null | '' {
-  return cell === undefined || cell === null || cell === ''
+  // V8 is slow to compare a cell of any type with a string.
+  return typeof cell === 'string' ? cell.length === 0 : cell === undefined || cell === null
 }
 
 /** A recorded word without the colon of a keyword. */
