@@ -1,6 +1,9 @@
 /** The command line: parses the arguments, runs one command, and sets the exit code. */
+
+import module, { type ResolveHookSync } from 'node:module'
 import { inspect, styleText } from 'node:util'
 import { Command, CommanderError } from 'commander'
+import { packageRoot } from '../cluster/base/package-root.ts'
 import { asOneCommand, removeLeftovers } from '../cluster/base/scratch.ts'
 import { maskInheritedSecrets } from '../cluster/base/secrets.ts'
 import { type Usage, UsageError } from '../cluster/base/usage.ts'
@@ -8,7 +11,7 @@ import { noteRedirections } from '../cluster/definitions/project/files/output-no
 import { WaitInterrupted } from '../cluster/definitions/project/turns/wait-limit.ts'
 import { DamagedRunError, reasonOf, StoreError } from '../results/store/disk.ts'
 import { outcomes } from '../results/store/outcome.ts'
-import { helpLayout, loadCommand } from './commands/help.ts'
+import { helpLayout, listedCommands, loadCommand } from './commands/help.ts'
 import { commands } from './commands/index.ts'
 import { usageIn, usageOf } from './commands/parse-error.ts'
 import { watchCommand } from './commands/waiting.ts'
@@ -68,6 +71,8 @@ Exit codes:
 
 Run \`npx faultline <command> --help\` for the options of a command.`,
   )
+// Only the command in the first argument is loaded.
+if (process.argv[2] === '--') process.argv.splice(2, 1)
 // `help NAME` is the same as `NAME --help`, and gives the error of `NAME` alone if the name is unknown.
 const [, , first, second = ''] = process.argv
 if (first === 'help' && /^\w/.test(second)) {
@@ -77,13 +82,22 @@ const typed = process.argv[2] ?? ''
 if (commands[typed]?.catchesSignals) interruptSignal()
 // The parser stops at the first mistake, which may come before this flag.
 expectJson(commands[typed]?.hasJsonErrors === true && process.argv.includes('--json'))
-const all = typed === '--version' ? [] : Object.keys(commands)
-for (const name of Object.hasOwn(commands, typed) ? [typed] : all) {
-  const command = await loadCommand(name)
-  if (command === undefined) continue
-  const added = command.copyInheritedSettings(program).configureHelp(helpLayout(name))
+const compiled = new URL('dist/', packageRoot).href
+/** Our files import each other thousands of times. For each import, Node.js would look for links and a package.json. */
+const resolveOwnFile: ResolveHookSync = (specifier, context, next) => {
+  const isSource = specifier.endsWith('.ts')
+  if (!specifier.startsWith('.') || !(isSource || context.parentURL?.startsWith(compiled)))
+    return next(specifier, context)
+  const url = new URL(specifier, context.parentURL).href
+  return { url, format: isSource ? 'module-typescript' : 'module', shortCircuit: true }
+}
+const hooks = module.registerHooks({ resolve: resolveOwnFile })
+const loaded = await loadCommand(typed)
+hooks.deregister()
+for (const command of loaded ? [loaded] : listedCommands()) {
+  const added = command.copyInheritedSettings(program).configureHelp(helpLayout(command.name()))
   // `check` prints the help of porcupine-ts.
-  program.addCommand(name === 'check' ? added.helpOption(false) : added)
+  program.addCommand(typed === 'check' ? added.helpOption(false) : added)
 }
 
 let stopWatching: (() => void) | undefined

@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util'
 import type { ReadOptions } from '../base/history/history.ts'
 import type { KvValue } from '../base/history/kv-operations.ts'
 import { type IsolationLevel, isolationLevels } from '../base/object-model.ts'
+import { readDuration } from '../base/text/duration.ts'
 import { type FormatName, formats } from '../formats/guess.ts'
 import { entriesIn, meanings, problemWith } from '../formats/recorded/mapping/entries.ts'
 import { FormatError } from '../formats/text/text.ts'
@@ -10,7 +11,6 @@ import { readScalar } from '../formats/text/value-reader.ts'
 import { type WriterName, writers } from '../formats/write.ts'
 import { models, objects } from '../models/index.ts'
 import type { CheckHistoryOptions } from './check-history.ts'
-import { readDuration } from './duration.ts'
 
 export interface Arguments {
   readonly files: readonly string[]

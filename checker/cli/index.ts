@@ -8,7 +8,6 @@ export {
   type CheckHistoryOptions,
   checkHistory,
 } from './check-history.ts'
-export { type BareDuration, type Duration, readDuration } from './duration.ts'
 export { type Harness, main, type Output } from './main.ts'
 export { runWatched } from './memory.ts'
 export { beginShortCheck, endShortCheck } from './short-check.ts'

@@ -1,5 +1,5 @@
 /** The layout of `--help`: commands grouped by task, and options with the common ones first. */
-import { type Command, Help, type Option } from 'commander'
+import { Command, Help, type Option } from 'commander'
 import { commands, tasks } from './index.ts'
 
 /** The headings and the order of the less common options, in commands that have many. */
@@ -18,12 +18,18 @@ const manyOptions = 20
 
 /** Loads a command and completes its help. */
 export async function loadCommand(name: string): Promise<Command | undefined> {
-  const entry = commands[name]
+  const entry = Object.hasOwn(commands, name) ? commands[name] : undefined
   if (entry === undefined) return undefined
-  const task = Object.keys(tasks).find((each) => tasks[each]?.[name] === entry)
-  const command = (await entry.load()).summary(entry.summary).helpGroup(`${task}:`)
+  const command = await entry.load()
   const examples = (entry.examples ?? []).map((args) => `\n  npx faultline ${name} ${args}`)
   return examples.length === 0 ? command : command.addHelpText('after', `\nExamples:${examples.join('')}`)
+}
+
+/** The names and summaries of all commands, without their code. They suffice for `--help` and for a mistyped name. */
+export function listedCommands(): readonly Command[] {
+  return Object.entries(tasks).flatMap(([task, entries]) =>
+    Object.entries(entries).map(([name, { summary }]) => new Command(name).summary(summary).helpGroup(`${task}:`)),
+  )
 }
 
 /** The layout for the command of this name, or else for the list of commands. */

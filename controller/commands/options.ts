@@ -2,7 +2,7 @@
 
 import { styleText } from 'node:util'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { readDuration } from 'porcupine-ts/cli'
+import { readDuration } from 'porcupine-ts/base'
 import { storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { longestMs } from '../../nemesis/plan/numbers.ts'

@@ -5,7 +5,7 @@
  * counts as a refusal, and is reported if a node passes only because of that. Uses callbacks, never promises.
  */
 
-import { type HistoryEvent, matched } from 'porcupine-ts/formats'
+import { type HistoryEvent, matched } from 'porcupine-ts/base'
 import { type Cancel, setDeadline } from '../../cluster/base/clock.ts'
 import { entryFor } from '../../cluster/definitions/clients/client-errors.ts'
 import { type Contact, lacksResponse, type Refusal } from '../../cluster/interfaces/operation.ts'

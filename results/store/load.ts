@@ -2,7 +2,7 @@
 
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
-import { type DecodedHistory, decode, FormatError } from 'porcupine-ts/formats'
+import { type DecodedHistory, decode, FormatError } from 'porcupine-ts/base'
 import { fileLines, filePieces } from '../../cluster/base/file-pieces.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'

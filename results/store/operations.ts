@@ -3,7 +3,7 @@
  * read this list. The checker drops failed ops, as they cannot affect its verdict. This list keeps them, because they
  * show when the system was unavailable.
  */
-import { HistoryError, type HistoryEvent, type Json, type Matched, matched } from 'porcupine-ts/formats'
+import { HistoryError, type HistoryEvent, type Json, type Matched, matched } from 'porcupine-ts/base'
 
 /** An operation as shown in a report; times in µs since the start of the run. */
 export interface ShownOperation {

@@ -5,7 +5,7 @@
 
 import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, parse, resolve, sep } from 'node:path'
-import { encodeEvent, encodeHeader, type HistoryEvent, type Json } from 'porcupine-ts/formats'
+import { encodeEvent, encodeHeader, type HistoryEvent, type Json } from 'porcupine-ts/base'
 import { makeDirectory } from '../../cluster/base/make-directory.ts'
 import { masked } from '../../cluster/base/secrets.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'

@@ -1,6 +1,6 @@
 /** An operation with its result, as the checks of workloads see it, and what these checks return. */
 import type { Arrow, Focus, IsolationLevel, LogRules } from 'porcupine-ts'
-import { type HistoryEvent, type Matched, matched } from 'porcupine-ts/formats'
+import { type HistoryEvent, type Matched, matched } from 'porcupine-ts/base'
 import { outputOf } from '../../cluster/definitions/clients/signatures.ts'
 import { resultOf } from '../../cluster/interfaces/operation.ts'
 import type { OperationSpecs, ResultOf, ValueOf, WorkloadOptions } from '../../cluster/interfaces/workload-spec.ts'

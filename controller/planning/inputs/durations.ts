@@ -1,5 +1,5 @@
 /** The flags whose duration may be a bare number. Those of a time limit, such as `--for`, always need a unit. */
-import { type BareDuration, readDuration } from 'porcupine-ts/cli'
+import { type BareDuration, readDuration } from 'porcupine-ts/base'
 
 export const bareDurations = {
   '--time': { unit: 's', plausible: 3600 },

@@ -1,5 +1,5 @@
 /** Prepares a history that another tool has recorded for the check of a built-in workload, such as `broadcast`. */
-import { HistoryError, type HistoryEvent } from 'porcupine-ts/formats'
+import { HistoryError, type HistoryEvent } from 'porcupine-ts/base'
 import { resultOf } from '../../../cluster/interfaces/operation.ts'
 import { conform, OtherWorkload } from '../../../cluster/interfaces/workload-spec.ts'
 import type { Guarantee } from '../../../workloads/definition/guarantee.ts'

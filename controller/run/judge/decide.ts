@@ -1,6 +1,6 @@
 /** Checks the history of a run for the guarantee of its workload. The checker's `checkLiveness` decides its models. */
 import { appendDamage, type CheckOptions, lostAppends, mapFocus } from 'porcupine-ts'
-import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
+import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/base'
 import { isModelName, traitsOf } from 'porcupine-ts/models'
 import { countsOf } from '../../../results/store/counts.ts'
 import { anomalyFailure } from '../../../results/store/failure.ts'

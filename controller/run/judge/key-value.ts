@@ -1,7 +1,7 @@
 /** Checks the history of a key-value store, and converts the result for the outcome of a run. */
 
 import { adviseUnknown, type CheckOptions, type ExamineResult, examine, focusIn, unexaminedNote } from 'porcupine-ts'
-import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
+import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/base'
 import { focusedProof } from 'porcupine-ts/visualize'
 import { countsOf } from '../../../results/store/counts.ts'
 import { type AnomalyFailure, anomalyFailure } from '../../../results/store/failure.ts'

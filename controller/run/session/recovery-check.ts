@@ -1,6 +1,6 @@
 /** Checks that a system recovers from its faults: it serves a write and a read, its nodes catch up, and no node hangs. */
 
-import { type HistoryEvent, matched } from 'porcupine-ts/formats'
+import { type HistoryEvent, matched } from 'porcupine-ts/base'
 import type { Cancel } from '../../../cluster/base/clock.ts'
 import type { Request } from '../../../cluster/interfaces/operation.ts'
 import { type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'

@@ -1,5 +1,5 @@
 /** Chooses the monitor that checks the history during a run, for `--fail-fast` and for plans that end at a violation. */
-import { HistoryError, type HistoryEvent } from 'porcupine-ts/formats'
+import { HistoryError, type HistoryEvent } from 'porcupine-ts/base'
 import { modelNamed, traitsOf } from 'porcupine-ts/models'
 import { HistoryMonitor, LogMonitor } from 'porcupine-ts/monitor'
 import { setting, UsageError } from '../../../cluster/base/usage.ts'

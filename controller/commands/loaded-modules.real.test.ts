@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
 
-const launcher = join(import.meta.dirname, '../../launch.js')
+const launcher = join(import.meta.dirname, '../launch.js')
 const cwd = mkdtempSync(join(tmpdir(), 'faultline-check-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
 
@@ -25,24 +25,38 @@ writeFileSync(
   for (const name of ['worker_threads', 'child_process']) subscribe(name, () => note('started ' + name))`,
 )
 
-/** The modules that a valid check loads, and the threads and processes that it starts. */
-async function usedBy(file: string): Promise<readonly string[]> {
+/** The modules that a successful command loads, and the threads and processes that it starts. */
+async function usedBy(...words: readonly string[]): Promise<readonly string[]> {
   writeFileSync(join(cwd, 'used.txt'), '')
-  await execa(process.execPath, ['--import', './spy.mjs', launcher, 'check', file], { cwd })
-  const root = new URL('../../../', import.meta.url).href
+  await execa(process.execPath, ['--import', './spy.mjs', launcher, ...words], { cwd })
+  const root = new URL('../../', import.meta.url).href
   return readFileSync(join(cwd, 'used.txt'), 'utf8').replaceAll(root, '').split('\n')
 }
 
 test('a short check starts no thread or process, and loads no workload or stored run', { tags: ['slow'] }, async () => {
-  const used = await usedBy('short.csv')
+  const used = await usedBy('check', 'short.csv')
   expect(used).toContain('checker/cli/main.ts')
   const needless = /^started |^(?:workloads|nemesis|cluster\/systems|results\/(?:html|findings))\/|valibot/
   expect(used.filter((each) => needless.test(each))).toEqual([])
 })
 
 test('a long file gets the heartbeat, and the history of a workload gets its check', { tags: ['slow'] }, async () => {
-  expect(await usedBy('long.csv')).toContain('started worker_threads')
-  expect(await usedBy('echo.edn')).toContain('workloads/index.ts')
+  expect(await usedBy('check', 'long.csv')).toContain('started worker_threads')
+  expect(await usedBy('check', 'echo.edn')).toContain('workloads/index.ts')
+})
+
+test('`test` loads no reader of the histories of other tools', { tags: ['slow'] }, async () => {
+  const used = await usedBy('test', '--help')
+  expect(used).toContain('controller/commands/test/once.ts')
+  expect(used.filter((each) => /^checker\/(?:cli|formats\/(?:recorded|guess|etcd-report|write))/.test(each))).toEqual(
+    [],
+  )
+})
+
+test('the list of commands loads none of them', { tags: ['slow'] }, async () => {
+  const used = await usedBy('--help')
+  expect(used).toContain('controller/commands/index.ts')
+  expect(used.filter((each) => /^controller\/commands\/.*\//.test(each))).toEqual([])
 })
 
 test.runIf(process.platform === 'linux').for([
