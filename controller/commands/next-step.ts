@@ -9,7 +9,7 @@ import { setOptionsOf } from '../planning/inputs/usual-options.ts'
 import { wrapped } from '../terminal/display.ts'
 
 export function printStep({ command, purpose }: NextStep): void {
-  console.log(`${wrapped(visible(`${purpose}:`))}\n  ${visible(command)}`)
+  console.log(`${wrapped(`${purpose}:`)}\n  ${visible(command)}`)
 }
 
 interface SingleRun {

@@ -44,10 +44,9 @@ export class OtherFindings {
 
   /** Stores each with its run as the reproducer. */
   async store(campaign: string): Promise<void> {
-    const root = this.#root
     for (const other of this.#found.splice(0)) {
-      const example = await exampleOfTry(root, other)
-      if (example !== undefined) storeExample(other, example, { root, campaign })
+      const example = await exampleOfTry(this.#root, other)
+      if (example !== undefined) storeExample(other, example, { root: this.#root, campaign })
     }
   }
 }

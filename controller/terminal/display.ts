@@ -5,6 +5,7 @@ import { styleText } from 'node:util'
 import { Help } from 'commander'
 import { wasPrinted } from '../../cluster/base/warnings.ts'
 import { outcomeWord } from '../../results/format/figures.ts'
+import { visible } from '../../results/format/html.ts'
 import { prose, type TextLine } from '../../results/format/lines.ts'
 import { framesOf } from '../../results/headline/code.ts'
 import { explanationOf } from '../../results/headline/headline.ts'
@@ -104,7 +105,7 @@ function withoutPrintedWarnings({ role, lines: all }: Paragraph): Paragraph[] {
   return lines.length === 0 ? [] : [{ role: lines.some(({ warning }) => warning) ? 'evidence' : role, lines }]
 }
 
-/** Breaks a line between its words, unless it is whole. A string is prose. */
+/** Breaks a line between its words, unless it is whole. A string is prose. Control characters become visible. */
 export function wrapped(line: TextLine | string, width = process.stdout.columns || Number.POSITIVE_INFINITY): string {
   const { text, indent, isWhole } = typeof line === 'string' ? prose(line) : line
   const rowsOf = (part: string): string => {
@@ -113,7 +114,7 @@ export function wrapped(line: TextLine | string, width = process.stdout.columns 
     const rows = wrapper.boxWrap(part.slice(column), width - column)
     return part.slice(0, column) + rows.replaceAll('\n', `\n${' '.repeat(column)}`)
   }
-  return text.split('\n').map(rowsOf).join('\n')
+  return text.split('\n').map(visible).map(rowsOf).join('\n')
 }
 
 export function isOnGitHub(): boolean {

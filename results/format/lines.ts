@@ -21,6 +21,20 @@ export function hanging(lead: string, text: string): TextLine {
   return { text: lead + text, indent: lead.length }
 }
 
+export type Row = readonly [label: string, text: string | false | undefined, layout?: Pick<TextLine, 'isWhole'>]
+
+/** Two columns, the first of which has this width. A row without a text is left out. */
+export function labelledRows(rows: readonly Row[], width: number): TextLine[] {
+  const nextLine = `\n${' '.repeat(width)}`
+  return rows.flatMap(([label, text, layout]) =>
+    text ? { ...hanging(`  ${label}`.padEnd(width), text.replaceAll('\n', nextLine)), ...layout } : [],
+  )
+}
+
+export function textOfLines(lines: readonly TextLine[]): string {
+  return lines.map(({ text }) => text).join('\n')
+}
+
 export function indented(line: TextLine): TextLine {
   return { ...line, text: `  ${line.text}`, ...(line.indent !== undefined && { indent: line.indent + 2 }) }
 }

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import { styleText } from 'node:util'
-import { Command, Option } from 'commander'
+import { Command } from 'commander'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { NextStep } from '../../../results/findings/advice.ts'
@@ -58,11 +58,10 @@ export function verifyCommand(runner: Runner = {}): Command {
     )
     .argument('[finding]', `${runOrFinding}, or a file that \`save\` has written (default: all open findings)`)
     .addOption(setOption())
-    .addOption(
-      new Option(
-        '--for <duration>',
-        `time limit, such as 90s, 10m or 2h. A build of the store can take longer (default: ${usualVerifyMs / 60_000}m for each finding)`,
-      ).argParser(duration),
+    .option(
+      '--for <duration>',
+      `time limit, such as 90s, 10m or 2h. A build of the store can take longer (default: ${usualVerifyMs / 60_000}m for each finding)`,
+      duration,
     )
     .addOption(jobsOption())
     .addOption(jsonOption('the answer'))
@@ -101,7 +100,7 @@ interface Answered {
 
 function verifyNamed(given: string, settings: Settings, forMs: number): Promise<Answered> {
   const endMs = nowOf(settings.trials) + forMs
-  console.log(wrapped(visible(estimate(given, settings, 1).text)))
+  console.log(wrapped(estimate(given, settings, 1).text))
   return verifyOne(given, settings, { forMs: endMs - nowOf(settings.trials), findings: 1 })
 }
 
@@ -158,7 +157,7 @@ function cheapestFirst(open: readonly Finding[], settings: Settings): string[] {
     }
   })
   estimates.sort((a, b) => a.ms - b.ms)
-  for (const { text } of estimates) console.log(wrapped(visible(`  ${text}`)))
+  for (const { text } of estimates) console.log(wrapped(`  ${text}`))
   return estimates.map(({ signature }) => signature)
 }
 
@@ -226,9 +225,7 @@ async function verifyOne(
       if (mode === 'real') print(tryText(made, now))
     },
   }).finally(progress?.stop)
-  const [first = '', ...lines] = verificationLines(reproducer, verification).map((line) =>
-    wrapped({ ...line, text: visible(line.text) }),
-  )
+  const [first = '', ...lines] = verificationLines(reproducer, verification).map((line) => wrapped(line))
   console.log(['', styleText(answers[verification.answer].colour, first), ...lines].join('\n'))
   const others = isFromFile ? [] : await storeVerification(root, reproducer, verification)
   // `latest` has moved on by now.

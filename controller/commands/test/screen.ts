@@ -116,7 +116,7 @@ export function unreachedLines(tests: readonly TestRow[]): string[] {
     test.kind === 'scenario' ? testTitle(test) : ['finding', 'nodes'].includes(test.kind) ? [] : nameIn(test.name),
   )
   return [
-    ...byReason(unreached).map((text) => wrapped(labelledLine('not reached', visible(text)))),
+    ...byReason(unreached).map((text) => wrapped(labelledLine('not reached', text))),
     ...(names.length === 0
       ? []
       : [

@@ -3,7 +3,7 @@
 import { failoverBoundMs } from '../../../nemesis/liveness/bound.ts'
 import { failureIdOf } from '../../../results/findings/failures.ts'
 import { count, plural } from '../../../results/format/figures.ts'
-import { hanging, prose, type TextLine, whole } from '../../../results/format/lines.ts'
+import { labelledRows, prose, type Row, type TextLine, textOfLines, whole } from '../../../results/format/lines.ts'
 import { quoted } from '../../../results/format/shell.ts'
 import { explanationOf, headlineOf } from '../../../results/headline/headline.ts'
 import { rateOf } from '../ledger/counts.ts'
@@ -52,13 +52,8 @@ export function setFlags(options: Assignments): string {
     .join(' ')
 }
 
-/** A row without a text is left out. */
-type Row = readonly [label: string, text: string | false | undefined, layout?: Pick<TextLine, 'isWhole'>]
-
 export function verificationText(reproducer: Reproducer, verification: Verification): string {
-  return verificationLines(reproducer, verification)
-    .map(({ text }) => text)
-    .join('\n')
+  return textOfLines(verificationLines(reproducer, verification))
 }
 
 /** The first line begins with the answer. The next ones say what to do, or what a `fixed` rests on. */
@@ -94,14 +89,9 @@ export function verificationLines(reproducer: Reproducer, verification: Verifica
   ]
   return [
     whole(`${answer}: ${finding.signature}`),
-    ...adviceFor(reproducer, verification).flatMap((text) => `  ${text}`.split('\n').map(prose)),
+    ...adviceFor(reproducer, verification).map((text) => prose(`  ${text}`)),
     prose(''),
-    ...rows.flatMap(([label, text, layout]) =>
-      (text ? text.split('\n') : []).map((part, at) => ({
-        ...hanging(`  ${(at === 0 ? label : '').padEnd(11)}  `, part),
-        ...layout,
-      })),
-    ),
+    ...labelledRows(rows, 15),
   ]
 }
 

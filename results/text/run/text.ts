@@ -8,7 +8,7 @@ import { isStillActive, tookEffect } from '../../../nemesis/plan/plan.ts'
 import { upgradeOf } from '../../analysis/timeline/versions.ts'
 import { count, duration, moment, outcomeWord, plural, share, shortened } from '../../format/figures.ts'
 import { escapeWorkflowCommands, visible } from '../../format/html.ts'
-import { hanging, prose, type TextLine, whole } from '../../format/lines.ts'
+import { hanging, prose, type TextLine, textOfLines, whole } from '../../format/lines.ts'
 import { quoted } from '../../format/shell.ts'
 import { stillServedText } from '../../headline/facts.ts'
 import { failureLines } from '../../headline/failure-list.ts'
@@ -105,7 +105,7 @@ export function textReportOf(run: LoadedRun, id?: string): TextReport {
 }
 
 export function paragraphText({ lines }: Paragraph): string {
-  return lines.map(({ text }) => text).join('\n')
+  return textOfLines(lines)
 }
 
 function shrinkLines({ dir, environment, outcome }: LoadedRun): TextLine[] {
