@@ -37,9 +37,7 @@ export function sentencesOf(fact: Fact, trail?: Trail): string[] {
     case 'loss':
       return [lossSentence(fact), ...deathSentences(fact)]
     case 'returned':
-      return [
-        `The value that the later response lacked was seen again via ${fact.shown.node} at ${moment(fact.shown.timeUs)}`,
-      ]
+      return [`The value that the later response lacked was seen again ${viaText(fact.shown)}`]
     case 'stopped':
       return [`${subjectOf(fact.response)} had been ${fact.state} for ${duration(fact.response.timeUs - fact.sinceUs)}`]
     case 'follower':
@@ -132,11 +130,12 @@ function outdatedSentences(fact: Extract<Fact, { type: 'outdated' }>): string[] 
 
 /** The clients asked these nodes, which may have passed the requests on. */
 function lossSentence({ had, isLater, lacked }: Loss): string {
-  const at = ({ node, timeUs }: Response): string => `via ${node} at ${moment(timeUs)}`
-  if (isLater) return `The value was seen again ${at(had)}, but went missing ${at(lacked)}`
+  if (isLater) return `The value was seen again ${viaText(had)}, but went missing ${viaText(lacked)}`
   const last = had.isRead ? 'last read' : had.f === 'cas' || had.transaction ? 'last seen' : 'acknowledged'
-  return `The value was ${last} ${at(had)}, and first missing ${at(lacked)}`
+  return `The value was ${last} ${viaText(had)}, and first missing ${viaText(lacked)}`
 }
+
+const viaText = ({ node, timeUs }: Response): string => `via ${node} at ${moment(timeUs)}`
 
 /** The deaths in the period of a loss, one sentence for all. A list of findings shows it without the trail. */
 function deathSentences({ had, isLater, outages }: Loss): string[] {

@@ -164,6 +164,31 @@ test('a storm that was not recorded is not explained by earlier messages', () =>
   expect(linesAt(9e6)).toContain('not in the recording')
 })
 
+test('a view gives up messages for the deaths between its rows, but keeps half of its room', () => {
+  const messages = Array.from({ length: 200 }, (_none, at) => ({
+    ...message(1000 * (at + 1), 'n2', {}),
+    type: `kind ${at % 4}`,
+  }))
+  const tape = () => ({ messages, isComplete: () => true, entriesOf: () => [], keep: () => undefined })
+  const stop = { type: 'node-dead', node: 'n1', cause: 'runaway', error: 'message loop', how: '', timeUs: 201_000 }
+  const storm = { type: 'runaway', crashed: 'n1', timesUs: [stop.timeUs], lastUs: stop.timeUs, dead: [stop], tape }
+  const countsWith = (length: number): number[] => {
+    const deaths = Array.from({ length }, (_none, at) => ({
+      type: 'node-dead',
+      node: 'n3',
+      how: '',
+      timeUs: 9000 + at,
+    }))
+    const rows = trailWith({}, { ...storm, events: deaths }).flatMap((view) => view.rows)
+    return ['sent', 'event'].map((type) => rows.filter((row) => row.type === type).length)
+  }
+  expect([5, 12, 18].map(countsWith)).toEqual([
+    [12, 5],
+    [11, 12],
+    [9, 18],
+  ])
+})
+
 test('a power cut of a dead node is no second death', () => {
   const death = (timeUs: number) => ({ type: 'node-dead', node: 'n1', how: 'power cut', wanted: true, timeUs })
   const events = [death(1000), death(2000), { type: 'node-started', node: 'n1', timeUs: 3000 }, death(4000)]

@@ -33,8 +33,7 @@ export function trailOf(records: Records): Trail {
   const tape = records.tape?.()
   if (tape === undefined) return []
   const data = { ...records, messages: new Messages(tape) }
-  const isRecorded = tape.messages.length > 0 || tape.disk !== undefined
-  const drafts = isRecorded ? viewsOf(data) : unrecordedViews(data)
+  const drafts = tape.messages.length > 0 || tape.disk ? viewsOf(data) : unrecordedViews(data)
   const whole = withLives(fitted(drafts, 0), data)
   const lines = whole.views.reduce((sum, { subject, rows }) => sum + linesOf(subject) + rows.length, 0)
   const excess = lines + Math.min(faultsAtMost, faultsBehind(drafts[0]?.subject, data).length) - linesWithFaults
@@ -129,8 +128,8 @@ function unrecordedViews(data: RunData): Draft[] {
 }
 
 /**
- * The views take turns to add their next row, until the screen is full. No fact is shown twice. They give up `excess` rows
- * for faults and lives, but at most half of their room.
+ * The views take turns to add their next row, until the screen is full. No fact is shown twice. They give up their last
+ * `excess` rows for faults and lives, but keep at least half of their room.
  */
 function fitted(drafts: readonly Draft[], excess: number): Fitted[] {
   // One line is for the events between the rows.
@@ -148,12 +147,13 @@ function fitted(drafts: readonly Draft[], excess: number): Fitted[] {
     size = seen.size
     for (const { left, shown } of views) {
       const next = left.find(({ row }) => !seen.has(identityOf(row)))
-      if (next === undefined || seen.size >= Math.max(room - excess, room / 2)) continue
+      if (next === undefined || seen.size >= room) continue
       seen.add(identityOf(next.row))
       shown.push(next)
     }
   }
-  return views.map(({ subject, shown }) => ({ subject, rows: shown }))
+  const kept = new Set([...seen].slice(0, Math.max(seen.size - excess, Math.ceil(room / 2))))
+  return views.map(({ subject, shown }) => ({ subject, rows: shown.filter(({ row }) => kept.has(identityOf(row))) }))
 }
 
 /** A node may die, have its files changed and start again in one microsecond. Only the start has an order on the tape. */
