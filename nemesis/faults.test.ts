@@ -95,7 +95,7 @@ describe('the evidence', () => {
       [healed({ from: 'n1', to: 'n2' }, 5), healed({ from: 'n1', to: 'n3' }, 1, 2)],
       'on 2 of 2 cut links, 6 frames were blocked',
     ],
-    ['power', 'a target died', [died('n1', 'power cut')], 'n1 died'],
+    ['power', 'a target died', [died('n1', 'power cut')], 'n1 lost power'],
     ['power', 'another node died', [died('n3', 'power cut')], undefined],
     [
       'clock',

@@ -293,7 +293,7 @@ test('a power cut counts although it has rolled back the files only long after i
   Object.assign(system.controls.crash ?? {}, { restart: () => undefined })
   at(3000)
   system.emit({ type: 'node-dead', node: 'n1', wanted: true, how: 'power cut', lostBytes: 7 })
-  expect(schedule.evidence()).toMatchObject([{ effect: 'n1 died; n1 lost 7 unsynced bytes' }])
+  expect(schedule.evidence()).toMatchObject([{ effect: 'n1 lost power; n1 lost 7 unsynced bytes' }])
 })
 
 describe('a fault that waits for', () => {

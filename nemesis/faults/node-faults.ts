@@ -63,19 +63,18 @@ export const power = defineFault({
   action: () => ({ control: 'power' }),
   effect({ nodes }, events) {
     const deaths = deathsIn(events).filter(({ node }) => nodes.includes(node))
-    const died = proofOf(nodes, deaths, 'died')
-    if (died === undefined) return undefined
+    // A cut also removes the unsynced data of a node that is already dead.
+    const hit = proofOf(nodes, deaths, 'lost power')
+    if (hit === undefined) return undefined
     // The simulation does not count lost bytes.
     const cuts = deaths.filter(({ lostBytes }) => lostBytes !== undefined)
     const lost = cuts.flatMap(({ node, lostBytes }) =>
       lostBytes ? `${node} lost ${lostBytes.toLocaleString('en-US')} unsynced bytes` : [],
     )
     const spared = cuts.flatMap(({ node, spared }) => (spared === undefined ? [] : `${node} ${keptAnyway} ${spared}`))
-    return [
-      died,
-      ...(cuts.length > 0 && lost.length === 0 ? ['the cut found no unsynced data'] : lost),
-      ...spared,
-    ].join('; ')
+    return [hit, ...(cuts.length > 0 && lost.length === 0 ? ['the cut found no unsynced data'] : lost), ...spared].join(
+      '; ',
+    )
   },
 })
 
