@@ -33,3 +33,14 @@ test('each node has a lane with its roles and all its deaths in the period', () 
     3, 4, 5, 6, 7,
   ])
 })
+
+test.for<[object, number, string]>([
+  [{ wanted: false }, 18, 'crashed at 17.000 s'],
+  [{ wanted: false }, 23, 'crashed at 17.000 s, power cut at 22.000 s'],
+  [{ wanted: false, cause: 'runaway' }, 18, 'stopped at 17.000 s'],
+  [{ cause: 'disk' }, 18, 'died of a disk fault at 17.000 s'],
+])('a death with %j and a later power cut each have their own time, in a picture until %d s', ([how, toS, text]) => {
+  const start: SystemEvent = { timeUs: 0, type: 'node-started', node: 'n1' }
+  const events = [start, ...death('n1', 17, how).slice(0, 1), ...death('n1', 22, { cause: 'power-cut' })]
+  expect(lanesOf({ events, evidence: [] }, { fromUs: 16e6, toUs: toS * 1e6 })[0]?.text).toBe(text)
+})

@@ -49,22 +49,19 @@ export function lanesOf({ events, evidence }: Pick<LoadedRun, 'events' | 'eviden
 function partsOf(node: string, timeline: Timeline, events: readonly SystemEvent[]): Part[] {
   const named = (state: State, periods: readonly Period[]): Part[] =>
     periods.map(({ fromUs, toUs }) => ({ state, text: state, fromUs, toUs }))
-  // A power cut can hit a node that is already dead. That is one death.
-  const deaths = [...Map.groupBy(ofNode(timeline.dead, node), ({ toUs }) => toUs)].map(([toUs, same]): Part => {
-    const text = [...new Set(same.map(deathWord))].join(' with a ')
-    return { state: 'dead', text, fromUs: Math.min(...same.map(({ fromUs }) => fromUs)), toUs }
-  })
   return [
     ...named('candidate', candidaciesOf(node, events)),
     ...named('leader', joined(ofNode(drawnReigns(timeline.reigns), node))),
     ...named('paused', ofNode(timeline.paused, node)),
-    ...deaths,
+    ...ofNode(timeline.dead, node).map((death): Part => ({ ...death, state: 'dead', text: deathWord(death) })),
     ...named('isolated', isolationsOf(timeline, node)),
   ]
 }
 
 function deathWord({ cause, stop, wanted }: Span<'node-dead'>): string {
   if (cause === 'power-cut') return 'power cut'
+  if (cause === 'disk') return 'died of a disk fault'
+  if (cause === 'runaway') return 'stopped'
   if (!wanted) return 'crashed'
   return stop === 'exited' ? 'shut down' : 'killed'
 }
