@@ -5,7 +5,7 @@ import { failedWith, illegalRun, stuckRun, validRun } from '../store/examples.fi
 import { anomalyFailure, occurrences, ruleFailure, withFaults } from '../store/failure.ts'
 import { runJunit, runMarkdown, summaryOf } from '../text/run/of-run.ts'
 import { reportText, textReportOf } from '../text/run/text.ts'
-import { failuresHeading, listedTitle } from './failure-list.ts'
+import { failuresHeading, listedTitle, whenOf } from './failure-list.ts'
 import { headlineOf } from './headline.ts'
 import { outcomeJson } from './outcome-file.ts'
 
@@ -71,4 +71,9 @@ test('an anomaly with a damage has no second count', () => {
   const lost = anomalyFailure({ ...anomaly, damage: '4 of 966 acknowledged appends' }, [1e6, 2e6])
   const text = reportText({ ...run, outcome: { ...run.outcome, failures: [lost] } })
   expect(text).toContain('4 of 966 acknowledged appends (first at 1.000 s)')
+})
+
+test('a failed recovery is listed with the time at which the service stopped', () => {
+  const origin = { kind: 'unknown', facts: [{ type: 'outage', lastOkUs: 455_000, endUs: 9e6 }] } as const
+  expect(whenOf({ ...stuckRun().outcome!.failures[0]!, origin })).toBe('last success at 0.455 s')
 })

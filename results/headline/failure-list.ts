@@ -39,7 +39,10 @@ export function listedExample(outcome: Outcome | undefined, { id, invariant }: F
 }
 
 /** `12 times, first at 0.643 s, before any fault`. Empty if the failure has no time. */
-export function whenOf({ anomaly, count: all, isAfterFault, timesUs: [firstUs] }: Failure): string {
+export function whenOf({ anomaly, count: all, isAfterFault, origin, timesUs: [firstUs] }: Failure): string {
+  // A failed recovery is noticed at the end of the run, but may have begun before all other failures.
+  const lastOkUs = origin?.facts.find((fact) => fact.type === 'outage')?.lastOkUs
+  if (lastOkUs !== undefined) return `last success at ${moment(lastOkUs)}`
   return [
     // One response can show several lost writes, so the damage may differ from the count.
     all > 1 && anomaly?.damage === undefined ? `${count(all)} times` : [],
