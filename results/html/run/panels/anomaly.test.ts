@@ -10,6 +10,7 @@ import {
   withExplained,
   withFailure,
 } from '../../../store/examples.fixture.ts'
+import type { Origin } from '../../../store/origin.ts'
 import type { LoadedRun } from '../../../store/run.ts'
 import { failurePicture } from './anomaly.ts'
 
@@ -116,4 +117,27 @@ test('the picture of a crash shows the fault before it', () => {
 test('the picture of a stuck run shows the last faults and the last success', () => {
   expect(textsOf(stuckRun()).join('\n')).toMatch(/ pause .*the run ended without recovery$/s)
   expect(textsOf(stuckRun()).join('\n')).toContain('last successful operation')
+})
+
+const crashed = (origin?: Origin): LoadedRun => ({
+  ...lostWrite([{ timeUs: 9.5e6, type: 'node-dead', node: 'n1', wanted: false, how: 'SIGABRT' }], []),
+  outcome: failedWith(base.outcome, { ...crashNamed('SIGABRT', 9.5e6), ...(origin && { origin }) }),
+})
+
+test('the fault that struck a call has a row, however many faults were nearer', () => {
+  const disk = (id: string, node: string): FaultEvidence => ({
+    ...partition(1, 2),
+    planned: { ...template!.planned, id, fault: 'disk' },
+    resolved: { nodes: [node], links: [], text: node },
+  })
+  const strike = { type: 'disk-hit', node: 'n2', timeUs: 1.5e6, effect: 'enospc', call: 'write', file: 'wal' } as const
+  const run = crashed({ kind: 'unknown', facts: [], clues: { quoted: [], sources: [], strikes: [strike] } })
+  const evidence = [disk('d1', 'n1'), disk('d2', 'n2'), partition(8.6, 9), partition(9, 9.2), partition(9.2, 9.4)]
+  expect(textsOf({ ...run, evidence }).filter((text) => text.includes('disk'))).toEqual(['1.000 s disk n2'])
+})
+
+test('the picture of a crash without faults begins a second before it', () => {
+  const run = crashed()
+  const events: SystemEvent[] = [{ timeUs: 0, type: 'node-started', node: 'n1' }, ...run.events]
+  expect(failurePicture({ ...run, events }, 30e6)?.markup).toMatch(/class="row axis".*8\.500 s.*9\.500 s/)
 })

@@ -2,6 +2,7 @@
 import { mapFocus } from 'porcupine-ts'
 import { corePicture } from 'porcupine-ts/visualize'
 import { hasFailed } from '../../../../nemesis/plan/liveness-check.ts'
+import { traitsOf } from '../../../../nemesis/registry.ts'
 import { duration, moment } from '../../../format/figures.ts'
 import { type Html, html } from '../../../format/html.ts'
 import { deathOf, explainedAt } from '../../../headline/moments.ts'
@@ -28,7 +29,7 @@ export function failurePicture(run: LoadedRun, endUs: number, id?: string, below
   // A system that is stuck shows it long after the last fault.
   const lastFaults = failure.type === 'recovery' ? lastFaultsOf(run, endUs) : []
   const focus = [...steps, ...lastFaults].map(({ toUs }) => toUs)
-  const whole = withContext(run, { steps, focus }, endUs)
+  const whole = withContext(run, { steps, focus, struck: struckBy(run, failure.origin) }, endUs)
   return whole.rows.some(({ kind }) => kind !== 'event')
     ? corePicture({ label: 'timeline of the failure', at: moment, ...whole, below }, [])
     : undefined
@@ -40,6 +41,20 @@ function lastFaultsOf(run: LoadedRun, endUs: number): Band[] {
   const servedUs = run.history.findLast(({ type }) => type === 'ok')?.timeUs ?? endUs
   const [next] = bands.filter(({ fromUs }) => fromUs > servedUs)
   return bands.filter(({ fromUs }) => fromUs <= (next?.fromUs ?? endUs)).slice(-3)
+}
+
+/** The ids of the faults behind the struck calls that the clues name, and behind the first damage in the trail. */
+function struckBy({ evidence }: LoadedRun, origin: Failure['origin']): string[] {
+  const { strikes = [], trail = [] } = origin?.clues ?? {}
+  const hits = trail.flatMap(({ rows }) => rows).filter((row) => row.type === 'disk-hit' && row.effect !== 'power-cut')
+  const latestFirst = evidence
+    .filter(({ effect, isOwn, planned }) => effect !== undefined && traitsOf(planned.fault, isOwn).followsDiskWork)
+    .toSorted((a, b) => (b.beganUs ?? 0) - (a.beganUs ?? 0))
+  return [...strikes, ...hits.slice(0, 1)].flatMap(
+    ({ node, timeUs }) =>
+      latestFirst.find(({ beganUs = Infinity, resolved }) => beganUs <= timeUs && resolved?.nodes.includes(node))
+        ?.planned.id ?? [],
+  )
 }
 
 function anomalyPicture(
@@ -54,15 +69,11 @@ function anomalyPicture(
   const broken = invariantStep(run, id)
   const { timeUs: explainedUs, period } = explainedAt(run.outcome, id) ?? {}
   const moments = explainedUs === undefined ? operations.flatMap(({ fromUs, toUs }) => [fromUs, toUs]) : [explainedUs]
-  const focus = [...moments, ...broken.map(({ fromUs }) => fromUs)]
   const facts = origin?.facts ?? []
   const stall = stallSteps(run, anomaly, facts)
+  const focus = stall.length > 0 ? stall.map(({ toUs }) => toUs) : [...moments, ...broken.map(({ fromUs }) => fromUs)]
   const steps = [...operations, ...lossSteps(facts, core), ...stall, ...broken]
-  const context = withContext(
-    run,
-    { steps, focus: stall.length > 0 ? stall.map(({ toUs }) => toUs) : focus, period },
-    endUs,
-  )
+  const context = withContext(run, { steps, focus, period, struck: struckBy(run, origin) }, endUs)
   const ofBars = `The bar of an operation spans from request to response.${guarantee === undefined ? inRealTime : ''}`
   const whole = {
     label: 'timeline of the anomaly',

@@ -25,6 +25,8 @@ export interface Picture {
   readonly focus: readonly number[]
   /** The time in which a value was lost. Its faults and leaders matter, too. */
   readonly period?: Period | undefined
+  /** The ids of the faults that struck the disk calls or files of the failure. They are drawn however old they are. */
+  readonly struck: readonly string[]
 }
 
 /** Of more faults or leaders, those nearest to the focus are drawn. */
@@ -38,7 +40,7 @@ const electionUs = 2_000_000
 /** The lanes of the nodes, and then all other rows in the order of their beginnings. `caption` says what they leave open. */
 export function withContext(
   { events, evidence }: Pick<LoadedRun, 'events' | 'evidence'>,
-  { steps, focus, period }: Picture,
+  { steps, focus, period, struck }: Picture,
   endUs: number,
 ): { readonly rows: Row[]; readonly from: number; readonly caption: string } {
   const lastUs = Math.max(...steps.map(({ toUs }) => toUs), ...focus)
@@ -58,8 +60,11 @@ export function withContext(
   const causes = successors.flatMap(
     ({ fromUs }) => effective.findLast((band) => band.fromUs <= fromUs && band.toUs >= fromUs - electionUs) ?? [],
   )
-  const faults = [...new Set([...causes, ...near])]
-  const from = Math.min(...[...steps, ...faults, ...successors].map(({ fromUs }) => fromUs))
+  const faults = [...new Set([...bands.filter(({ id }) => struck.includes(id)), ...causes, ...near])]
+  const firstUs = Math.min(...[...steps, ...faults, ...successors].map(({ fromUs }) => fromUs))
+  const toUs = Math.max(...steps.map((step) => step.toUs))
+  // A single instant would give the lanes no room for the time before it.
+  const from = firstUs < toUs ? firstUs : Math.max(Math.min(0, firstUs), firstUs - nearUs)
   // Without faults, a single leader that served all operations explains nothing, unless it was just elected.
   const isQuiet = ({ node, fromUs }: Reign) =>
     faults.length === 0 &&
@@ -72,7 +77,7 @@ export function withContext(
     ...leaders.filter((leader) => !isQuiet(leader)).map((leader) => leaderStep(leader, context)),
     ...steps,
   ]
-  const shown = { fromUs: from, toUs: Math.max(...steps.map(({ toUs }) => toUs)) }
+  const shown = { fromUs: from, toUs }
   const omitted = effective.filter((band) => overlap(band, shown) && !faults.includes(band)).length
   // The program of a report turns these into links.
   const rows = all
