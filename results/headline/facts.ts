@@ -139,8 +139,9 @@ const viaText = ({ node, timeUs }: Response): string => `via ${node} at ${moment
 
 /** The deaths in the period of a loss, one sentence for all. A list of findings shows it without the trail. */
 function deathSentences({ had, isLater, outages }: Loss): string[] {
-  if (isLater || outages.length === 0) return []
-  const nodes = [...new Set(outages.flatMap((each) => each.nodes))].sort()
+  const died = outages.flatMap(({ alreadyDead, nodes }) => nodes.filter((node) => !alreadyDead?.includes(node)))
+  if (isLater || died.length === 0) return []
+  const nodes = [...new Set(died)].sort()
   const ways = [...new Set(outages.map(({ how }) => how))]
   const when = outages.every(({ timeUs }) => timeUs >= had.timeUs) ? 'In between' : 'During or between these operations'
   return [`${when}, ${list.format(nodes)} died (${ways.slice(0, 2).join('; ')}${ways.length > 2 ? '; …' : ''})`]

@@ -1,6 +1,6 @@
 /** Writes what is last known of the nodes of a stuck run. Nodes with the same report share a sentence. */
 
-import { moment } from '../format/figures.ts'
+import { moment, plural } from '../format/figures.ts'
 import type { Fact, LastReport } from '../store/origin.ts'
 
 export function reportSentences({ nodes, leaderlessUs }: Extract<Fact, { type: 'last-reports' }>): string[] {
@@ -11,9 +11,14 @@ export function reportSentences({ nodes, leaderlessUs }: Extract<Fact, { type: '
   const errors = [...Map.groupBy(nodes, ({ operation }) => operation?.error)].flatMap(([error, group]) =>
     error === undefined ? [] : `The last operation at ${names(group)} ended with "${error}"`,
   )
-  if (leaderlessUs === undefined) return [...states, ...errors]
+  const stops = nodes.flatMap(({ node, stopped }) =>
+    stopped ? `${node} had been ${stopped.state} since ${moment(stopped.sinceUs)}` : [],
+  )
+  const absent = `${stops.length} of ${plural(nodes.length, 'node')} could not serve: ${stops.join(', and ')}`
+  const first = stops.length > 0 ? [absent] : []
+  if (leaderlessUs === undefined) return [...first, ...states, ...errors]
   // The missing leader explains an error that all nodes give.
-  return [`There was no leader after ${moment(leaderlessUs)}`, ...states, ...(errors.length > 1 ? errors : [])]
+  return [...first, `There was no leader after ${moment(leaderlessUs)}`, ...states, ...(errors[1] ? errors : [])]
 }
 
 function stateText({ stopped, status, role, operation }: LastReport): string {
@@ -21,10 +26,9 @@ function stateText({ stopped, status, role, operation }: LastReport): string {
   const ofCommitted = status?.commit === undefined ? '' : ` of ${status.commit} committed`
   const progress = `${status?.applied}${ofCommitted} entries applied`
   const parts = [
-    stopped && `had been ${stopped.state} since ${moment(stopped.sinceUs)}`,
     status && `reported ${status.role === 'unknown' ? '' : `${status.role}${inTerm(status.term)}, with `}${progress}`,
     role && `last reported ${role.role}${inTerm(role.term)} at ${moment(role.timeUs)}`,
     !status && operation && operation.error === undefined && `last served an operation at ${moment(operation.timeUs)}`,
   ].filter(Boolean)
-  return parts.length === 0 && operation === undefined ? 'reported nothing' : parts.join(', and ')
+  return parts.length === 0 && !operation && !stopped ? 'reported nothing' : parts.join(', and ')
 }

@@ -190,6 +190,8 @@ export function suspectedFaults({ faults, isLater, outages }: Loss): number {
 /** Nodes that died together and in the same way. */
 export interface Deaths {
   readonly nodes: readonly string[]
+  /** Those of `nodes` that were dead when their power was cut. */
+  readonly alreadyDead?: readonly string[]
   readonly areAll: boolean
   readonly timeUs: number
   readonly how: string

@@ -191,7 +191,15 @@ const forms: readonly (readonly [string, Check])[] = [
       ),
   ],
   [
-    '(?:The last operation at )?([n\\d, ]+) ((?:reported|last|had been (?:dead|paused) since|ended with) .+)',
+    '(\\d+) of (\\d+) nodes? could not serve: (.+)',
+    ([count, all, text = ''], r) => {
+      const parts = text.split(', and ').map((part) => part.split(/(?<=^n\d+) /))
+      const fits = parts.length === Number(count) && Number(all) <= nodesOf(r.run).length
+      return fits && parts.every(([node = '', state = '']) => isLastReport([node, state], r))
+    },
+  ],
+  [
+    '(?:The last operation at )?([n\\d, ]+) ((?:reported|last|ended with) .+)',
     ([nodes = '', text = ''], r) => nodes.split(', ').every((node) => isLastReport([node, text], r)),
   ],
 ]
@@ -258,12 +266,13 @@ function isLastReport([node, text = '']: readonly string[], { run }: Reader): bo
   )
   const at = (us = Number.NaN): string => `${(us / 1e6).toFixed(3)} s`
   const { type, error, timeUs } = last?.completion ?? {}
+  const [deathsUs, startUs] = [eventsOf(run, node, 'node-dead'), eventsOf(run, node, 'node-started').at(-1) ?? 0]
   const truths = [
     `reported ${status?.role} in term ${status?.term}, with ${status?.applied} of ${status?.commit} committed entries applied`,
     `reported ${status?.role}, with ${status?.applied} of ${status?.commit} committed entries applied`,
     `last reported ${role?.role} in term ${role?.term} at ${at(role?.us)}`,
     `last reported ${role?.role} at ${at(role?.us)}`,
-    `had been dead since ${at(eventsOf(run, node, 'node-dead').at(-1))}`,
+    `had been dead since ${at(deathsUs.find((us) => us > startUs) ?? deathsUs.at(-1))}`,
     type === 'ok' ? `last served an operation at ${at(timeUs)}` : `ended with "${error}"`,
   ]
   return text.split(', and ').every((part) => truths.includes(part))

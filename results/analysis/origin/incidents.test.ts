@@ -3,10 +3,12 @@ import { expect, test } from 'vitest'
 import type { EventWithoutTime } from '../../../cluster/interfaces/events.ts'
 import type { ReportedEvent, SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
+import { sentencesOf } from '../../headline/facts.ts'
 import { explain } from '../../headline/why.ts'
 import { shownOperation } from '../../store/operations.ts'
-import type { RunRecords, Symptom } from '../records/records.ts'
+import { type RunRecords, recordsOf, type Symptom } from '../records/records.ts'
 import { originOf } from './origin.ts'
+import { lossBetween } from './responses.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const node = 'n1'
@@ -44,6 +46,15 @@ test.each<[string, SystemEvent[]]>([
     explained(anomaly('stale read', operations), { operations, events }),
   ]
   expect(all.flatMap(({ why = [], circumstances = [] }) => [why, circumstances].flat())).toEqual([])
+})
+
+test('a node that was already dead does not die of a power cut during a loss', () => {
+  const cut = { ...killed, cause: 'power-cut', how: 'power cut' } as const
+  const events = [at(1, killed), at(6, cut), at(6, { ...cut, node: 'n2' })]
+  const records = recordsOf({ type: 'crash', timesUs: [9e6] }, { operations: [], faults: [], events })
+  const read = (timeUs: number) => ({ node: 'n3', f: 'read', isRead: true, callUs: timeUs, timeUs })
+  const loss = lossBetween({ had: read(5e6), lacked: read(8e6) }, records)
+  expect(sentencesOf(loss).at(-1)).toBe('In between, n2 died (power cut)')
 })
 
 test('the origin of a crash names its node', () => {

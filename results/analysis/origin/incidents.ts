@@ -4,7 +4,7 @@ import type { Deaths } from '../../store/origin.ts'
 import type { Records } from '../records/records.ts'
 import { isolationsOf } from '../timeline/isolations.ts'
 import { electionsOf } from '../timeline/reigns.ts'
-import { ofNode, type Period, type Span } from '../timeline/timeline.ts'
+import { ofNode, type Period, type Span, wasDead } from '../timeline/timeline.ts'
 
 /** `endedUs`: only a pause that is over has it. `readyUs`: when the node accepted requests again. */
 type Incident = { readonly timeUs: number; readonly endedUs?: number } & (
@@ -30,7 +30,10 @@ export function deathsIn({ dead, nodes }: Records, { fromUs, toUs }: Period): De
     if (group === undefined || group.some(({ node }) => node === event.node)) groups.push([event])
     else group.push(event)
   }
-  return groups.map((group) => deathsOf(group, nodes))
+  return groups.map((group) => {
+    const alreadyDead = group.filter((each) => wasDead(dead, each)).map(({ node }) => node)
+    return { ...deathsOf(group, nodes), ...(alreadyDead.length > 0 && { alreadyDead }) }
+  })
 }
 
 type Death = Span<'node-dead'>

@@ -282,14 +282,31 @@ test('a stuck run says since when nothing succeeded, and what each node last rep
   const observed = { operations: [read(2, 1), refused], events, faults: [], statuses }
   const origin = originOf({ type: 'recovery', timesUs: [] }, observed)
   const { why = '', circumstances = [] } = explain({ origin })
-  expect(circumstances).toHaveLength(2)
+  expect(circumstances).toHaveLength(3)
   expect([...why.split(/(?<=\.) /), ...circumstances]).toEqual([
     'No operation succeeded after 2.000 s, for the last 7 s of the run.',
+    '1 of 3 nodes could not serve: n2 had been paused since 4.000 s.',
     'n1 reported candidate in term 8, with 4 of 5 committed entries applied.',
-    'n2 had been paused since 4.000 s, and last reported leader in term 1 at 1.000 s.',
+    'n2 last reported leader in term 1 at 1.000 s.',
     'n3 reported nothing.',
     'The last operation at n1 ended with "no leader".',
   ])
+})
+
+test('a stuck run names all its dead nodes at once, each with the time of its death and not of a later power cut', () => {
+  const death = { type: 'node-dead', wanted: false, how: 'exit 1' } as const
+  const events: SystemEvent[] = [
+    ...started,
+    leader(1, 'n3', 1),
+    { ...death, node: 'n1', timeUs: 3e6 },
+    { ...death, node: 'n3', timeUs: 4e6 },
+    { ...death, node: 'n1', timeUs: 5e6, wanted: true, cause: 'power-cut' },
+    { type: 'node-paused', node: 'n2', timeUs: 9e6 },
+  ]
+  const origin = originOf({ type: 'recovery', timesUs: [] }, { operations: [read(2, 1)], events, faults: [] })
+  expect(explain({ origin }).why).toContain(
+    '2 of 3 nodes could not serve: n1 had been dead since 3.000 s, and n3 had been dead since 4.000 s.',
+  )
 })
 
 function explained(

@@ -8,7 +8,7 @@ import { nearUs, type Records } from '../records/records.ts'
 import { cutOff, isolationAt, lastChanges } from '../timeline/isolations.ts'
 import { isUnpolled } from '../timeline/leaderships.ts'
 import { claimantsAt, electionsOf, hasLedAt, isNewer, leadersAt, type Reign, shareTerm } from '../timeline/reigns.ts'
-import { byBeginning, ofNode } from '../timeline/timeline.ts'
+import { byBeginning, ofNode, wasDead } from '../timeline/timeline.ts'
 import { deathsIn, incidentsOf } from './incidents.ts'
 
 /** A wrong change of members shows only after the next election. */
@@ -84,8 +84,8 @@ export function deposedMeanwhile(records: Records & { readonly loss?: Loss }): F
 }
 
 /** Whether a node was down or paused at this time. */
-export function stoppedAt({ down, paused }: Records, node: string, timeUs: number): LastReport['stopped'] {
-  const found = ofNode([...paused, ...down], node)
+export function stoppedAt({ dead, down, paused }: Records, node: string, timeUs: number): LastReport['stopped'] {
+  const found = ofNode([...paused, ...down.filter((each) => !wasDead(dead, each))], node)
     .sort(byBeginning)
     .findLast(({ fromUs, toUs }) => fromUs < timeUs && timeUs <= toUs)
   return found && { state: found.type === 'node-dead' ? 'dead' : 'paused', sinceUs: found.fromUs }

@@ -72,6 +72,11 @@ export function ofNode<Each extends { readonly node: NodeId }>(spans: readonly E
   return spans.filter((each) => each.node === node)
 }
 
+/** Whether the node had died before this event, and not started again. A power cut reports such a node dead once more. */
+export function wasDead(dead: Timeline['dead'], { node, timeUs }: EventOf<'node-dead'>): boolean {
+  return ofNode(dead, node).some(({ fromUs, toUs }) => fromUs < timeUs && timeUs < toUs)
+}
+
 /** Gives an end to the spans that have none. */
 export function endedAt<Each extends Period>(spans: readonly Each[], endUs: number): Each[] {
   return spans.map((each) => (each.toUs === Infinity ? { ...each, toUs: endUs } : each))
