@@ -83,7 +83,7 @@ export function faultLines(list: FaultList | undefined): string[] {
     text: [`${name}: ${target}`, effect, unconfirmed && `unconfirmed: ${unconfirmed}`].filter(Boolean).join('; '),
   }))
   const width = Math.max(...lines.map(({ when }) => when.length))
-  const part = faults.length < total ? ` (${faults.length} of ${count(total)}; the report has all)` : ''
+  const part = faults.length < total ? ` (${faults.length} of ${count(total)})` : ''
   return [`Faults until ${time(toUs)}${part}:`, ...lines.map(({ text, when }) => `  ${when.padEnd(width)}  ${text}`)]
 }
 
@@ -128,6 +128,7 @@ function interludeText({ count: times, node, path = 'files', timesUs, type }: In
   const at = isSeenLate ? 'by' : 'at'
   const what = {
     death: `died ${at}`,
+    'power-cut': `lost power ${at}`,
     restart: 'restarted at',
     pause: 'was paused or resumed at',
     clock: 'had its clock changed at',
@@ -285,7 +286,7 @@ function messageText({
   const parts = [
     `${type === 'sent' ? '→' : '←'} ${peer} ${text}`,
     remark && remarkText(remark),
-    remark?.type !== 'repeated' && remark?.type !== 'first-of-term' && delivery,
+    remark?.type !== 'repeated' && delivery,
     answers && `answers "${answers.text}" of ${time(answers.sentUs)}${answers.isDelayed ? ' or earlier' : ''}`,
   ]
   return parts.filter(Boolean).join('; ')

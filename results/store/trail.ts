@@ -50,7 +50,17 @@ export interface ListedFault {
 /** The events of one kind at one node that lie between the rows of a trail, and have no row. */
 export interface Interlude {
   /** `leader`: it was first seen to lead a term. `transfer`: it has handed the leadership over. */
-  readonly type: 'death' | 'restart' | 'pause' | 'clock' | 'hit' | 'member' | 'truncation' | 'leader' | 'transfer'
+  readonly type:
+    | 'death'
+    | 'power-cut'
+    | 'restart'
+    | 'pause'
+    | 'clock'
+    | 'hit'
+    | 'member'
+    | 'truncation'
+    | 'leader'
+    | 'transfer'
   readonly node: string
   readonly count: number
   /** All of them, or the first and the last ones. */

@@ -29,7 +29,7 @@ export function interludesOf(trail: Trail, omitted: readonly Row[], data: RunDat
   const [fromUs, toUs] = [Math.min(...timesUs), Math.max(...timesUs)]
   const missing = [...leadersOf(data), ...truncationsOf(data)]
     .filter((event) => fromUs < event.timeUs && event.timeUs < toUs && !rows.some((row) => shows(row, event)))
-    .concat(omitted.map((row) => ({ ...row, type: row.type === 'event' ? interludeTypes[row.event.type] : 'hit' })))
+    .concat(omitted.map((row) => ({ ...row, type: interludeTypeOf(row) })))
     .sort((a, b) => a.timeUs - b.timeUs)
   return [...Map.groupBy(missing, ({ node, type }) => `${node} ${type}`).values()].flatMap(([first, ...later]) => {
     if (first === undefined) return []
@@ -40,6 +40,11 @@ export function interludesOf(trail: Trail, omitted: readonly Row[], data: RunDat
     const isOneFile = path !== undefined && later.every((each) => each.path === path)
     return { type, node, count: all.length, timesUs: shown, ...(isOneFile && { path }) }
   })
+}
+
+function interludeTypeOf(row: Row): Interlude['type'] {
+  if (row.type !== 'event') return 'hit'
+  return row.event.type === 'node-dead' && row.event.wasDown ? 'power-cut' : interludeTypes[row.event.type]
 }
 
 function leadersOf({ messages, reigns }: RunData): Event[] {

@@ -3,6 +3,7 @@ import { type FaultEvidence, isStillActive } from '../../../nemesis/plan/plan.ts
 import { diskHarmOf, traitsOf, usesControl } from '../../../nemesis/registry.ts'
 import type { FaultList, ListedFault, Subject, Trail } from '../../store/trail.ts'
 import type { Records } from '../records/records.ts'
+import { repairedUs } from '../timeline/repairs.ts'
 import { printable } from './evidence/quote.ts'
 import { concernedIn, endOf } from './lives.ts'
 
@@ -29,7 +30,7 @@ export function faultListOf(trail: Trail, records: Records): FaultList | undefin
   return {
     toUs,
     total: latestFirst.length,
-    faults: latestFirst.flatMap((fault) => (chosen.includes(fault) ? listed(fault, toUs) : [])).reverse(),
+    faults: latestFirst.flatMap((fault) => (chosen.includes(fault) ? listed(fault, records, toUs) : [])).reverse(),
   }
 }
 
@@ -55,8 +56,9 @@ function isLasting({ planned }: FaultEvidence): boolean {
   return changesMembers || planned.target.failpoint !== undefined || (diskHarmOf(planned) ?? 'delay') !== 'delay'
 }
 
-function listed(evidence: FaultEvidence, toUs: number): ListedFault {
-  const { beganUs = 0, endedUs = Infinity, isOwn, loss, planned, resolved, unconfirmed } = evidence
+function listed(evidence: FaultEvidence, records: Records, toUs: number): ListedFault {
+  const { beganUs = 0, isOwn, loss, planned, resolved, unconfirmed } = evidence
+  const endedUs = (records.isSeenLate ? repairedUs(evidence, records.faults, records) : evidence.endedUs) ?? Infinity
   // The effect of an outage only repeats its target, unless it counts the lost bytes.
   const isPlain = traitsOf(planned.fault, isOwn).isOutage && loss === undefined
   const effect = isPlain ? undefined : evidence.effect

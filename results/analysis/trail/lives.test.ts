@@ -94,6 +94,11 @@ test('a trail begins with a short write of long ago, and not with a power cut th
   ])
 })
 
+test('a trail has the crash of each node that is still dead, however old', () => {
+  const events = [death(1, 'n2', false), ...start(2, 'n2'), death(3, 'n2', false)]
+  expect(screenOf(events).rows).toEqual(['3.000  n2 crashes', '20.000  n1 crashes'])
+})
+
 test('a trail has the last change of each member, however old', () => {
   const change = (second: number, state: 'leaving' | 'removed'): SystemEvent => ({
     type: 'member',
@@ -129,6 +134,28 @@ test('a node dies before it starts in the same microsecond', () => {
     '4.000  n1 starts, and reads wal (0 bytes)',
     '20.000  n1 crashes',
   ])
+})
+
+test('a short write has one row', () => {
+  const file = { node: 'n1', path: 'wal', inode: 1 }
+  const disk: DiskStep[] = [
+    { type: 'create', ...file, at: instantAt(1e6) },
+    { type: 'write', ...file, offset: 64, bytes: Buffer.alloc(9), at: instantAt(2e6) },
+  ]
+  const rowsOfWrite = (events: SystemEvent[]) =>
+    screenOf(events, { disk }).rows.filter((row) => row.startsWith('2.000'))
+  expect(rowsOfWrite([])).toEqual([expect.stringContaining('writes 9 bytes')])
+  expect(rowsOfWrite(fault(2, 'n1', short))).toEqual([expect.stringContaining('fills its disk')])
+})
+
+test.for([
+  [{ peerUs: 4e6 }, '; received at 4.000'],
+  [{}, '; never received'],
+  [{ peerUs: 3.001e6 }, ''],
+] as const)('the first message of a leader shows its fate: %j', ([fate, text]) => {
+  const message = { type: 'sent', timeUs: 3e6, node: 'n2', peer: 'n1', messageId: 1, text: 'append' } as const
+  const [, row] = trailLines([{ type: 'lives', rows: [{ ...message, ...fate, remark: { type: 'first-of-term' } }] }])
+  expect(row).toBe(`  3.000  n2 → n1 append; its first as leader of that term${text}`)
 })
 
 test('a call that keeps failing has two rows, and the last line counts the others', () => {
@@ -170,11 +197,22 @@ test('the list has each fault that hit before the failure', () => {
   ])
 })
 
+test('a fault lasts until its node was seen to be repaired, unless another fault still held that node', () => {
+  const events = [...fault(2, 'n1', short), ...restarts('n1', 5.7), death(8, 'n1'), ...start(8.7, 'n1')]
+  const faults = [evidence(2, 'disk', 'full'), ...[5, 8, 8.2].map((second) => evidence(second, 'kill', 'one'))]
+  expect(screenOf(events, { faults, isSeenLate: true }).faults.slice(1)).toEqual([
+    '2.000 to 3.000  disk: n1; it hit',
+    '5.000 to 6.200  kill: n1',
+    '8.000 to 8.500  kill: n1',
+    '8.200 to 8.700  kill: n1',
+  ])
+})
+
 test('later faults do not displace one whose damage lasts', () => {
   const kills = Array.from({ length: 15 }, (_none, at) => evidence(at + 3, 'kill', 'one'))
   const [heading, first, second] = screenOf([], { faults: [evidence(1, 'membership', 'remove'), ...kills] }).faults
   expect([heading, first, second]).toEqual([
-    'Faults until 20.000 (10 of 16; the report has all):',
+    'Faults until 20.000 (10 of 16):',
     expect.stringContaining('membership'),
     expect.stringMatching(/^9.000 .* kill/),
   ])

@@ -35,11 +35,10 @@ export function withLives(views: readonly Fitted[], data: RunData): { views: Fit
     .sort((a, b) => compare(a.at, b.at))
   const hits = firstHitsOf(data)
   const failed = failedNodes(data)
+  const deaths = lives.filter(isDeath)
   const origins = [
     ...hits.flatMap((hit) => lives.find(({ row }) => shows(row, hit)) ?? []),
-    ...failed.flatMap(
-      (node) => lives.findLast((each) => isDeath(each) && each.row.node === node && each.at.timeUs < toUs) ?? [],
-    ),
+    ...failed.flatMap((node) => deaths.findLast(({ row }) => row.node === node && row.timeUs < toUs) ?? []),
   ]
   const changes = lastOfEach(
     lives.filter(({ row }) => isChange(row)),
@@ -47,7 +46,11 @@ export function withLives(views: readonly Fitted[], data: RunData): { views: Fit
   ).slice(-changesAtMost)
   const lines = hits.flatMap((hit) => loggedAbout(hit, toUs, data) ?? []).slice(0, 1)
   const sequels = [...lines.map(logRow), ...hits.flatMap((hit) => nextWrite(hit, toUs, data) ?? [])]
-  const fixed = [...origins, ...changes, ...sequels]
+  // The list of faults does not show a node that is missing because it crashed.
+  const crashes = data.dead
+    .filter((span) => !span.wanted && span.toUs >= toUs)
+    .flatMap(({ node, timeUs }) => deaths.find(({ row }) => row.node === node && row.timeUs === timeUs) ?? [])
+  const fixed = [...origins, ...crashes, ...changes, ...sequels]
 
   const followsOrigin = ({ at, row }: Placed): boolean =>
     origins.some((origin) => origin.row.node === row.node && origin.at.timeUs <= at.timeUs)
@@ -148,11 +151,12 @@ function shows(row: Row, other: Row): boolean {
   return row.node === other.node && row.timeUs === other.timeUs && kindOf(row) === kindOf(other)
 }
 
-/** A hit says more than the row of the call that it has failed, or of the file that it has changed. */
+/** A hit says more than the row of the call that it has failed or shortened, or of the file that it has changed. */
 function replaces(hit: Row, row: Row): boolean {
   if (hit.type !== 'disk-hit' || hit.node !== row.node || hit.timeUs !== row.timeUs) return false
   if (row.type === 'damage') return row.path === hit.file && !row.removesValue
-  return row.type === 'call' && row.call === 'error'
+  if (row.type !== 'call' || row.removesValue) return false
+  return row.call === 'error' || (row.call === hit.call && row.path === hit.file && row.size === hit.keptBytes)
 }
 
 /** The last view with rows of the node on both sides of the event, or else the first view that ends after it. */

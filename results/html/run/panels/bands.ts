@@ -1,7 +1,8 @@
 /** The faults of a run as the coloured bands of its charts. */
 import { isOfLivenessCheck } from '../../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence } from '../../../../nemesis/plan/plan.ts'
-import { hasLink, spansAt, type Timeline, timelineOf } from '../../../analysis/timeline/timeline.ts'
+import { repairedUs } from '../../../analysis/timeline/repairs.ts'
+import { hasLink, type Timeline, timelineOf } from '../../../analysis/timeline/timeline.ts'
 import type { LoadedRun } from '../../../store/run.ts'
 
 /** A fault that began. */
@@ -27,7 +28,7 @@ export function bandsOf({ events, evidence }: Pick<LoadedRun, 'events' | 'eviden
       const { planned, beganUs, resolved, effect } = each
       const { id, fault, target } = planned
       if (beganUs === undefined) return []
-      const toUs = healedUs(each, evidence, timeline) ?? endUs
+      const toUs = repairedUs(each, evidence, timeline) ?? endUs
       const band = {
         id,
         fault,
@@ -50,20 +51,4 @@ function cutUs(fault: FaultEvidence, { cuts }: Timeline): number | undefined {
   return cuts.find(
     ({ link, fromUs }) => hasLink(fault, link) && beganUs <= fromUs && fromUs < Math.min(endedUs, beganUs + 1e6),
   )?.fromUs
-}
-
-/** Real links heal some time after their partition was told to end. Those that a later partition kept cut do not count. */
-function healedUs(fault: FaultEvidence, all: readonly FaultEvidence[], { cuts }: Timeline): number | undefined {
-  const { endedUs, planned } = fault
-  if (endedUs === undefined || planned.fault !== 'partition') return endedUs
-  const heirs = all.filter(
-    (other) =>
-      other.planned.fault === 'partition' &&
-      (other.beganUs ?? Infinity) <= endedUs &&
-      endedUs < (other.endedUs ?? Infinity),
-  )
-  const own = spansAt(cuts, endedUs).filter(
-    ({ link }) => hasLink(fault, link) && !heirs.some((heir) => hasLink(heir, link)),
-  )
-  return Math.max(endedUs, ...own.map(({ toUs }) => toUs).filter(Number.isFinite))
 }
