@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { messageRules } from '../../../cluster/interfaces/audit-settings.ts'
-import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
+import { assumeMachine, type Mode } from '../../../cluster/interfaces/runtime.ts'
 import { applicable, inState, testTitle } from '../../../results/analysis/coverage/suite-rows.ts'
 import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
@@ -23,9 +23,11 @@ interface Call extends Partial<PlanOptions> {
   readonly typed?: readonly string[]
   /** Default: the runs are simulated. */
   readonly doRuns?: DoRuns
+  /** The mode that the result is told. Default: `sim`. */
+  readonly mode?: Mode
 }
 
-async function call({ doRuns, typed = [], ...given }: Call): Promise<TestResult> {
+async function call({ doRuns, mode = 'sim', typed = [], ...given }: Call): Promise<TestResult> {
   const cwd = freshRoot()
   vi.spyOn(console, 'log').mockReturnValue()
   onTestFinished(() => {
@@ -39,7 +41,7 @@ async function call({ doRuns, typed = [], ...given }: Call): Promise<TestResult>
   const loopResult = await tested({ ...place, ...(doRuns && { doRuns }) }, runs)
   return resultOf(
     { system: given.system, root, firstSeed: '1', set: {}, typed, isWatched: false },
-    { mode: 'sim' },
+    { mode },
     loopResult,
   )
 }
@@ -67,6 +69,17 @@ test('a correct store passes, and the result has each test, the seed and the fla
   )
   expect(readFileSync(result.page ?? '', 'utf8')).toContain('The suite in simulation: 6 passed')
 })
+
+test.for([
+  ['sim', ['test']],
+  ['real', ['verify', 'test']],
+] as const)(
+  'a failure without a rate is measured before the edit, unless it was simulated: %s',
+  async ([mode, commands]) => {
+    const { next } = await call({ system: 'stale-replica', faults: [], workload: 'register', mode })
+    expect(next.map(({ command }) => command.split(' ')[2])).toEqual(commands)
+  },
+)
 
 test('a correct store passes without faults', async () => {
   const result = await call({ system: 'raft-kv', faults: [], nodes: 3, workload: 'register' })

@@ -120,7 +120,7 @@ function verdictOf(
   { earlier, closing, first }: Tested & { first: FindingRow | undefined },
 ): Verdict {
   const { exitCode, incomplete, mistake, runs, tests = [], tooFewResults, unrepeatedFailure } = closing.summary
-  if (first) return { outcome: 'failed', next: again(asked, 'Edit the store, and run') }
+  if (first) return { outcome: 'failed', next: stepsAfterFailure(asked, setup, first) }
   const broken = runs.find(({ outcome }) => outcome === 'harness')
   if (exitCode === outcomes.harness.exitCode || (mistake ?? broken) !== undefined) {
     const reason = mistake ?? unrepeatedFailure ?? broken?.cause
@@ -165,6 +165,14 @@ function interruptedVerdict(asked: Asked): Verdict {
 
 function failedChecks({ checks = [] }: Setup): string {
   return checks.flatMap(({ mark, text }) => (mark === 'failed' ? text : [])).join('\n')
+}
+
+/** On real processes, the rate cannot be measured after the edit. The search for a reproducer may have used up its time. */
+function stepsAfterFailure(asked: Asked, { mode }: Setup, { keepsCode, rate, signature }: FindingRow): NextStep[] {
+  const edit = again(asked, 'Edit the store, and run')
+  if (mode !== 'real' || keepsCode || rate?.tries || asked.isWatched) return edit
+  const purpose = 'Before you edit, measure how often it fails. Your fix then needs fewer passes'
+  return [{ purpose, command: commandWith(asked, ['verify', signature]) }, ...edit]
 }
 
 /** One command: the confirmation of the fixes, or else a longer search. */
