@@ -37,7 +37,7 @@ const capabilities: readonly (readonly [name: string, limit: number, ...paths: s
   ['campaigns, test', 6500, 'controller/{campaign,run/parallel,commands/{run,test},library/test}'],
   [
     'verify, ledger, bisection',
-    3060,
+    3130,
     'controller/{,commands/}investigate/{verify,ledger,bisect,save}',
     'controller/{commands/store-findings,library/verify}',
   ],

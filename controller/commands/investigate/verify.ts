@@ -227,6 +227,7 @@ async function verifyOne(
   }).finally(progress?.stop)
   const [first = '', ...lines] = verificationLines(reproducer, verification).map((line) => wrapped(line))
   console.log(['', styleText(answers[verification.answer].colour, first), ...lines].join('\n'))
+  if (!isFromFile && verification.others.size > 0) console.log('Preparing the report of each other failure.')
   const others = isFromFile ? [] : await storeVerification(root, reproducer, verification)
   // `latest` has moved on by now.
   const name = given === 'latest' && planFile ? join(planFile, '..') : given

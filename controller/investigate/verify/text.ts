@@ -38,7 +38,9 @@ export function tryText({ finished, reason, result, step }: Made, progress: Prog
   return `${result.padEnd(7)} ${seconds} s  ${detail ?? headlineOf(finished.outcome).title}`.trimEnd()
 }
 
-export function progressText({ hasFailed, nearbyLeft, needed, otherPlansLeft, passes, rate }: Progress): string {
+export function progressText(progress: Progress): string {
+  const { currentRate, hasFailed, nearbyLeft, needed, otherPlansLeft, passes, rate } = progress
+  if (hasFailed && currentRate?.tries) return `the current code failed in ${rateText(currentRate)}`
   if (hasFailed || (passes === 0 && rate.tries > 0)) return `the unfixed code failed in ${rateText(rate)}`
   const others = otherPlansLeft + nearbyLeft
   const left = passes >= needed && others > 0 ? `, ${plural(others, 'other plan')} left` : ''
@@ -70,7 +72,7 @@ export function verificationLines(reproducer: Reproducer, verification: Verifica
     failure
       ? ['now', !hasMoved && drawn.length > 0 && `fails in ${rateText(rateOf(drawn, isFailed))}`]
       : ['before', rate.tries > 0 ? `failed in ${rateText(rate)}` : 'failed at an unknown rate'],
-    ['passes', !failure && `${inRow}; ${count(needed)} are needed`],
+    ['passes', !failure && others.size === 0 && `${inRow}; ${count(needed)} are needed`],
     ['left', answer === 'undecided' && passes >= needed && left > 0 && plural(left, 'other plan')],
     ...[...Map.groupBy(uncounted, ({ reason }) => reason)].map(
       ([reason, { length }]): Row => ['not counted', `${reason} (${count(length)})`],
@@ -115,8 +117,8 @@ function doubtText(doubt: Doubt, reproducer: Reproducer, verification: Verificat
   switch (doubt) {
     case 'other failure':
       return [
-        'Fix the other failure below, or list it as a known issue.',
-        'It may be the same bug in another form, or hide it.',
+        'Fix the other failure below, or list it as a known issue with `npx faultline issue NAME --known ISSUE`.',
+        'It may be the same bug in another form, or hide it. As a known issue, it leaves the passes so far valid.',
       ]
     case 'hiding edit':
       return [
