@@ -49,7 +49,7 @@ test('a failure names its disk event, and says that its plan passes without the 
   const system = { ...plan.system, name: join(import.meta.dirname, 'kv.yaml') }
   const { outcome } = await simulateToStore(checkedPlan({ ...plan, system }, { mode: 'sim' }))
   const { clues, faults, trail } = headlineOf(outcome)
-  expect(clues).toContainEqual({ text: 'The same plan passes without its disk faults (disk:sync).' })
+  expect(clues).toContainEqual({ text: 'The same plan passes without disk:sync.' })
   expect(clues.slice(1, 3).map(({ text }) => text)).toEqual([
     expect.stringMatching(/^Struck call in writeRecords .* the sync of log-\d+ on n\d failed with EIO\.$/),
     expect.stringMatching(

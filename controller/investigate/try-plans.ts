@@ -2,7 +2,6 @@
 
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
-import { seededRandom } from '../../cluster/base/random.ts'
 import { faultsOf, type Plan, withEnd } from '../../nemesis/plan/plan.ts'
 import { diskHarmOf } from '../../nemesis/registry.ts'
 import { kindsOf, type RunFailure } from '../../results/findings/failures.ts'
@@ -149,17 +148,6 @@ export function nowOf({ nowMs }: Pick<Trials, 'nowMs'>): number {
 /** The time that a run took beyond its main phase. A failed run may have waited in vain for the recovery, or skipped its sweep. */
 export function overheadOf({ outcome, plan, run }: FinishedRun): number | undefined {
   return isFailure(outcome.outcome) ? undefined : Math.max(0, run.seconds * 1000 - plan.durationMs)
-}
-
-/** The 420 rotations divide evenly among any number of nodes up to seven. */
-const mostRotation = 419
-
-/** The same settings and faults with other operations and timings, and on other nodes if the plan has a rotation. */
-export function withSeed({ world, ...plan }: Plan, seed: string): Plan {
-  const { seed: _seed, branches: _branches, ...others } = world ?? {}
-  const isRedrawn = plan.rotation !== undefined && seed !== plan.seed
-  const rotation = isRedrawn && { rotation: seededRandom(seed).fork('rotation').between(0, mostRotation) }
-  return { ...plan, seed, ...rotation, ...(Object.keys(others).length === 0 ? {} : { world: others }) }
 }
 
 /** The same plan, which ends at its first violation. A simulated run of it still replays exactly. */

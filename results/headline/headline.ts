@@ -86,7 +86,7 @@ function shownWords(subject: Outcome | Failure, counts: Counts | undefined): Wor
 function needLines(failure: Failure | undefined, outcome: Outcome | undefined): TextLine[] {
   const { diskNeed, payloadNeed } = failure ?? {}
   const result = diskNeed?.passesWithout ? 'passes' : 'also fails'
-  const ofDisk = diskNeed ? [`The same plan ${result} without its disk faults (${diskNeed.faults.join(', ')}).`] : []
+  const ofDisk = diskNeed ? [`The same plan ${result} without ${diskNeed.faults.join(' and ')}.`] : []
   return [...ofDisk.map(prose), ...(payloadNeed ? payloadLines(payloadNeed, outcome?.reproducer) : [])]
 }
 

@@ -13,14 +13,13 @@ import {
   type Tried,
   tryPlans,
   usualOverheadMs,
-  withSeed,
 } from '../../controller/investigate/try-plans.ts'
 import { seedsOf, untilFailure } from '../../controller/investigate/verify/edited-store.fixture.ts'
 import { needsOf, type Reproducer } from '../../controller/investigate/verify/reproducer.ts'
 import { Verifier } from '../../controller/investigate/verify/verifier.ts'
 import { usualVerifyMs, type Verification, verify } from '../../controller/investigate/verify/verify.ts'
 import { withChanges } from '../../controller/planning/inputs/read-plan.ts'
-import { firstSeed } from '../../controller/planning/inputs/seed.ts'
+import { firstSeed, withSeed } from '../../controller/planning/inputs/seed.ts'
 import { runSimulated, type SimulatedRun } from '../../controller/run/simulate/simulate.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'

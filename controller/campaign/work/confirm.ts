@@ -15,9 +15,10 @@ import { DamagedRunError, readWithoutHistory } from '../../../results/store/load
 import { outcomes } from '../../../results/store/outcome.ts'
 import { focusedTries } from '../../investigate/shrink/focus.ts'
 import { soughtIn } from '../../investigate/shrink/sought.ts'
-import { endingAtViolation, showing, tryPlans, withSeed } from '../../investigate/try-plans.ts'
+import { endingAtViolation, showing, tryPlans } from '../../investigate/try-plans.ts'
 import { runnablePlan } from '../../investigate/verify/options.ts'
 import { withLabel } from '../../planning/inputs/labels.ts'
+import { withSeed } from '../../planning/inputs/seed.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import type { Part, Task, Turn } from './task.ts'
 

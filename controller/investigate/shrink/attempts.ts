@@ -9,6 +9,7 @@ import { hasName, isCovered, isSame } from '../../../results/findings/relation.t
 import { reproduces, type Sought, shows } from '../../../results/findings/wanted.ts'
 import { amountsOf } from '../../../results/store/counts.ts'
 import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
+import { withSeed } from '../../planning/inputs/seed.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { keepBusy } from '../../run/parallel/keep-busy.ts'
 import { clustersAtOnce } from '../../run/parallel/real-runs.ts'
@@ -27,7 +28,6 @@ import {
   type Trials,
   tryPlans,
   usualOverheadMs,
-  withSeed,
   withUsualEnd,
 } from '../try-plans.ts'
 import { firstPlanMs } from './focus.ts'

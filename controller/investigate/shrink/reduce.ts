@@ -1,8 +1,8 @@
 /** The second phase of a search: makes a loop smaller, as long as it fails about as quickly and as often. */
 
 import { isRare } from '../../../results/findings/reproducers.ts'
+import { withSeed } from '../../planning/inputs/seed.ts'
 import { fewOks } from '../../run/judge/reasons.ts'
-import { withSeed } from '../try-plans.ts'
 import {
   type Attempts,
   costOf,

@@ -8,9 +8,9 @@
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { withLabel } from '../../planning/inputs/labels.ts'
+import { withSeed } from '../../planning/inputs/seed.ts'
 import { seedSource } from '../../planning/inputs/seed-source.ts'
 import type { Try } from '../ledger/try.ts'
-import { withSeed } from '../try-plans.ts'
 import { nearbyPlan } from './nearby/nearby.ts'
 import { layerOf, type Reproducer } from './reproducer.ts'
 

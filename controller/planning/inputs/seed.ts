@@ -4,7 +4,7 @@
  */
 import { seededRandom } from '../../../cluster/base/random.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { seedPrefix } from '../../../nemesis/plan/plan.ts'
+import { type Plan, seedPrefix } from '../../../nemesis/plan/plan.ts'
 import { seedSource } from './seed-source.ts'
 
 export interface Seed {
@@ -58,3 +58,14 @@ export function numberOf(text: string): number {
 
 /** The first seed of a command that names none. */
 export const firstSeed = seedText({ number: 1, isVaried: true })
+
+/** The 420 rotations divide evenly among any number of nodes up to seven. */
+const mostRotation = 419
+
+/** The same settings and faults with other operations and timings, and on other nodes if the plan has a rotation. */
+export function withSeed({ world, ...plan }: Plan, seed: string): Plan {
+  const { seed: _seed, branches: _branches, ...others } = world ?? {}
+  const isRedrawn = plan.rotation !== undefined && seed !== plan.seed
+  const rotation = isRedrawn && { rotation: seededRandom(seed).fork('rotation').between(0, mostRotation) }
+  return { ...plan, seed, ...rotation, ...(Object.keys(others).length === 0 ? {} : { world: others }) }
+}

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { Branch } from '../../../cluster/interfaces/world.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { withSeed } from '../../investigate/try-plans.ts'
 import { checkedPlan } from '../../planning/inputs/read-plan.ts'
+import { withSeed } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 

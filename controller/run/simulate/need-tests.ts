@@ -9,11 +9,14 @@ import { failureIn } from '../../../results/store/failure.ts'
 import { type Failure, type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { withoutKind } from '../../planning/inputs/fewer-faults.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
+import { withSeed } from '../../planning/inputs/seed.ts'
 import { WaitInterrupted } from '../project-turn.ts'
 import { Interrupted, isIsolated, runSimulated, type SimulateOptions } from './simulate.ts'
 
 /** Simulates another plan, as the failed one was. */
 type Simulate = (plan: Plan) => Promise<Outcome>
+
+const seedsOfPass = 3
 
 /** A stall gets no tests, because each of them could wait it out again. A failed recovery after a worse failure is no stall. */
 export async function withNeedTests(plan: Plan, outcome: Outcome, options: SimulateOptions): Promise<Outcome> {
@@ -65,10 +68,15 @@ async function withDiskTest(failure: Failure, plan: Plan, simulate: Simulate): P
   const kills = (fault: string): boolean => usesControl(fault, 'diskSteps') || usesControl(fault, 'crashPoint')
   const harmful = faultsOf(plan).filter((each) => diskHarmOf(each) === 'errors' || (hasDeath && kills(each.fault)))
   const faults = [...new Set(harmful.map(({ fault, target }) => `${fault}:${target.pick}`))]
-  const without = await simulate(faults.reduce(withoutKind, plan))
-  if (without.outcome === 'valid') return { ...failure, diskNeed: { faults, passesWithout: true } }
-  if (!failsAlike(without, failure)) return failure
-  return withoutStrikes({ ...failure, diskNeed: { faults, passesWithout: false } })
+  const without = faults.reduce(withoutKind, plan)
+  const first = await simulate(without)
+  let failsWithout = failsAlike(first, failure)
+  if (first.outcome !== 'valid' && !failsWithout) return failure
+  // Leaving out a fault shifts the schedule, so one pass may be luck.
+  for (let turn = 1; turn < seedsOfPass && !failsWithout; turn++)
+    failsWithout = failsAlike(await simulate(withSeed(without, `${plan.seed} ${turn}`)), failure)
+  const tested = { ...failure, diskNeed: { faults, passesWithout: !failsWithout } }
+  return failsWithout ? withoutStrikes(tested) : tested
 }
 
 /** The struck calls of a failure that does not need them are innocent code. */
