@@ -1,7 +1,4 @@
-/**
- * The list of runs, with filters and sort orders. It is read from the small files of all runs, which takes about half a
- * second for 5,000 runs.
- */
+/** The list of runs, with filters and sort orders. It is read from the small files of all runs. */
 
 import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
