@@ -26,7 +26,7 @@ export function stepText(step: Step, progress: Progress): string {
     'old rate': 'Measuring how often the unfixed code fails.',
     'new seeds': `Repeating the reproducer, which needs ${plural(needed - passes, 'more pass', 'more passes')}.`,
     'other plans': `The reproducer passes. Repeating the plans of ${plural(otherPlansLeft, 'other failed run')}.`,
-    'nearby plans': `Trying ${plural(nearbyLeft, 'nearby plan')}, which have other faults, lengths and targets.`,
+    'nearby plans': `Trying ${plural(nearbyLeft, 'nearby plan')}, with other faults, lengths and targets.`,
   }
   return texts[step]
 }
