@@ -69,6 +69,9 @@ function asFailedWrite(
     isComplete && !found.some(({ suspect }) => isPending(suspect))
   const suspicion = ofOwn.found.find((each) => isAbout(first, each)) ?? ofOwn.found[0]
   if (suspicion === undefined || !areRefusals(ofOwn)) return undefined
+  // Any refused write would explain one such response.
+  if (anomalies.length === 1 && first.times.length === 1 && own.input.wording?.showsNoValue(suspicion.wrong))
+    return undefined
   const others = keys.filter((each) => !isFirst(each)).slice(0, maxKeys - 1)
   if (!others.every((each) => areRefusals(suspicionsIn(each, hypotheses, suspecting)) || hypotheses.isBudgetUsedUp))
     return undefined

@@ -86,6 +86,12 @@ test.each([
   expect(anomaly?.text).toContain(end)
 })
 
+test('a compare-and-set that did not match shows no value of a refused write, which is only its suspect', () => {
+  const [anomaly] = anomaliesOf('write 1; write 2; write 3!; cas [2,4]~')
+  expect(anomaly?.kind).not.toBe(failedWrite)
+  expect(anomaly?.text).toMatch(/c2's write 3 on k failed .* If it did not: /)
+})
+
 test('a request that was never sent is no suspect', () => {
   const options = { refusals: { ...refusals, wasSent: () => false } }
   expect(anomaliesOf('write 1; delete!; read', 'cas-register', options)[0]?.kind).toBe('stale read')
@@ -201,6 +207,12 @@ test('a change that took effect and is recorded as failed is named, and brute fo
     if (verdict === 'valid') continue
     count++
     const about = `seed ${seed}: ${anomalies.map(({ text }) => text).join('\n')}`
+    if (anomalies[0]?.kind !== failedWrite) {
+      // The only exception: no response has shown the value, and one compare-and-set did not match.
+      const showing = operations.filter(({ output }) => output?.swapped !== false || output.found !== undefined)
+      expect([anomalies.length, bruteForce(model, showing)], about).toEqual([1, 'valid'])
+      continue
+    }
     expect(
       anomalies.map(({ kind }) => kind),
       about,

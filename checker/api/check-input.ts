@@ -71,6 +71,8 @@ export interface Wording<Op> {
   missing(wrong: Op, change: Op): Focus<Op>
   /** The focus on a response that shows the effect of a refused change. */
   showing(wrong: Op, change: Op): Focus<Op>
+  /** Whether a response says only which value was not there, as a compare-and-set that did not match may. */
+  showsNoValue(operation: Op): boolean
 }
 
 const kvWording: Wording<RecordedOperation> = {
@@ -82,6 +84,7 @@ const kvWording: Wording<RecordedOperation> = {
     const value = input.f === 'append' ? input.value : (writtenValue({ input, output: undefined }) ?? null)
     return { wrong, flaw: 'unexpected', value, source }
   },
+  showsNoValue: ({ output }) => output?.swapped === false && output.found === undefined,
 }
 
 /** A history of a key-value store. Throws a `HistoryError` if events contradict each other or do not fit the model. */
