@@ -57,9 +57,9 @@ test('the first failure of each finding is on disk at once, and a known finding 
   })
   expect(exitCode).toBe(1)
   const [found] = readFindings(runs)
-  // The first run stays beside the smaller reproducer, because it shows the other kinds of failure.
-  const kept = [...new Set(Object.values(found?.otherRuns ?? {})), found?.example.run]
-  expect([kept.length, listRuns(runs)]).toEqual([2, kept])
+  // Without a time limit, nothing is shrunk. The one run is the reproducer, and shows the other kinds of failure.
+  const kept = [found?.example.run]
+  expect([[...new Set(Object.values(found?.otherRuns ?? {}))], listRuns(runs)]).toEqual([kept, kept])
   await campaign('two', () => expect(listRuns(runs)).toEqual(kept))
   expect(readFindings(runs)[0]?.sightings).toMatchObject([{ campaign: 'one' }, { campaign: 'two', status: 'known' }])
 })
