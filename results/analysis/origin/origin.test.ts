@@ -115,8 +115,13 @@ test('a stall that began before its liveness check says so, and quotes the logs'
       events: [...started, leader(0.1, 'n1', 1), death('n1', 1.2), death('n2', 19), death('n3', 19)],
       faults: [fault('kill', 1.2, 2)],
       livenessResults: [{ fromUs: 18e6, toUs: 30e6, absences: [wait] }],
+      // The stall outlasts its wait, and then also reaches the node that was away.
       logLines: () =>
-        [21, 22, 23].map((atS) => ({ node: 'n2', timeUs: atS * 1e6, text: `vote denied in term ${atS}` })),
+        [21, 22, 23, 31].map((atS) => ({
+          node: atS > 30 ? 'n1' : 'n2',
+          timeUs: atS * 1e6,
+          text: `vote denied in term ${atS}`,
+        })),
     },
   )
   expect({ ...explain({ origin }), clues: origin.clues }).toMatchObject({

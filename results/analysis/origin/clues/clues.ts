@@ -21,7 +21,7 @@ const quotedAtMost = 4
 
 export function seenIn(facts: readonly Fact[], records: Records): Seen {
   const seen = stalled(records) ?? flooded(records) ?? handled(records) ?? voted(facts, records) ?? { messages: [] }
-  const halted = facts.flatMap((fact) => (fact.type === 'halted' ? fact.errors.map(({ node }) => node) : []))
+  const halted = facts.flatMap((fact) => (fact.type === 'halted' ? fact.errors : []))
   const involved = seen.standstill && [...seen.standstill.senders, ...seen.standstill.receivers]
   const errors = newErrorsOf(records, { halted, involved })
   const waits = waitsOf(records)

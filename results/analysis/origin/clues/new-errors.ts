@@ -1,6 +1,7 @@
 /**
  * Finds the errors that the nodes of a failure have logged during that failure, and that the store does not log otherwise.
- * An error that began earlier in the run, or that another node logs later, also occurs while nothing is wrong.
+ * An error that began earlier in the run, or that another node logs later, also occurs while nothing is wrong. A stall may
+ * outlast its wait, so later lines say nothing about it.
  *
  * Error responses are not quoted, because a correct store gives them in each election. The trail has what a node logs
  * about a disk fault, beside the call that it struck.
@@ -29,7 +30,7 @@ interface Kind {
 
 interface Suspects {
   /** The nodes that stopped serving after a disk error. Their last lines come first. */
-  readonly halted: readonly string[]
+  readonly halted: readonly { readonly node: string; readonly timeUs: number }[]
   /** The nodes whose messages show the stall. Default: all nodes of the stall. */
   readonly involved: readonly string[] | undefined
 }
@@ -38,13 +39,14 @@ interface Scope extends Period {
   readonly nodes: readonly string[]
 }
 
-export function newErrorsOf(records: Records, { halted, involved }: Suspects): NewError[] {
+export function newErrorsOf(records: Records, suspects: Suspects): NewError[] {
   const stall = stallOf(records)
-  const scope = stall ? scopeOfStall(stall, [...halted, ...(involved ?? stall.nodes)], records) : scopeOf(records)
+  const scope = stall ? scopeOfStall(stall, suspects, records) : scopeOf(records)
   if (scope === undefined) return []
   const kinds = new Map<string, Kind>()
   const lasts = new Map<string, QuotedLine>()
   for (const logged of records.logLines?.() ?? []) {
+    if (stall && logged.timeUs > scope.toUs) continue
     const text = stall || errorIn(logged.text) ? messageIn(logged.text) : undefined
     if (text === undefined) continue
     const line = { ...logged, text }
@@ -55,8 +57,8 @@ export function newErrorsOf(records: Records, { halted, involved }: Suspects): N
     if (line.timeUs <= scope.toUs) lasts.set(line.node, line)
   }
   const unusual = [...kinds.values()].filter(({ isUsual }) => !isUsual).sort((a, b) => b.lastUs - a.lastUs)
-  const lastLines = halted
-    .flatMap((node) => lasts.get(node) ?? [])
+  const lastLines = suspects.halted
+    .flatMap(({ node }) => lasts.get(node) ?? [])
     .filter(({ text }) => kinds.get(patternOf(text.slice(0, 2 * textLength)))?.isUsual === false)
     .map((line): NewError => ({ ...line, type: 'last-log', count: 1 }))
   const errors = unusual.flatMap(quoted).filter(({ text }) => errorIn(text))
@@ -87,9 +89,9 @@ function scopeOf(records: Records): Scope | undefined {
 
 /**
  * A stall shows only when its nodes are needed, so its cause may be earlier. The cluster was healthy before the faults and
- * in each liveness check that it passed, unless its writes had stopped by then.
+ * in each liveness check that it passed, unless its writes had stopped or a node had halted by then.
  */
-function scopeOfStall(stall: Stall, nodes: readonly string[], records: Records): Scope {
+function scopeOfStall(stall: Stall, { halted, involved = stall.nodes }: Suspects, records: Records): Scope {
   const { faults, livenessResults = [], operations, reads = ['read'] } = records
   const firstFaultUs = Math.min(...faults.map(({ beganUs = Infinity }) => beganUs))
   const passedUs = livenessResults.flatMap(({ isLast, toUs }) => (!isLast && toUs <= stall.fromUs ? toUs : []))
@@ -98,8 +100,9 @@ function scopeOfStall(stall: Stall, nodes: readonly string[], records: Records):
     ({ invocation, completion }) =>
       completion?.type === 'ok' && completion.timeUs < stall.toUs && !reads.includes(invocation.f),
   )
-  const fromUs = Math.min(healthyUs, (lastWrite ?? operations[0])?.invocation.timeUs ?? Infinity)
-  return { nodes: [...nodes, ...stall.lagging], fromUs, toUs: stall.toUs }
+  const writtenUs = (lastWrite ?? operations[0])?.invocation.timeUs ?? Infinity
+  const fromUs = Math.min(healthyUs, writtenUs, ...halted.map(({ timeUs }) => timeUs))
+  return { nodes: [...halted.map(({ node }) => node), ...involved, ...stall.lagging], fromUs, toUs: stall.toUs }
 }
 
 function count(line: QuotedLine, kind: Kind, { fromUs, nodes, toUs }: Scope): void {
