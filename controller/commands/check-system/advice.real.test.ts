@@ -348,6 +348,7 @@ const inlineLines: Readonly<Record<string, readonly [owner: string, instance?: s
   'once: true': ['steps.init'],
   'ports: { …': [top, 'ports: { api: [8001, 8002, 8003], port2: 9000 }'],
   'projectFiles: […': [top, 'projectFiles: [kv.proto]'],
+  'promises: { progress: false }': [top],
   'proto: FILE.proto': [top, 'proto: kv.proto'],
   'ready: { port: NAME }': [top, 'ready: { port: api }'],
   'startTimeoutMs: …': [top, 'startTimeoutMs: 60000'],

@@ -117,7 +117,7 @@ test('another failure is stored with its trail, and all open findings are verifi
   )
   const run = join(root, findingNamed(readFindings(root), writes)!.example.run!)
   expect(readWithoutHistory(run)).toMatchObject({
-    outcome: { clues: { trail: expect.anything() } },
+    outcome: { failures: [{ origin: { clues: { trail: expect.anything() } } }] },
     environment: { keepsCode: true },
   })
 })

@@ -43,7 +43,10 @@ test.each(['v6-plain-4', 'v6-plain-5'])(
     expect(headline).toMatch(/^The value was /m)
     expect(headline).toMatch(/\. In between, n1 died \(SIGKILL\)\.$/m)
     expect(trail).toContain('n1 starts, and reads no stored file')
-    expect(trail).not.toMatch(/n[23] (dies|starts)/)
+    // The deaths and restarts of other nodes have rows only between the write and the read.
+    const [, writeS, readS] = /acknowledged by n1 at ([\d.]+)\. Until ([\d.]+):/.exec(trail!)!.map(Number)
+    const othersS = [...trail!.matchAll(/([\d.]+) {2}n[23] (?:dies|starts)/g)].map(([, time]) => Number(time))
+    expect(othersS.filter((time) => time < writeS! || time > readS!)).toEqual([])
   },
 )
 
