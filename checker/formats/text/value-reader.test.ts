@@ -64,7 +64,7 @@ test.each([
 
 test.each(['json', 'edn'] as const)(
   'in %s, the fast path for simple values agrees with the general one',
-  (notation) => {
+  async (notation) => {
     const parts = fc.constantFrom(
       'true',
       'false',
@@ -90,7 +90,7 @@ test.each(['json', 'edn'] as const)(
         throw error
       }
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(parts, { minLength: 1, maxLength: 3 }), (some) => {
         // The fast path takes no number or word that a tab follows.
         expect(read(`[${some.join('')}]`)).toEqual(read(`[${some.join('')}\t]`))
