@@ -11,7 +11,7 @@ import { readFindings } from '../../../results/findings/store.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
-import { costOf } from '../../investigate/verify/cost.ts'
+import { timeLeftMs } from '../../investigate/verify/cost.ts'
 import { campaignOptions } from '../../investigate/verify/options.ts'
 import type { Reproducer } from '../../investigate/verify/reproducer.ts'
 import { setAside } from '../../investigate/verify/set-aside.ts'
@@ -70,8 +70,10 @@ export function fixStep({ signature }: Finding, command: string, root: string): 
 
 /** Gives the next command the time for the missing tries, if the default is too short for them. */
 function timeFlag(reproducer: Reproducer, verification: Verification): string {
+  const { codeFingerprint, spentMs } = verification
+  const leftMs = timeLeftMs(reproducer, verification, spentMs) ?? 2 * spentMs
   // Without a fingerprint, the next command starts over.
-  const ms = costOf(reproducer, verification).ms + (verification.codeFingerprint ? 0 : verification.spentMs)
+  const ms = leftMs + (codeFingerprint ? 0 : spentMs)
   return ms > usualVerifyMs ? ` --for ${Math.ceil(ms / 60_000)}m` : ''
 }
 

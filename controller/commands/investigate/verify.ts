@@ -18,7 +18,7 @@ import { DamagedRunError } from '../../../results/store/load.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
 import { excludedText } from '../../../results/text/campaign/caveats.ts'
 import { nowOf, type Runner } from '../../investigate/try-plans.ts'
-import { costOf, costText } from '../../investigate/verify/cost.ts'
+import { costOf, costText, timeLeftMs, timeText } from '../../investigate/verify/cost.ts'
 import type { Answer } from '../../investigate/verify/next.ts'
 import type { Assignments } from '../../investigate/verify/options.ts'
 import { reproducerNamed } from '../../investigate/verify/reproducer-file.ts'
@@ -146,26 +146,32 @@ async function verifyOpen(settings: Settings, totalMs: number | undefined): Prom
   return { answer: worst?.answer ?? 'fixed', facts, step: worst ? worst.step : firstWith('fixed')?.nightly }
 }
 
-/** Prints the cost of each finding. One that cannot run comes last, and then says why. */
+/** Prints the cost of each finding. Simulated ones come first. One that cannot run comes last, and then says why. */
 function cheapestFirst(open: readonly Finding[], settings: Settings): string[] {
   const estimates = open.map(({ signature }) => {
     try {
       return { signature, ...estimate(signature, settings, open.length) }
     } catch (error) {
       if (!concernsOneFinding(error)) throw error
-      return { signature, ms: Number.MAX_VALUE, text: `${signature} cannot run.` }
+      return { signature, isReal: true, ms: Number.MAX_VALUE, text: `${signature} cannot run.` }
     }
   })
-  estimates.sort((a, b) => a.ms - b.ms)
+  estimates.sort((a, b) => Number(a.isReal) - Number(b.isReal) || a.ms - b.ms)
   for (const { text } of estimates) console.log(wrapped(`  ${text}`))
   return estimates.map(({ signature }) => signature)
 }
 
-function estimate(given: string, { set, trials }: Settings, findings: number): { ms: number; text: string } {
+interface Estimate {
+  readonly isReal: boolean
+  readonly ms: number
+  readonly text: string
+}
+
+function estimate(given: string, { set, trials }: Settings, findings: number): Estimate {
   const reproducer = reproducerNamed(trials.root, given)
   const { progress } = new Verifier(reproducer, { trials, set, nearby: nearbyCount(reproducer, findings) })
   const cost = costOf(reproducer, progress)
-  return { ms: cost.ms, text: `${reproducer.finding.signature} ${costText(cost)}.` }
+  return { isReal: cost.mode === 'real', ms: cost.ms, text: `${reproducer.finding.signature} ${costText(cost)}.` }
 }
 
 /** Each finding may have another definition, with other options. */
@@ -210,6 +216,7 @@ async function verifyOne(
   const progress = isShown ? showProgress(() => `${Math.round(performance.now() / 1000)} s: ${state}`) : undefined
   const print = (text: string): void => (progress?.print ?? console.log)(visible(text))
   print(`${finding.signature}: ${title}.`)
+  const startMs = nowOf(trials)
   const verification = await verify(reproducer, {
     trials,
     set,
@@ -221,7 +228,8 @@ async function verifyOne(
       announced = step
     },
     onTry(made, now) {
-      state = progressText(now)
+      const leftMs = now.hasFailed ? undefined : timeLeftMs(reproducer, now, nowOf(trials) - startMs)
+      state = progressText(now) + (leftMs ? `; ${timeText(leftMs)} to go` : '')
       if (mode === 'real') print(tryText(made, now))
     },
   }).finally(progress?.stop)

@@ -1,6 +1,6 @@
 /** Estimates what `verify` still has to run for a true fix. The estimate orders the findings, and decides no answer. */
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { plural } from '../../../results/format/figures.ts'
-import { isIsolated } from '../../run/simulate/simulate.ts'
 import { passesNeeded, simulatedPassesNeeded } from '../ledger/chance.ts'
 import { usualOverheadMs } from '../try-plans.ts'
 import { nearbyMs } from './nearby/nearby.ts'
@@ -14,12 +14,11 @@ export interface Cost {
   readonly passes: number
   /** The plans of other failures, and nearby plans. */
   readonly otherPlans: number
-  /** With one try at a time. */
+  /** The length of all these runs. That of a simulation is in simulated time. */
   readonly ms: number
+  readonly mode: Mode
 }
 
-/** Simulated seconds in one second. The speed that a failed run stores is far lower, because it takes stacks in a new process. */
-const speeds = { programs: 8, builtIn: 50 }
 const usualStretch = 2
 
 export function costOf(reproducer: Reproducer, progress: Progress): Cost {
@@ -30,16 +29,31 @@ export function costOf(reproducer: Reproducer, progress: Progress): Cost {
   const others = otherPlansLeft + nearbyLeft
   const othersMs = otherPlans.slice(0, otherPlansLeft).reduce((sum, { durationMs }) => sum + durationMs, 0)
   const plannedMs = (measured + passes) * plan.durationMs + othersMs + nearbyLeft * nearbyMs(reproducer)
-  const runsMs = plannedMs * stretchOf(reproducer, progress) + (measured + passes + others) * usualOverheadMs
-  const speed = mode === 'real' ? 1 : speeds[isIsolated(plan.system.name) ? 'programs' : 'builtIn']
-  return { measured, passes, otherPlans: others, ms: runsMs / speed }
+  const ms = plannedMs * stretchOf(reproducer, progress) + (measured + passes + others) * usualOverheadMs
+  return { measured, passes, otherPlans: others, ms, mode }
+}
+
+/**
+ * The time that is left at the speed which this command has had so far. Before its first try, that speed is known only on
+ * real processes, because the simulation of one store can be a hundred times slower than that of another.
+ */
+export function timeLeftMs(reproducer: Reproducer, progress: Progress, spentMs: number): number | undefined {
+  const { mode, ms } = costOf(reproducer, progress)
+  const own = progress.tries.filter(({ call }) => call === progress.call)
+  const doneMs = own.reduce((sum, { seconds = 0 }) => sum + 1000 * seconds, 0)
+  if (doneMs > 0) return (ms * spentMs) / doneMs
+  return mode === 'real' ? ms : undefined
 }
 
 /** `needs 5 passes and 6 other plans: about 3 minutes`. */
-export function costText({ measured, ms, otherPlans, passes }: Cost): string {
+export function costText({ measured, mode, ms, otherPlans, passes }: Cost): string {
   const measuring = measured > 0 ? `about ${plural(measured, 'try', 'tries')} of the unfixed code, then about ` : ''
-  const time = ms < 90_000 ? plural(Math.ceil(ms / 1000), 'second') : plural(Math.round(ms / 60_000), 'minute')
-  return `needs ${measuring}${plural(passes, 'pass', 'passes')} and ${plural(otherPlans, 'other plan')}: about ${time}`
+  const time = mode === 'real' ? `: ${timeText(ms)}` : ', in simulation'
+  return `needs ${measuring}${plural(passes, 'pass', 'passes')} and ${plural(otherPlans, 'other plan')}${time}`
+}
+
+export function timeText(ms: number): string {
+  return `about ${ms < 90_000 ? plural(Math.ceil(ms / 1000), 'second') : plural(Math.round(ms / 60_000), 'minute')}`
 }
 
 /** Liveness checks and slow failovers make a main phase longer than planned. The stored tries show by which factor. */

@@ -50,7 +50,9 @@ test('a fix beside a second bug is confirmed once that is a known issue, or fixe
     said(1, /kinds of failure: 1 finding, and .*\n {2}also +two-bugs\/illegal\/missing-write in 1 run; run \S+/s),
   )
   // A failure that is only listed under the finding has its own answer.
-  expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(1, new RegExp(`^still failing: ${writes}$`, 'm')))
+  expect(await typed(`verify ${writes} --for 10m`)).toEqual(
+    said(1, new RegExp(`^still failing: ${writes}$.*^ +received +written +synced`, 'ms')),
+  )
 
   edit('mjs', "keepsTerm === 'kept' && ", '')
   const beside = `^undecided: ${termOrWorse}\n.*other +${writes}: .*report ${writes}\\).*faultline test two-bugs.yaml$`

@@ -3,9 +3,18 @@
 import { failoverBoundMs } from '../../../nemesis/liveness/bound.ts'
 import { failureIdOf } from '../../../results/findings/failures.ts'
 import { count, plural } from '../../../results/format/figures.ts'
-import { labelledRows, prose, type Row, type TextLine, textOfLines, whole } from '../../../results/format/lines.ts'
+import {
+  indented,
+  labelledRows,
+  prose,
+  type Row,
+  type TextLine,
+  textOfLines,
+  whole,
+} from '../../../results/format/lines.ts'
 import { quoted } from '../../../results/format/shell.ts'
-import { explanationOf, headlineOf } from '../../../results/headline/headline.ts'
+import { explanationOf, type Headline, headlineOf, linesBelowTitle } from '../../../results/headline/headline.ts'
+import { trailLayout } from '../../../results/headline/trail.ts'
 import { rateOf } from '../ledger/counts.ts'
 import { isFailed, type Try } from '../ledger/try.ts'
 import { isStall } from '../stalls.ts'
@@ -81,7 +90,6 @@ export function verificationLines(reproducer: Reproducer, verification: Verifica
     ['options', setFlags(changes), { isWhole: true }],
     ['changed', fields.length > 0 && `the definition, in ${fields.join(', ')}`],
     ['reproducer', hasMoved && 'passes, but another plan fails'],
-    ['failure', failure && explanationOf(failure.outcome, failureIdOf(finding, failure))],
     ['run', failure?.run.dir, { isWhole: true }],
     ...[...others].flatMap(([signature, { finished, reason }]): Row[] => {
       const found = finished.run.failures.find((each) => each.signature === signature)
@@ -94,7 +102,13 @@ export function verificationLines(reproducer: Reproducer, verification: Verifica
     ...adviceFor(reproducer, verification).map((text) => prose(`  ${text}`)),
     prose(''),
     ...labelledRows(rows, 15),
+    ...(failure ? failureLines(headlineOf(failure.outcome, failureIdOf(finding, failure))) : []),
   ]
+}
+
+function failureLines(headline: Headline): TextLine[] {
+  const lines = [prose(headline.title), ...linesBelowTitle(headline), ...trailLayout(headline.trail)]
+  return [prose(''), ...lines.map(indented)]
 }
 
 function adviceFor(reproducer: Reproducer, verification: Verification): string[] {

@@ -57,6 +57,8 @@ export interface Made extends Try {
 }
 
 export interface Progress extends State {
+  /** Identifies this command in `tries`. */
+  readonly call: string
   /** The options that differ from those of the reproducer. */
   readonly changes: Options
   /** The fingerprint of the current code. Absent if that code is unknown. */
@@ -111,7 +113,7 @@ export class Verifier {
   get progress(): Progress {
     const [given, current, tries, made] = [this.#given, this.#current, this.#tries, this.#made]
     const { isFromFile, mode, otherPlans = [] } = given
-    const { codeFingerprint, set } = current
+    const { call, codeFingerprint, set } = current
     const counted = countsOf(this.#reproducer, tries, { current, isTolerated: this.#isTolerated })
     const own = made.filter(({ step }) => step === 'stored plan' || step === 'new seeds')
     const countOf = (kind: PlannedTry['kind']): number => counted.count.filter((each) => isTryOf(each, kind)).length
@@ -131,13 +133,14 @@ export class Verifier {
       isHidden: this.#isHidden,
       isUnchanged:
         (set === undefined && (failedCodesOf(given) ?? []).some((code) => code === codeFingerprint)) ||
-        tries.some((each) => isFailed(each) && each.call !== current.call && isOfVersion(each, current)),
+        tries.some((each) => isFailed(each) && each.call !== call && isOfVersion(each, current)),
+      call,
       changes: this.#changes,
       codeFingerprint,
       made,
       tries,
       others: this.#others,
-      hasUnfinished: tries.some(({ call, isUnfinished }) => call === current.call && isUnfinished),
+      hasUnfinished: tries.some((each) => each.call === call && each.isUnfinished),
       hasMoved: this.#reproducer !== given,
     }
   }

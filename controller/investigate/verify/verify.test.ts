@@ -12,6 +12,7 @@ import { stepAfter } from '../../commands/investigate/verify-advice.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { failedRecovery } from '../../run/judge/reasons.ts'
 import { hitsOf } from '../ledger/totals.ts'
+import { costOf, timeLeftMs } from './cost.ts'
 import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
 import { campaignOptions, changesOf } from './options.ts'
 import type { Reproducer } from './reproducer.ts'
@@ -65,13 +66,25 @@ test('a bug that fails is still failing', async () => {
       Fix the failure below.
 
       now          fails in 4 of 4 tries
-      failure      No recovery. Every answer fits into one order of all ops that respects real time."
+
+      No recovery
+      Every answer fits into one order of all ops that respects real time."
   `)
 })
 
-test('the further lines of a failure stay in their column', async () => {
+test('the further lines of a failure are indented too', async () => {
   const { text } = await verified(() => ({ ...stuck, cause: 'No node serves.\nn1 has no leader.' }))
-  expect(text).toMatch(/\n {2}failure {6}\S.*\n {15}n1 has no leader\.$/)
+  expect(text).toMatch(/\n {2}No node serves\.\n {2}n1 has no leader\.$/)
+})
+
+test('the time that is left follows the speed of the tries so far', async () => {
+  const simulated: Reproducer = { ...measured, mode: 'sim' }
+  const progress = await verified(() => ({}), { tries: 2, reproducer: simulated })
+  const { ms } = costOf(simulated, progress)
+  // Each try has ten simulated seconds.
+  const doneMs = 10_000 * progress.plans.length
+  expect([doneMs / 8, doneMs * 3].map((spentMs) => timeLeftMs(simulated, progress, spentMs))).toEqual([ms / 8, ms * 3])
+  expect(timeLeftMs(simulated, { ...progress, call: 'a later command' }, 0)).toBeUndefined()
 })
 
 test('a try that was interrupted with the failure is neither a failure nor a reason to keep the count', async () => {

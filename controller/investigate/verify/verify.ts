@@ -90,6 +90,9 @@ async function stored(
 ): Promise<FinishedRun | undefined> {
   if (finished?.run.mode !== 'sim') return finished
   const { plan, run, simulated = finished } = finished
-  const { dir } = storeSimulated(plan, await explain(plan, simulated, { signal }), { root })
-  return { ...finished, run: { ...run, dir } }
+  const explained = await explain(plan, simulated, { signal })
+  const { dir } = storeSimulated(plan, explained, { root })
+  // A new process may not repeat the failure.
+  const { outcome } = explained.outcome.outcome === finished.outcome.outcome ? explained : finished
+  return { ...finished, outcome, run: { ...run, dir } }
 }
