@@ -8,9 +8,9 @@ import type { ExposingTest } from '../store/outcome.ts'
 /** `Test sleeper: a paused leader resumes in isolation, after its successor has acknowledged writes.` */
 export function testLines(test: ExposingTest | undefined): string[] {
   if (test === undefined) return []
-  const { earlierTests } = test
+  const { earlierTests, isBeforeFaults } = test
   const aim = aimOf(test)
-  const named = `Test ${testTitle(test)}${aim && `: ${aim}`}.`
+  const named = `Test ${testTitle(test)}${aim && `: ${aim}`}.${isBeforeFaults ? ' None of its faults had begun.' : ''}`
   const others = earlierTests && plural(earlierTests, 'other test')
   return [others ? `${named} It followed ${others} on the same cluster, which may have done the damage.` : named]
 }

@@ -301,6 +301,8 @@ export interface ExposingTest {
   readonly scenarioId?: string
   /** The number of other tests that had run on the same cluster. Absent if there were none. */
   readonly earlierTests?: number
+  /** The test has faults, but the failure showed before the first of them. */
+  readonly isBeforeFaults?: true
 }
 
 /** `of-writes`: the system does not report its leaders. */

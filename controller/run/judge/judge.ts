@@ -121,7 +121,7 @@ function withOrigins(failures: readonly Failure[], { conditions, outside, plan, 
     ...conditions.inside,
   }
   const withTest = (failure: Failure): Failure => {
-    const test = begunScenarios && exposingTest(plan, begunScenarios, failure)
+    const test = begunScenarios && exposingTest(plan, { begun: begunScenarios, evidence }, failure)
     return test ? { ...failure, test } : failure
   }
   // The cause of a data race is in its two stacks, and not in the state of the cluster.

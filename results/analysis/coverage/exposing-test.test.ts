@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { FaultEvidence, Plan } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import { testLines } from '../../headline/exposing-test.ts'
 import { validRun } from '../../store/examples.fixture.ts'
@@ -12,17 +12,21 @@ const list: PlannedScenario[] = [
   { id: 's3', name: 'laggard', steps: [begin('kill', 'follower')] },
 ]
 
-/** The scenarios begin at 2 s, 4 s and 6 s. */
+/** The scenarios begin at 2 s, 4 s and 6 s, and their faults half a second later. */
 function lineAt(seconds: number | undefined, played = list) {
   const plan: Plan = { ...validRun().plan, scenarios: { failoverMs: 500, list: played } }
   const begun = played.map(({ id }, at) => ({ id, timeUs: 2e6 * (at + 1) }))
-  const exposing = exposingTest(plan, begun, { timesUs: seconds === undefined ? [] : [seconds * 1e6] })
+  const evidence = begun.map(
+    ({ id, timeUs }) => ({ planned: { id: `${id}.1` }, beganUs: timeUs + 5e5 }) as FaultEvidence,
+  )
+  const exposing = exposingTest(plan, { begun, evidence }, { timesUs: seconds === undefined ? [] : [seconds * 1e6] })
   return testLines(exposing)[0]
 }
 
 test.each([
   [1, /^Test workload register: the cluster serves its clients, outside any scenario\.$/],
   [3, /^Test reboot: all nodes restart at once\.$/],
+  [4.2, /^Test fault pause:leader: .* them\. None of its faults had begun\. It followed 1 other test on/],
   [5, /^Test fault pause:leader: pause nodes with SIGSTOP, then resume them\. It followed 1 other test on/],
   [60, /^Test lagging-majority: followers miss writes.* It followed 2 other tests on/],
   [undefined, /^Test lagging-majority: /],
@@ -39,5 +43,5 @@ test.each([
 
 test('a plan without scenarios has no test', () => {
   const { scenarios: _scenarios, ...plan } = validRun().plan
-  expect(exposingTest(plan, [], { timesUs: [1e6] })).toBeUndefined()
+  expect(exposingTest(plan, { begun: [], evidence: [] }, { timesUs: [1e6] })).toBeUndefined()
 })

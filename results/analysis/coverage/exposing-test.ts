@@ -1,6 +1,7 @@
 /** Names the test that was in progress when a failure first showed. */
 import { strikeName } from '../../../nemesis/failpoints/names.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { scenarioOf } from '../../../nemesis/plan/fault-id.ts'
+import type { FaultEvidence, Plan } from '../../../nemesis/plan/plan.ts'
 import type { BegunScenario, PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import type { ExposingTest, Failure } from '../../store/outcome.ts'
 import { longRun, stableLeader } from './suite-rows.ts'
@@ -12,7 +13,7 @@ import { ownSteps } from './tally.ts'
  */
 export function exposingTest(
   { scenarios, workload }: Plan,
-  begun: readonly BegunScenario[],
+  { begun, evidence }: { readonly begun: readonly BegunScenario[]; readonly evidence: readonly FaultEvidence[] },
   { timesUs: [firstUs = Infinity] }: Pick<Failure, 'timesUs'>,
 ): ExposingTest | undefined {
   if (scenarios === undefined) return undefined
@@ -20,7 +21,15 @@ export function exposingTest(
   const scenario = scenarios.list.find(({ id }) => id === ids.at(-1))
   if (scenario === undefined) return { kind: 'workload', name: workload.name }
   const earlierTests = new Set(ids).size - 1
-  return { ...testOf(scenario), scenarioId: scenario.id, ...(earlierTests > 0 && { earlierTests }) }
+  const hasBegun = ({ beganUs, planned }: FaultEvidence): boolean =>
+    beganUs !== undefined && beganUs <= firstUs && scenarioOf(scenarios.list, planned.id) === scenario
+  const isBeforeFaults = scenario.steps.some(({ step }) => step === 'begin') && !evidence.some(hasBegun)
+  return {
+    ...testOf(scenario),
+    scenarioId: scenario.id,
+    ...(earlierTests > 0 && { earlierTests }),
+    ...(isBeforeFaults && { isBeforeFaults }),
+  }
 }
 
 /** The suite tests most faults with the scenario `single`. */
