@@ -129,8 +129,8 @@ export default defineSystem({
   // Configuration files, which are written into the node's directory before its first start.
   // files: ({ id, listen }) => ({ 'node.json': JSON.stringify({ name: id, listen: listen.http }) }),
 
-  // The readiness check. By default, a node is ready when all its ports accept connections.
-  ready: { http: 'http', path: '/health' },
+  // A node is ready when all its ports accept connections. This chooses another check.
+  // ready: { http: 'http', path: '/health' },
 
   // Creates a client for one node. \`http\` never retries. If you use another library, disable its retries.
   // \`surelyFailed\` lists the statuses that prove a request had no effect. Any other error is indeterminate.
@@ -184,8 +184,8 @@ ${requests}
 # headers: { Authorization: 'Bearer {env.MY_TOKEN}' }
 `
 
-const yaml = yamlWith(`# The readiness check. By default, a node is ready when all its ports accept connections.
-ready: { http: http, path: /health }
+const yaml = yamlWith(`# A node is ready when all its ports accept connections. This chooses another check:
+# ready: { http: http, path: /health }
 
 # Omit the operations that your system lacks. Your own workload can use operations with other names.
 # \`value\` is the path to the result in the response.
