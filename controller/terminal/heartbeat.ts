@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
+import { buildChannel } from '../../cluster/base/building.ts'
 
 /** Leaves a busy machine some time before 30 s have passed. */
 const usualSilenceMs = 25_000
@@ -11,9 +12,11 @@ const usualSilenceMs = 25_000
 /** V8 reserves up to about 600 MB of address space for a thread, and aborts the whole process if that fails. */
 const threadAddressBytes = 2 ** 31
 
-/** The memory that both threads share: the number of writes so far, and that of the pauses in progress. */
-const counters = new Int32Array(new SharedArrayBuffer(8))
-const [writes, pauses] = [0, 1]
+/** The memory that both threads share: the number of writes so far, and those of the pauses and builds in progress. */
+const counters = new Int32Array(new SharedArrayBuffer(12))
+const [writes, pauses, builds] = [0, 1, 2]
+
+buildChannel.subscribe((change) => Atomics.add(counters, builds, Number(change)))
 
 /** Plain JavaScript starts several times faster than a module of TypeScript. */
 const program = `
@@ -21,8 +24,9 @@ const { counters, fd, prefix, silenceMs } = require('node:worker_threads').worke
 for (;;) {
   const isSilent = Atomics.wait(counters, ${writes}, Atomics.load(counters, ${writes}), silenceMs) === 'timed-out'
   if (!isSilent || Atomics.load(counters, ${pauses}) > 0) continue
+  const work = Atomics.load(counters, ${builds}) > 0 ? 'building the store' : 'working'
   try {
-    require('node:fs').writeSync(fd, prefix + 'still working after ' + Math.round(process.uptime()) + ' s\\n')
+    require('node:fs').writeSync(fd, prefix + 'still ' + work + ' after ' + Math.round(process.uptime()) + ' s\\n')
   } catch {
     // The pipe is full or closed.
   }

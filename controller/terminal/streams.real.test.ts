@@ -53,6 +53,18 @@ test('a blocked command has a heartbeat, and SIGTERM ends its wait', slow, async
   })
 })
 
+test('the heartbeat names a build', slow, async () => {
+  const child = runScript(`
+    import { startHeartbeat } from ${urlOf('heartbeat.ts')}
+    import { whileBuilding } from ${urlOf('../../cluster/base/building.ts')}
+    whileBuilding(() => {
+      startHeartbeat('stderr', 10)
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60_000)
+    })`)
+  child.stderr.once('data', () => child.kill('SIGTERM'))
+  expect((await child).stderr).toMatch(/^still building the store after \d+ s/)
+})
+
 test('a command that waits for the user has no heartbeat', slow, async () => {
   const ended = await runScript(`
     import { startHeartbeat, withoutHeartbeat } from ${urlOf('heartbeat.ts')}

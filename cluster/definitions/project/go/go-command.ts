@@ -1,6 +1,7 @@
 /** Runs the `go` command of a build. Each function throws a `DefinitionError` if Go is not installed. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
+import { whileBuilding } from '../../../base/building.ts'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { scratchFile } from '../../../base/scratch.ts'
 import { masked } from '../../../base/secrets.ts'
@@ -64,12 +65,14 @@ export function listPackages(build: GoBuild, flag: '-deps' | '-find'): Package[]
 /** Returns the standard output. Throws `GoFailed`. */
 export function askGo({ directory, env, go }: GoBuild, words: readonly string[]): string {
   if (!existsSync(directory)) throw new DefinitionError(`\`go -C\` in start names ${directory}, which does not exist`)
-  const { error, status, stderr, stdout } = spawnSync(go, words, {
-    cwd: directory,
-    env: { ...environmentWith(env), PWD: directory },
-    encoding: 'utf8',
-    maxBuffer: Number.POSITIVE_INFINITY,
-  })
+  const { error, status, stderr, stdout } = whileBuilding(() =>
+    spawnSync(go, words, {
+      cwd: directory,
+      env: { ...environmentWith(env), PWD: directory },
+      encoding: 'utf8',
+      maxBuffer: Number.POSITIVE_INFINITY,
+    }),
+  )
   if (error && 'code' in error && error.code === 'ENOENT')
     throw new DefinitionError(
       `the command '${go}' is not installed. Install Go (https://go.dev/dl), and put it on PATH`,

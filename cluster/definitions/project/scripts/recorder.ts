@@ -5,6 +5,7 @@ import { randomUUID } from 'node:crypto'
 import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { whileBuilding } from '../../../base/building.ts'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { programDirectory } from '../../../base/program-directory.ts'
 import { nameFor, remembered, scratchFile, scratchFolder, writeWhole } from '../../../base/scratch.ts'
@@ -66,12 +67,14 @@ export function record({ directory, env, words: [file = '', ...args] }: Invocati
   // A daemon that a step leaves behind would keep a pipe open.
   const path = join(scratchFolder('output'), randomUUID())
   const log = openSync(path, 'w')
-  const { error, signal, status } = spawnSync(file, args, {
-    cwd: directory,
-    env: { ...environmentWith(env), PWD: directory },
-    stdio: ['ignore', log, log],
-    timeout: limitMinutes * 60_000,
-  })
+  const { error, signal, status } = whileBuilding(() =>
+    spawnSync(file, args, {
+      cwd: directory,
+      env: { ...environmentWith(env), PWD: directory },
+      stdio: ['ignore', log, log],
+      timeout: limitMinutes * 60_000,
+    }),
+  )
   closeSync(log)
   const [first = '', ...parts] = readFileSync(path, 'utf8').split(begin)
   rmSync(path)
