@@ -6,6 +6,7 @@ import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
 import { applyEdits } from '../../../calibration/edits.ts'
 import { html } from '../../../results/format/html.ts'
+import type { Outcome } from '../../../results/store/outcome.ts'
 import type { TestResult } from '../../campaign/test-result.ts'
 
 const repository = join(import.meta.dirname, '../../..')
@@ -34,6 +35,8 @@ async function failureOf({ cwd, faultline }: ReturnType<typeof exampleWith>, fla
     expect(text).toContain(line)
     expect(page).toContain(html`${line}`.markup)
   }
+  const { failures }: Outcome = JSON.parse(readFileSync(join(cwd, failure!.dir!, 'outcome.json'), 'utf8'))
+  expect(failures.map(({ id }) => id)).toContain(failure!.id)
   expect(text.split('\n').length).toBeLessThanOrEqual(40)
   return failure!
 }

@@ -61,7 +61,7 @@ async function withPayloadTests(failure: Failure, plan: Plan, simulate: Simulate
 }
 
 /** All of them are left out, because a later one could bring out the same bug. A slow disk damages nothing, and stays. */
-async function withDiskTest(failure: Failure, plan: Plan, simulate: Simulate): Promise<Failure> {
+export async function withDiskTest(failure: Failure, plan: Plan, simulate: Simulate): Promise<Failure> {
   const { strikes = [] } = failure.origin?.clues ?? {}
   if (strikes.length === 0) return failure
   const hasDeath = strikes.some(({ type }) => type === 'death')
