@@ -71,7 +71,7 @@ export function fixStep({ signature }: Finding, command: string, root: string): 
 /** Gives the next command the time for the missing tries, if the default is too short for them. */
 function timeFlag(reproducer: Reproducer, verification: Verification): string {
   const { codeFingerprint, spentMs } = verification
-  const leftMs = timeLeftMs(reproducer, verification, spentMs) ?? 2 * spentMs
+  const leftMs = timeLeftMs(reproducer, verification) ?? 2 * spentMs
   // Without a fingerprint, the next command starts over.
   const ms = leftMs + (codeFingerprint ? 0 : spentMs)
   return ms > usualVerifyMs ? ` --for ${Math.ceil(ms / 60_000)}m` : ''

@@ -216,7 +216,6 @@ async function verifyOne(
   const progress = isShown ? showProgress(() => `${Math.round(performance.now() / 1000)} s: ${state}`) : undefined
   const print = (text: string): void => (progress?.print ?? console.log)(visible(text))
   print(`${finding.signature}: ${title}.`)
-  const startMs = nowOf(trials)
   const verification = await verify(reproducer, {
     trials,
     set,
@@ -228,7 +227,7 @@ async function verifyOne(
       announced = step
     },
     onTry(made, now) {
-      const leftMs = now.hasFailed ? undefined : timeLeftMs(reproducer, now, nowOf(trials) - startMs)
+      const leftMs = now.hasFailed ? undefined : timeLeftMs(reproducer, now)
       state = progressText(now) + (leftMs ? `; ${timeText(leftMs)} to go` : '')
       if (mode === 'real') print(tryText(made, now))
     },

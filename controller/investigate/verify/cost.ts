@@ -20,6 +20,7 @@ export interface Cost {
 }
 
 const usualStretch = 2
+const fewestForSpeed = 7
 
 export function costOf(reproducer: Reproducer, progress: Progress): Cost {
   const { mode, otherPlans = [], plan } = reproducer
@@ -33,27 +34,31 @@ export function costOf(reproducer: Reproducer, progress: Progress): Cost {
   return { measured, passes, otherPlans: others, ms, mode }
 }
 
-/**
- * The time that is left at the speed which this command has had so far. Before its first try, that speed is known only on
- * real processes, because the simulation of one store can be a hundred times slower than that of another.
- */
-export function timeLeftMs(reproducer: Reproducer, progress: Progress, spentMs: number): number | undefined {
+/** Until it is measured, the speed is known only on real processes. The simulation of one store can be a hundred times slower than that of another. */
+export function timeLeftMs(reproducer: Reproducer, progress: Progress): number | undefined {
   const { mode, ms } = costOf(reproducer, progress)
-  const own = progress.tries.filter(({ call }) => call === progress.call)
-  const doneMs = own.reduce((sum, { seconds = 0 }) => sum + 1000 * seconds, 0)
-  if (doneMs > 0) return (ms * spentMs) / doneMs
-  return mode === 'real' ? ms : undefined
+  const speed = speedOf(progress.ends) ?? (mode === 'real' ? 1 : undefined)
+  return speed && ms / speed
 }
 
 /** `needs 5 passes and 6 other plans: about 3 minutes`. */
 export function costText({ measured, mode, ms, otherPlans, passes }: Cost): string {
   const measuring = measured > 0 ? `about ${plural(measured, 'try', 'tries')} of the unfixed code, then about ` : ''
   const time = mode === 'real' ? `: ${timeText(ms)}` : ', in simulation'
-  return `needs ${measuring}${plural(passes, 'pass', 'passes')} and ${plural(otherPlans, 'other plan')}${time}`
+  const own = passes > 0 ? `${measuring}${plural(passes, 'pass', 'passes')} and ` : ''
+  return `needs ${own}${plural(otherPlans, 'other plan')}${time}`
 }
 
 export function timeText(ms: number): string {
   return `about ${ms < 90_000 ? plural(Math.ceil(ms / 1000), 'second') : plural(Math.round(ms / 60_000), 'minute')}`
+}
+
+/** The length of the runs that end in one millisecond. The earlier half of them is left out, because it includes builds and cold processes. */
+function speedOf(ends: Progress['ends']): number | undefined {
+  const [first, ...later] = ends.slice(Math.floor(ends.length / 2))
+  const last = later.at(-1)
+  if (first === undefined || last === undefined || ends.length < fewestForSpeed) return undefined
+  return later.reduce((sum, { lengthMs }) => sum + lengthMs, 0) / (last.atMs - first.atMs)
 }
 
 /** Liveness checks and slow failovers make a main phase longer than planned. The stored tries show by which factor. */

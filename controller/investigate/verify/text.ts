@@ -107,7 +107,7 @@ export function verificationLines(reproducer: Reproducer, verification: Verifica
 }
 
 function failureLines(headline: Headline): TextLine[] {
-  const lines = [prose(headline.title), ...linesBelowTitle(headline), ...trailLayout(headline.trail)]
+  const lines = [prose(headline.title), ...linesBelowTitle(headline), ...trailLayout(headline.trail).map(indented)]
   return [prose(''), ...lines.map(indented)]
 }
 

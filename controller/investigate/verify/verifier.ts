@@ -27,6 +27,7 @@ import {
   endingAtViolation,
   hurriedFor,
   lastSeedOf,
+  nowOf,
   runningToEnd,
   type Trials,
   tryPlans,
@@ -57,8 +58,8 @@ export interface Made extends Try {
 }
 
 export interface Progress extends State {
-  /** Identifies this command in `tries`. */
-  readonly call: string
+  /** When each try of this command has ended, and the length of its run. That of a simulation is in simulated time. */
+  readonly ends: readonly { readonly atMs: number; readonly lengthMs: number }[]
   /** The options that differ from those of the reproducer. */
   readonly changes: Options
   /** The fingerprint of the current code. Absent if that code is unknown. */
@@ -82,6 +83,7 @@ export class Verifier {
   readonly #issues: readonly string[]
   readonly #isHidden: boolean
   readonly #made: Made[] = []
+  readonly #ends: Progress['ends'][number][] = []
   readonly #others = new Map<string, Made>()
   /** The given reproducer, until another plan fails. */
   #reproducer: Reproducer
@@ -134,7 +136,7 @@ export class Verifier {
       isUnchanged:
         (set === undefined && (failedCodesOf(given) ?? []).some((code) => code === codeFingerprint)) ||
         tries.some((each) => isFailed(each) && each.call !== call && isOfVersion(each, current)),
-      call,
+      ends: this.#ends,
       changes: this.#changes,
       codeFingerprint,
       made,
@@ -248,6 +250,7 @@ export class Verifier {
       ...(effects && { effects }),
     }
     this.#store({ ...tried, outcome: run.outcome, seconds: Math.round(run.seconds * 10) / 10 })
+    this.#ends.push({ atMs: nowOf(this.#options.trials), lengthMs: 1000 * run.seconds })
     const made = { ...tried, step, finished }
     if (step !== 'old rate') {
       this.#made.push(made)

@@ -77,14 +77,15 @@ test('the further lines of a failure are indented too', async () => {
   expect(text).toMatch(/\n {2}No node serves\.\n {2}n1 has no leader\.$/)
 })
 
-test('the time that is left follows the speed of the tries so far', async () => {
+test('the time that is left follows the speed of the later tries', async () => {
   const simulated: Reproducer = { ...measured, mode: 'sim' }
-  const progress = await verified(() => ({}), { tries: 2, reproducer: simulated })
+  const progress = await verified(() => ({}), { tries: 7, reproducer: simulated })
   const { ms } = costOf(simulated, progress)
-  // Each try has ten simulated seconds.
-  const doneMs = 10_000 * progress.plans.length
-  expect([doneMs / 8, doneMs * 3].map((spentMs) => timeLeftMs(simulated, progress, spentMs))).toEqual([ms / 8, ms * 3])
-  expect(timeLeftMs(simulated, { ...progress, call: 'a later command' }, 0)).toBeUndefined()
+  const leftAfter = (...seconds: number[]) =>
+    timeLeftMs(simulated, { ...progress, ends: seconds.map((each) => ({ atMs: 1000 * each, lengthMs: 8000 })) })
+  expect(timeLeftMs(simulated, progress)).toBe(ms)
+  expect(leftAfter(60, 90, 95, 97, 98, 99, 100)).toBe(ms / 8)
+  expect(leftAfter(60, 90)).toBeUndefined()
 })
 
 test('a try that was interrupted with the failure is neither a failure nor a reason to keep the count', async () => {
