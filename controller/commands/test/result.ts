@@ -169,7 +169,9 @@ function failedChecks({ checks = [] }: Setup): string {
 
 /** On real processes, the rate cannot be measured after the edit. The search for a reproducer may have used up its time. */
 function stepsAfterFailure(asked: Asked, { mode }: Setup, { keepsCode, rate, signature }: FindingRow): NextStep[] {
-  const edit = again(asked, 'Edit the store, and run')
+  const culprit =
+    failureNamed({ signature }).cause === 'value-of-a-failed-write' ? 'the store or its surelyFailed' : 'the store'
+  const edit = again(asked, `Edit ${culprit}, and run`)
   if (mode !== 'real' || keepsCode || rate?.tries || asked.isWatched) return edit
   const purpose = 'Before you edit, measure how often it fails. Your fix then needs fewer passes'
   return [{ purpose, command: commandWith(asked, ['verify', signature]) }, ...edit]
