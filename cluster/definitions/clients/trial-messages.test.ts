@@ -52,6 +52,16 @@ test.each([true, false])('a refused request is quoted once for all nodes (surely
   expect(/check the peers .* 15 s, raise defaults.recoveryMs$/.test(advice)).toBe(isSurelyFailed)
 })
 
+test.each([
+  ['cas', 404, true],
+  ['delete', 405, true],
+  ['cas', 409, false],
+  ['write', 404, false],
+])('a %s with the status %i may be an operation that the store lacks: %s', (f, status, mayLack) => {
+  const call = { ...failed('n1', {}, { status, isSurelyFailed: false }), request: { ...request, f } }
+  expect(failuresAdvice([call], 15_000).includes(`has no ${f}, remove it from operations`)).toBe(mayLack)
+})
+
 test('a store without a leader gets no advice about absent keys, whatever its error says', {
   tags: ['slow'],
 }, async () => {

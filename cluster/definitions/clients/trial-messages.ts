@@ -78,8 +78,14 @@ export function failuresAdvice(failures: readonly Call[], limitMs: number): stri
 /** Quotes one request for each operation and status that has a response. Begins with a newline. */
 export function refusedRequest(failures: readonly Call[]): string {
   const answered = failures.filter(({ response }) => response?.last)
+  // The templates of `init` have these operations, which many stores lack.
+  const lacking = answered.find(
+    ({ request, response }) =>
+      ['cas', 'delete'].includes(request.f) && [404, 405, 501].includes(Number(response?.last?.status)),
+  )
+  const removal = lacking ? `\n  If the store has no ${lacking.request.f}, remove it from operations` : ''
   const kinds = new Map(answered.map((call) => [`${call.request.f} ${call.response?.last?.status}`, exchangeOf(call)]))
-  return kinds.size === 0 ? '' : `\n  Check the requests that were refused:${[...kinds.values()].join('')}`
+  return kinds.size === 0 ? '' : `\n  Check the requests that were refused:${[...kinds.values()].join('')}${removal}`
 }
 
 export function changedValue(read: unknown, written: unknown, sent: Sent): string {

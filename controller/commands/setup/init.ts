@@ -144,6 +144,9 @@ export default defineSystem({
     delete: (client, key) => client.call('DELETE', \`/kv/\${key}\`),
   },
 
+  // Lets faults aim at the leader.
+  // leads: async (client) => (await client.call('GET', '/status')).role === 'LEADER',
+
   // If your nodes run Raft, each run can check its rules on their messages, and name the one that breaks.
   // check-system says whether the messages look like Raft.
   // protocol: 'raft',
