@@ -16,15 +16,17 @@ afterAll(() => fs.rmSync(dir, { recursive: true }))
 
 const [slow, long] = ['slow', 'long'].map((tag) => ({ tags: [tag], timeout: 900_000 }))
 
-function project(store: string) {
+function project(store: string, { fixesDraws = false } = {}) {
   const cwd = fs.mkdtempSync(join(dir, 'project-'))
   for (const file of [`${store}.mjs`, `${store}.yaml`])
     fs.cpSync(join(import.meta.dirname, '../../tests/fixtures/stores', file), join(cwd, file))
   const root = join(cwd, 'results/runs')
+  let commands = 0
   return {
     root,
     async typed(words: string): Promise<unknown[]> {
-      const { exitCode, stdout, stderr } = await launch(words.split(' '), { cwd })
+      const options = { cwd, ...(fixesDraws && { draws: String(++commands) }) }
+      const { exitCode, stdout, stderr } = await launch(words.split(' '), options)
       return [exitCode, `${stdout}${stderr}`.trimEnd()]
     },
     edit(extension: string, text: string, replacement: string): void {
@@ -97,7 +99,8 @@ test('verify repeats the newest run of a failure, even if its reproducer passes'
 })
 
 test('a failure that has moved gets another reproducer, and the old one still counts', long, async () => {
-  const { typed, edit, root } = project('two-bugs')
+  // With other draws, the shrunk plan can keep as many requests as the first run.
+  const { typed, edit, root } = project('two-bugs', { fixesDraws: true })
   await typed(`${twoBugs.replace('--time 6', '--time 3')} --workload register`)
   await typed(`shrink ${term} --for 10m`)
   fs.writeFileSync(join(root, '../../faultline-known-issues.yaml'), `${writes}: 1\ntwo-bugs/illegal/stale-read: 1\n`)
