@@ -34,7 +34,7 @@ export function costOf(reproducer: Reproducer, progress: Progress): Cost {
   return { measured, passes, otherPlans: others, ms, mode }
 }
 
-/** Until it is measured, the speed is known only on real processes. The simulation of one store can be a hundred times slower than that of another. */
+/** Until it is measured, the speed is known only on real processes. The simulation of one store can be far slower than that of another. */
 export function timeLeftMs(reproducer: Reproducer, progress: Progress): number | undefined {
   const { mode, ms } = costOf(reproducer, progress)
   const speed = speedOf(progress.ends) ?? (mode === 'real' ? 1 : undefined)
