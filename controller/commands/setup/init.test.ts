@@ -15,6 +15,7 @@ test.each(['my-store.yaml'])('%s can be loaded, and is never overwritten', async
   await initCommand().parseAsync([file], { from: 'user' })
   expect(log.mock.lastCall?.[0]).toContain(`\n  npx faultline test ${file}`)
   expect(systemNamed(file).operations).toEqual(['read', 'write', 'cas', 'delete'])
+  expect(systemNamed(file)).not.toHaveProperty('definition.ready')
   const before = readFileSync(file, 'utf8')
   await expect(initCommand().parseAsync([file], { from: 'user' })).rejects.toThrow('which already exists')
   expect(readFileSync(file, 'utf8')).toBe(before)
